@@ -5,7 +5,7 @@ import type { LocalCluster } from "../src/demo/cluster.js";
 import { leaderOf } from "../src/demo/failover.js";
 import { strike } from "../src/demo/fault.js";
 import { HOST } from "../src/demo/plan.js";
-import { wallMs } from "../src/demo/waiting.js";
+import { until, wallMs } from "../src/demo/waiting.js";
 import { giveOrder, ORDERS } from "../src/transport/order_client.js";
 import { Application, type SeenByClient } from "./application.js";
 import { type Bench, describeMachine, formCluster, runBench } from "./bench.js";
@@ -31,7 +31,7 @@ async function measure(bench: Bench): Promise<Result> {
   const clients = wholeNumber(bench.flags, "clients", 1);
   const cluster = await formCluster(bench, { settings: { max_connections: 200 } });
   const { leader } = await cluster.untilHealthy("a leader", HEAL_MS);
-  await createTable(cluster, leader);
+  await createTable(bench, cluster, leader);
   const ways = await startWays(cluster, bench.home.dir, flag(bench.flags, "only"));
   // The agents and proxies look for the leader first.
   await delay(SETTLED_MS);
@@ -70,9 +70,11 @@ async function meet(bench: Bench, cluster: LocalCluster, application: Applicatio
   return application.take().map((each) => judged(each, atMs));
 }
 
-async function createTable(cluster: LocalCluster, leader: string | null): Promise<void> {
+async function createTable({ signal }: Bench, cluster: LocalCluster, leader: string | null): Promise<void> {
   const port = cluster.plan.nodes.find(({ id }) => id === leader)?.pgPort ?? 0;
-  const client = await connect({ host: HOST, port }, HEAL_MS);
+  // A leader lets clients in a moment after it is established.
+  const what = { what: "the leader to let clients in", deadlineMs: HEAL_MS, signal };
+  const client = await until(() => connect({ host: HOST, port }).catch(() => null), what);
   await client.query("create table written (client int)");
   hangUp(client);
 }

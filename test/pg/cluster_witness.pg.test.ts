@@ -3,11 +3,12 @@ import { join } from "node:path";
 import { describe, test } from "vitest";
 import { reportShape } from "../../src/cli/report/shapes.js";
 import { lastIsWitness } from "../../src/demo/plan.js";
-import { TestCluster } from "./cluster/cluster.js";
+import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { order } from "./cluster/cohort_order.js";
 import { quorate } from "./cluster/command.js";
 import { adoptPlain, plainWithStandbys } from "./cluster/plain.js";
 import { loadOn, ownCluster, sharedCluster } from "./cluster/scenarios.js";
+import { waitForValue } from "./cluster/waiting.js";
 
 /** `QUORATE_TEST_ROUNDS=30` plays more of them. */
 const ROUNDS = Number(process.env.QUORATE_TEST_ROUNDS ?? 1);
@@ -94,7 +95,9 @@ test("a primary and its standby are adopted together with a witness", async (con
   expect([leader, nodes.find(({ id }) => id === WITNESS)?.role]).toEqual(["n1", "witness"]);
   await cluster.killNode("n1");
   expect(await cluster.untilLed(["n1"])).toBe("n2");
-  expect(await cluster.askPostgres("n2", "select count(*) from kept")).toBe("1000");
+  // A leader lets clients in a moment after it is established.
+  const rows = () => cluster.askPostgres("n2", "select count(*) from kept").catch(() => null);
+  expect(await waitForValue("n2 to let clients in", HEAL_MS, rows)).toBe("1000");
 });
 
 test("a witness joins two nodes, stands in for either of them, and is removed again", async (context) => {
