@@ -63,9 +63,11 @@ export function progressText(progress: Progress | null): string {
   ].join("\n");
 }
 
-function headOf({ phase, since, broken, serves }: Progress): string {
+function headOf({ phase, since, broken, serves, databases }: Progress): string {
   if (broken !== null && serves === "old") return "the old side serves, and the new one cannot take over";
   if (phase === "copying") return "the old side serves, and its rows are being copied";
+  if (phase === "following" && databases.some(({ changed }) => changed.length > 0))
+    return "the old side serves, and the new one lacks its last definitions";
   if (phase === "following")
     return "the old side serves, and the new one has everything: ready for quorate move switch";
   if (phase === "moved" && broken !== null) return `the new side serves since ${since}`;

@@ -39,6 +39,8 @@ export interface StartAsked {
   readonly to: Side;
   /** Copies everything again. */
   readonly anew: boolean;
+  /** Databases get the encoding and the locale of the new side. It holds until the move ends. */
+  readonly convert: boolean;
   /** Where the programs of Postgres may be. */
   readonly binDirs: readonly string[];
   /** Sees to it that no other node of the new side leads. */
@@ -60,6 +62,9 @@ export interface TurnAsked {
   readonly deadlineMs: number;
   /** Ends transactions behind a pooler that run for too long, instead of refusing. */
   readonly force: boolean;
+  /** Goes back although definitions of the new side have changed. */
+  readonly leaveDefinitions: boolean;
+  readonly binDirs: readonly string[];
   readonly say: (line: string) => void;
 }
 

@@ -4,24 +4,27 @@ import { randomBytes } from "node:crypto";
 import { type Client, escapeIdentifier, escapeLiteral } from "pg";
 import { intoDatabase } from "../feed/sessions.js";
 import type { CheckAsked, Checked, Finding, Side } from "./api.js";
-import { loginOf } from "./definitions.js";
+import { definitionsOf, loginOf } from "./definitions.js";
 import { findingsIn } from "./findings.js";
 import type { Moving } from "./notes.js";
-import { dump, findPrograms, load } from "./programs.js";
-import { messageOf, one, rowsOf, whyNoReplication, within } from "./side.js";
+import { findPrograms, load } from "./programs.js";
+import { messageOf, NOTES, one, rowsOf, whyNoReplication, within } from "./side.js";
 import { majorOf } from "./subscription.js";
 import { movingDatabases } from "./tables.js";
 
 /** Each database needs one for good, and two while its tables are copied. */
 const SLOTS_FREE = 3;
 /** A definition names roles, which the trial does not make. */
-const OWNERLESS = ["--schema-only", "--no-owner", "--no-privileges", "--no-publications", "--no-subscriptions"];
+const OWNERLESS = ["--no-owner", "--no-privileges"];
+/** Policies and user mappings name them all the same. */
+const NO_SUCH_ROLE = /^role ".*" does not exist$/;
 
 export async function check({ from, to, binDirs, say }: CheckAsked): Promise<Checked> {
   const databases = await movingDatabases(from);
   const findings: Finding[] = [
     ...(await within(from, "template1", (client) => serverFindings(client, databases.length))),
     ...(await replicationFindings(from)),
+    ...(await within(from, "template1", (client) => staying(client, databases))),
   ];
   for (const { name } of databases) {
     say(`${name}: looks at its tables, triggers and functions`);
@@ -76,6 +79,17 @@ async function serverFindings(client: Client, databases: number): Promise<readon
   return found;
 }
 
+async function staying(client: Client, moving: readonly Moving[]): Promise<readonly Finding[]> {
+  const known = ["postgres", "template0", "template1", NOTES, ...moving.map(({ name }) => name)];
+  const others = await rowsOf(client, "select datname from pg_catalog.pg_database where datname <> all($1)", [known]);
+  return others.map(({ datname }) => ({
+    kind: "note",
+    database: datname ?? null,
+    what: "this database does not come along: it is a template, or does not let this role in",
+    next: "if you need it: alter database ... is_template false allow_connections true, and grant connect on it",
+  }));
+}
+
 async function replicationFindings(from: Side): Promise<readonly Finding[]> {
   const why = await whyNoReplication(from, "template1");
   if (why === null) return [];
@@ -127,10 +141,9 @@ async function tryDefinitions(
       const trial = `quorate_move_check_${randomBytes(4).toString("hex")}`;
       try {
         await client.query(await createLike(from, name, trial));
-        const uri = intoDatabase(source.login.uri, name);
-        const script = await dump({ folder, program: "pg_dump", args: OWNERLESS, from: { ...source.login, uri } });
+        const script = await definitionsOf(folder, source.login, name, OWNERLESS);
         const target = loginOf(client, intoDatabase(to.uri, trial));
-        for (const { text } of await load(folder, script, target))
+        for (const { text } of (await load(folder, script, target)).filter(({ text }) => !NO_SUCH_ROLE.test(text)))
           found.push({
             kind: "stop",
             database: name,

@@ -1,13 +1,15 @@
 /** What applications have made since the move began, and what a switch would leave behind. */
 import type { Client } from "pg";
-import type { Side } from "./api.js";
-import { changesIn } from "./bring_changes.js";
+import type { Side, TurnAsked } from "./api.js";
 import { hiddenSequences } from "./carry.js";
+import { changedIn } from "./fingerprints.js";
+import type { Pair } from "./marks.js";
 import type { Moving } from "./notes.js";
 import { MoveRefused } from "./refused.js";
-import { one } from "./side.js";
-import { slotOf } from "./subscription.js";
-import { movingDatabases, PUBLICATION, unpublished } from "./tables.js";
+import { unaligned } from "./shapes_held.js";
+import { one, rowsOf } from "./side.js";
+import { slotOf, stillCopied } from "./subscription.js";
+import { movingDatabases, PUBLICATION, publishedTables, unpublished } from "./tables.js";
 
 /** Applications may make databases at any time. */
 export async function mustBeAll(from: Side, databases: readonly Moving[]): Promise<void> {
@@ -22,18 +24,34 @@ export async function mustBeAll(from: Side, databases: readonly Moving[]): Promi
   );
 }
 
+type Ends = Pick<Pair, "database" | "from" | "to">;
+
+/** Tables of the side that serves whose rows the other one does not take. */
+async function unsubscribed({ from, to }: Ends): Promise<readonly string[]> {
+  const sql = `select name from unnest($1::text[]) as name
+    where not exists (select from pg_catalog.pg_subscription_rel where srrelid = pg_catalog.to_regclass(name))`;
+  const lacking = (await rowsOf(to, sql, [await publishedTables(from)])).map(({ name }) => name ?? "");
+  return [...new Set([...(await unpublished(from)), ...lacking])];
+}
+
+/** All definitions in which the other side may differ. @param notes of the side that serves. */
+export async function leftBehind(notes: Client, ends: Ends, serves: Side): Promise<readonly string[]> {
+  const tables = (await unsubscribed(ends)).map((name) => `table ${name}`);
+  const reshaped = serves.name === "the old side" ? await unaligned(ends.to) : [];
+  return [...new Set([...tables, ...reshaped, ...(await changedIn(notes, ends.from, ends.database))])];
+}
+
 export async function mustBeComplete(
   notes: Client,
-  database: Moving,
-  from: Client,
-  to: Client,
-  side: Side,
+  ends: Ends,
+  { from: side, leaveDefinitions }: TurnAsked,
 ): Promise<void> {
+  const { database, from, to } = ends;
   const { name } = database;
-  const missing = await unpublished(from);
+  const missing = await unsubscribed(ends);
   if (missing.length > 0)
     throw new MoveRefused(
-      `${name} has tables that were made since the move began: ${missing.join(", ")}`,
+      `${name} has tables that the other side does not get: ${missing.join(", ")}`,
       side.name === "the old side"
         ? "quorate move start brings them along"
         : `as a superuser on the old side: set default_transaction_read_only = off, and make them there. On the new side: alter publication ${PUBLICATION} add table ${missing.join(", ")}. On the old side: alter subscription ${slotOf(database)} refresh publication`,
@@ -44,14 +62,17 @@ export async function mustBeComplete(
       `the role that moves ${name} may not read its sequences ${hidden.join(", ")}`,
       `on ${side.name}: grant select on all sequences in schema ... to that role`,
     );
-  const { what } = await changesIn(notes, from, database);
-  if (what.length > 0)
+  const isBack = side.name === "the new side";
+  const changed = isBack && leaveDefinitions ? [] : await leftBehind(notes, ends, side);
+  if (changed.length > 0)
     throw new MoveRefused(
-      `definitions of ${name} have changed since the move began: ${what.join(", ")}`,
-      "quorate move start brings the changes along",
+      `definitions of ${name} have changed on ${side.name}: ${changed.join(", ")}`,
+      isBack
+        ? "make the changes that you need on the old side too (as a superuser: set default_transaction_read_only = off), then quorate move back --leave-definitions"
+        : "quorate move start brings the changes along",
     );
-  const copying = await one(to, "select count(*)::text from pg_catalog.pg_subscription_rel where srsubstate <> 'r'");
-  if (copying !== "0")
+  const copying = await stillCopied(to);
+  if (copying > 0)
     throw new MoveRefused(`${copying} tables of ${name} are still being copied`, "wait: quorate move status --wait");
   await mustHaveEnded(database, from);
 }

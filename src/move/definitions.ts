@@ -1,21 +1,12 @@
-/** Brings roles, databases and definitions to the new side, by the programs of Postgres. */
+/** Brings databases and their definitions to the new side, by the programs of Postgres. */
 import { type Client, escapeIdentifier } from "pg";
 import { intoDatabase } from "../feed/sessions.js";
-import { dump, type Login, load, type SqlError } from "./programs.js";
+import type { Side } from "./api.js";
+import { withoutEventTriggers } from "./dump_entries.js";
+import { dump, findPrograms, type Login, load, type SqlError } from "./programs.js";
 import { MoveRefused } from "./refused.js";
-
-/** A role or a membership that is there already. */
-const DUPLICATE = "42710";
-const THERE: ReadonlySet<string> = new Set([DUPLICATE, "42P06", "42P07", "42701", "42723"]);
-/** Of a second primary key, and also of a view that loses a column: only the first one means that nothing is left to do. */
-const INVALID = "42P16";
-
-/** Whether Postgres refuses a definition because it is there already. */
-export function isThere({ code, text }: SqlError): boolean {
-  return THERE.has(code) || (code === INVALID && text.includes("multiple primary keys"));
-}
-/** Both clusters have them, with secrets of their own. Users may have others that begin in the same way. */
-const OWN_ROLES = /^((CREATE|ALTER) ROLE|GRANT (\S+ TO )?)\s*quorate_(feed|move|replication|sidecar)\b/;
+import { majorOf } from "./subscription.js";
+import { WATCHERS } from "./tables.js";
 
 export interface Copying {
   /** With pg_dump and psql. */
@@ -24,62 +15,66 @@ export interface Copying {
   readonly to: Login;
 }
 
+export async function copyingOf(
+  { from, to, binDirs }: { readonly from: Side; readonly to: Side; readonly binDirs: readonly string[] },
+  sessions: { readonly from: Client; readonly to: Client },
+): Promise<Copying> {
+  return {
+    folder: await findPrograms(binDirs, await majorOf(sessions.from), await majorOf(sessions.to)),
+    from: loginOf(sessions.from, from.uri),
+    to: loginOf(sessions.to, to.uri),
+  };
+}
+
 /** How the programs log in where this session is. The library may have found the password in ~/.pgpass. */
 export function loginOf(client: Client, uri: string): Login {
   const { password } = client as Client & { readonly password?: unknown };
-  return { uri, password: typeof password === "string" && password !== "" ? password : null };
+  // A follower may not have the last definitions yet.
+  const leader = `${uri}${uri.includes("?") ? "&" : "?"}target_session_attrs=primary`;
+  return { uri: leader, password: typeof password === "string" && password !== "" ? password : null };
 }
 
-/** @param superuser of the new side, whose password stays. @returns whether the old side gave the passwords too. */
-export async function bringRoles({ folder, from, to }: Copying, superuser: string): Promise<boolean> {
-  const all = { folder, program: "pg_dumpall", from } as const;
-  const args = ["--roles-only"];
-  // Only a superuser may read passwords.
-  const [script, withPasswords] = await dump({ ...all, args }).then(
-    (text) => [text, true] as const,
-    async () => [await dump({ ...all, args: [...args, "--no-role-passwords"] }), false] as const,
-  );
-  const errors = (await load(folder, rolesToBring(script, superuser), to)).filter(({ code }) => code !== DUPLICATE);
-  if (errors.length > 0) throw refusedBy("roles", errors);
-  return withPasswords;
+const DEFINITIONS = [
+  ...["--schema-only", "--verbose", "--no-publications", "--no-subscriptions"],
+  ...["--exclude-schema=quorate", "--exclude-schema=quorate_move"],
+];
+
+/** A script with everything but the rows, and without what belongs to Quorate. */
+export async function definitionsOf(
+  folder: string,
+  login: Login,
+  name: string,
+  more: readonly string[] = [],
+): Promise<string> {
+  const from = { ...login, uri: intoDatabase(login.uri, name) };
+  const script = await dump({ folder, program: "pg_dump", args: [...DEFINITIONS, ...more], from });
+  return withoutEventTriggers(script, Object.values(WATCHERS));
 }
 
-/** @param script of pg_dumpall, which quotes a name only if it must. */
-export function rolesToBring(script: string, superuser: string): string {
-  const own = [superuser, escapeIdentifier(superuser)].flatMap((name) => [
-    `CREATE ROLE ${name};`,
-    `ALTER ROLE ${name} `,
-  ]);
-  return script
-    .split("\n")
-    .filter((line) => !OWN_ROLES.test(line) && !own.some((each) => line.startsWith(each)))
-    .join("\n");
+/** @param of the database that the script is of. */
+export async function loadDefinitions(
+  { folder, to }: Copying,
+  script: string,
+  into: string,
+  of: string,
+): Promise<void> {
+  const errors = await load(folder, script, { ...to, uri: intoDatabase(to.uri, into) });
+  if (errors.length > 0) throw refusedBy(of, errors);
 }
 
-const SCHEMA_ONLY = ["--schema-only", "--no-publications", "--no-subscriptions", "--exclude-schema=quorate"];
-
-/** Everything but the rows. The database `postgres` is there already; a first try may have filled it in part. */
-export async function bringDatabase({ folder, from, to }: Copying, name: string): Promise<void> {
-  const there = name === "postgres";
-  const args = [...SCHEMA_ONLY, ...(there ? ["--clean", "--if-exists"] : ["--create"])];
-  const source = { ...from, uri: intoDatabase(from.uri, name) };
-  const script = await dump({ folder, program: "pg_dump", args, from: source });
-  const errors = await load(folder, script, { ...to, uri: intoDatabase(to.uri, "postgres") });
-  if (errors.length > 0) throw refusedBy(name, errors);
+/**
+ * The database `postgres` is there already; a first try may have filled it in part.
+ * @param convert whether it gets the encoding and the locale of the new side.
+ */
+export async function bringDatabase(copying: Copying, name: string, convert: boolean): Promise<void> {
+  const more = name === "postgres" ? ["--clean", "--if-exists"] : ["--create"];
+  const script = await definitionsOf(copying.folder, copying.from, name, more);
+  const create = () => `CREATE DATABASE ${escapeIdentifier(name)} WITH TEMPLATE = template0;`;
+  const converted = convert && name !== "postgres" ? script.replace(/^CREATE DATABASE .*/m, create) : script;
+  await loadDefinitions(copying, converted, "postgres", name);
 }
 
-/** Tables that an application has made since. An earlier try may have made some of them. */
-export async function bringTables(copying: Copying, name: string, tables: readonly string[]): Promise<void> {
-  const { folder, from, to } = copying;
-  const args = ["--schema-only", "--no-publications", ...tables.map((table) => `--table=${table}`)];
-  const source = { ...from, uri: intoDatabase(from.uri, name) };
-  const script = await dump({ folder, program: "pg_dump", args, from: source });
-  const errors = await load(folder, script, { ...to, uri: intoDatabase(to.uri, name) });
-  const real = errors.filter((error) => !isThere(error) && !error.text.includes("already"));
-  if (real.length > 0) throw refusedBy(name, real);
-}
-
-function refusedBy(what: string, errors: readonly SqlError[]): MoveRefused {
+export function refusedBy(what: string, errors: readonly SqlError[]): MoveRefused {
   const [first] = errors;
   const more = errors.length > 1 ? `, and ${errors.length - 1} more` : "";
   return new MoveRefused(

@@ -2,11 +2,14 @@
 
 import type { Client } from "pg";
 import type { Finding } from "./api.js";
-import { type Row, rowsOf } from "./side.js";
-import { NAMESAKES, OWN_TABLES, WITHOUT_KEY } from "./tables.js";
+import { MoveRefused } from "./refused.js";
+import { hasCode, messageOf, type Row, rowsOf } from "./side.js";
+import { NAMESAKES, OWN_TABLES, PUBLICATION, WITHOUT_KEY } from "./tables.js";
 
 interface Question {
   readonly kind: Finding["kind"];
+  /** Rows would be wrong or missing without any error, so no move begins. */
+  readonly spoils?: true;
   /** Columns `what` and `next`. */
   readonly sql: string;
 }
@@ -21,6 +24,7 @@ const LARGE_OBJECTS_MAX = 100 * 1024 ** 2;
 const QUESTIONS: readonly Question[] = [
   {
     kind: "stop",
+    spoils: true,
     sql: `select pg_catalog.format('%s is in a schema that has the name of Quorate''s own, which does not move', name) as what,
                  'alter schema quorate rename to another name' as next from (${NAMESAKES}) as t`,
   },
@@ -35,6 +39,25 @@ const QUESTIONS: readonly Question[] = [
   },
   {
     kind: "stop",
+    spoils: true,
+    sql: `select pg_catalog.format('row security hides rows of %s from this role, and the copy would lack them', name) as what,
+                 pg_catalog.format('alter role %I bypassrls, or alter table %s no force row level security', current_user, name) as next
+            from (${OWN_TABLES}) as t where relkind = 'r' and pg_catalog.row_security_active(oid)`,
+  },
+  {
+    kind: "stop",
+    sql: `select pg_catalog.format('the publication %I is for all tables, so also for those of the move: a subscriber that lacks them stops', pubname) as what,
+                 'publish tables or schemas by name; a consumer that takes any table may stay' as next
+            from pg_catalog.pg_publication where puballtables`,
+  },
+  {
+    kind: "note",
+    sql: `select pg_catalog.format('the publication %I does not come along', pubname) as what, 'make it on the new side, after the switch' as next
+            from pg_catalog.pg_publication where pubname <> '${PUBLICATION}'`,
+  },
+  {
+    kind: "stop",
+    spoils: true,
     sql: `select pg_catalog.format('trigger %I on %s fires for replicated rows too, so a second time on the new side', tgname, t.name) as what,
                  pg_catalog.format('alter table %s enable trigger %I, until the move is over', t.name, tgname) as next
             from pg_catalog.pg_trigger g join (${OWN_TABLES}) as t on t.oid = g.tgrelid
@@ -110,7 +133,7 @@ const QUESTIONS: readonly Question[] = [
     sql: `select pg_catalog.format('rows that an application changes in %s, a table of the extension %I, do not come along', c.oid::pg_catalog.regclass, e.extname) as what,
                  'copy them yourself, if there are any' as next
             from pg_catalog.pg_class c join pg_catalog.pg_depend d on d.classid = 'pg_catalog.pg_class'::pg_catalog.regclass and d.objid = c.oid and d.deptype = 'e'
-            join pg_catalog.pg_extension e on e.oid = d.refobjid where c.relkind = 'r' and c.reltuples > 0`,
+            join pg_catalog.pg_extension e on e.oid = d.refobjid where c.relkind = 'r' and pg_catalog.pg_relation_size(c.oid) > 0`,
   },
 ];
 
@@ -127,10 +150,18 @@ export async function findingsIn(client: Client, database: string): Promise<read
   return found;
 }
 
+/** For those who have not typed `quorate move check`, or not since the last migration. */
+export async function mustNotSpoilRows(client: Client): Promise<void> {
+  for (const { sql } of QUESTIONS.filter(({ spoils }) => spoils)) {
+    const [found] = await rowsOf(client, sql);
+    if (found !== undefined) throw new MoveRefused(`${client.database}: ${found.what}`, found.next ?? "");
+  }
+}
+
 const UNSEEN = "this role cannot see everything";
 
 /** Only a superuser sees how large the large objects are. */
 function notAllowed(error: unknown): readonly Row[] {
-  if (!(error instanceof Error && "code" in error && error.code === "42501")) throw error;
-  return [{ what: `${UNSEEN}: ${error.message}`, next: "check as a superuser, if there is one" }];
+  if (!hasCode(error, "42501")) throw error;
+  return [{ what: `${UNSEEN}: ${messageOf(error)}`, next: "check as a superuser, if there is one" }];
 }

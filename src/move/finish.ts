@@ -1,10 +1,11 @@
 /** Forgets a move: the side that serves is as if there had been none. */
 
 import type { Finished, Side } from "./api.js";
+import { dropTrial } from "./bring_changes.js";
 import { type Note, noteLeft, putBackPostgres, readNote, removeNotes, step } from "./notes.js";
 import { MoveRefused } from "./refused.js";
 import { letsUsIn, messageOf, NOTES, within } from "./side.js";
-import { dropRole, dropSlot, unsubscribe } from "./subscription.js";
+import { dropCopySlots, dropRole, dropSlot, unsubscribe } from "./subscription.js";
 import { unpublish } from "./tables.js";
 
 /** @param follows it is let go, and may be gone. */
@@ -13,7 +14,7 @@ export async function finish(serves: Side, follows: Side): Promise<Finished> {
   if (note === null) throw new MoveRefused(`no move concerns ${serves.name}`, "nothing is left to do there");
   await mustServe(serves, note);
   const { databases } = note;
-  const left = await letGo(follows).catch((error) => `it does not answer: ${messageOf(error)}`);
+  const left = await letGo(follows, serves).catch((error) => `it does not answer: ${messageOf(error)}`);
   await within(serves, NOTES, async (notes) => {
     for (const database of databases) {
       await dropSlot(notes, database);
@@ -42,7 +43,7 @@ async function mustServe(side: Side, { door }: Note): Promise<void> {
 }
 
 /** @returns what stays there, and why; null: nothing. */
-async function letGo(side: Side): Promise<string | null> {
+async function letGo(side: Side, serves: Side): Promise<string | null> {
   const note = await readNote(side);
   if (note === null) return null;
   if (note.door.state === "follows" && note.door.turn > 0 && !(await letsUsIn(side))) {
@@ -55,6 +56,9 @@ async function letGo(side: Side): Promise<string | null> {
         await unsubscribe(client, database);
         await dropSlot(client, database);
         await unpublish(notes, client, database);
+        if (side.name === "the old side") return;
+        await dropTrial(notes, database);
+        await within(serves, NOTES, (from) => dropCopySlots({ from, to: notes }, database));
       });
     if (side.name === "the new side") await putBackPostgres(notes);
     await dropRole(notes);

@@ -43,7 +43,8 @@ const SCHEMA = [
      turn int not null,
      attempt text,
      since timestamptz not null default pg_catalog.clock_timestamp(),
-     leader text)`,
+     leader text,
+     converts boolean not null default false)`,
   "create table quorate_move.served (one boolean primary key default true check (one), since pg_lsn not null)",
   `create table quorate_move.databases (
      name text primary key,
@@ -52,12 +53,13 @@ const SCHEMA = [
      read_only text)`,
   `create table quorate_move.identities (
      database text,
-     relation text,
+     relation oid,
      before text not null,
      primary key (database, relation))`,
   // Nodes that may lead no more while this side follows.
   "create table quorate_move.kept (node text primary key)",
   "create table quorate_move.definitions (database text primary key, state text not null)",
+  "create table quorate_move.brought (what text primary key, statements text not null)",
   // What sidecars are to do for the clients of poolers. Without an attempt they only look more often.
   `create table quorate_move.clients (
      one boolean primary key default true check (one),

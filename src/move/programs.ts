@@ -45,6 +45,8 @@ export interface SqlError {
 }
 
 const ERROR = /^psql:[^:]*:\d+: ERROR: {2}([0-9A-Z]{5}): (.*)$/;
+/** Errors are found by their English beginning. Event triggers of an application have done their work on the old side. */
+const LOADING = "-c lc_messages=C -c session_replication_role=replica";
 
 interface Dump {
   readonly folder: string;
@@ -53,21 +55,21 @@ interface Dump {
   readonly from: Login;
 }
 
-/** @throws Error with the first line of the program that failed. */
+/** @throws Error with the first error of the program that failed. */
 export async function dump({ folder, program, args, from }: Dump): Promise<string> {
-  const child = spawn(join(folder, program), [...args, "--dbname", from.uri], {
+  const child = spawn(join(folder, program), [...args, "--encoding=UTF8", "--dbname", from.uri], {
     stdio: ["ignore", "pipe", "pipe"],
     env: environment(from),
   });
   const [text, said, code] = await Promise.all([read(child.stdout), read(child.stderr), ended(child)]);
   if (code === 0) return text;
-  throw new Error(`${program}: ${said.trim().split("\n")[0] ?? `exit code ${code}`}`);
+  throw new Error(`${program}: ${/: error: (.*)/.exec(said)?.[1] ?? `exit code ${code}`}`);
 }
 
 /** Runs a script to its end. @returns the statements that failed. */
 export async function load(folder: string, script: string, to: Login): Promise<readonly SqlError[]> {
   const args = ["-X", "-q", "-v", "VERBOSITY=verbose", "-v", "ON_ERROR_STOP=0", "-f", "-", "--dbname", to.uri];
-  const child = spawn(join(folder, "psql"), args, { stdio: ["pipe", "ignore", "pipe"], env: environment(to) });
+  const child = spawn(join(folder, "psql"), args, { stdio: ["pipe", "ignore", "pipe"], env: environment(to, LOADING) });
   // Psql may end before it has read everything, and says why.
   child.stdin.on("error", () => undefined);
   child.stdin.end(script);
@@ -80,11 +82,11 @@ export async function load(folder: string, script: string, to: Login): Promise<r
   return errors;
 }
 
-function environment({ password }: Login): NodeJS.ProcessEnv {
+function environment({ password }: Login, options = ""): NodeJS.ProcessEnv {
   const { PATH, HOME, LANG } = process.env;
-  // Messages are read by their English beginning. The side that follows refuses writes by default.
-  const own = { LC_MESSAGES: "C", PGOPTIONS: "-c default_transaction_read_only=off" };
-  const all = { PATH, HOME, LANG, ...own };
+  // The side that follows refuses writes by default.
+  const PGOPTIONS = `-c default_transaction_read_only=off -c standard_conforming_strings=on ${options}`;
+  const all = { PATH, HOME, LANG, PGOPTIONS, LC_MESSAGES: "C", PGCLIENTENCODING: "UTF8" };
   return password === null ? all : { ...all, PGPASSWORD: password };
 }
 

@@ -2,14 +2,13 @@
 
 import type { Client } from "pg";
 import type { DatabaseProgress, Progress, Side } from "./api.js";
-import { changesIn } from "./bring_changes.js";
+import { leftBehind } from "./complete.js";
 import type { DoorState } from "./door_rules.js";
 import { howToFinish, NO_LEADER, whyRowsMayMiss } from "./leaders.js";
 import { type Moving, type Note, readNote } from "./notes.js";
 import { MoveRefused } from "./refused.js";
 import { messageOf, NOTES, one, rowsOf, within } from "./side.js";
-import { slotOf } from "./subscription.js";
-import { unpublished } from "./tables.js";
+import { errorsOf, slotOf } from "./subscription.js";
 
 /** One that has ended the move serves as well. */
 const SERVING: ReadonlySet<DoorState> = new Set(["open", "ended"]);
@@ -63,8 +62,6 @@ const RELATIONS = `
 const COPYING = `
   select relid::pg_catalog.regclass::text as name, bytes_processed::text as bytes from pg_catalog.pg_stat_progress_copy
    where datname = pg_catalog.current_database()`;
-const ERRORS = `
-  select (apply_error_count + sync_error_count)::text from pg_catalog.pg_stat_subscription_stats where subname = $1`;
 const SIZES = `
   select relid::pg_catalog.regclass::text as name, pg_catalog.pg_table_size(relid)::text as bytes
     from pg_catalog.pg_stat_user_tables where schemaname <> 'quorate'`;
@@ -80,14 +77,16 @@ async function databaseProgress(source: Side, target: Side, database: Moving): P
   const there = await within(target, database.name, async (client) => ({
     relations: await rowsOf(client, RELATIONS, [name]),
     copying: await rowsOf(client, COPYING),
-    errors: Number((await one(client, ERRORS, [name])) ?? 0),
+    errors: await errorsOf(client, database),
   }));
   const here = await within(source, database.name, async (client) => ({
     sizes: await rowsOf(client, SIZES),
-    fresh: [...(await unpublished(client)), ...(await changed(source, client, database))],
+    fresh: await within(source, NOTES, (notes) =>
+      within(target, database.name, (to) => leftBehind(notes, { database, from: client, to }, source)),
+    ),
   }));
   const place = await within(source, NOTES, (client) => placeOf(client, name));
-  const ready = there.relations.filter(({ state }) => state === "r" || state === "s").map((row) => row.name ?? null);
+  const ready = there.relations.filter(({ state }) => state === "r").map((row) => row.name ?? null);
   const sizeOf = new Map(here.sizes.map((row) => [row.name ?? null, Number(row.bytes)]));
   const published = there.relations.map((row) => row.name ?? null);
   const partly = there.copying.reduce(
@@ -104,12 +103,6 @@ async function databaseProgress(source: Side, target: Side, database: Moving): P
     changed: here.fresh,
     ...place,
   };
-}
-
-/** What was noted stands on the old side. */
-async function changed(source: Side, client: Client, database: Moving): Promise<readonly string[]> {
-  if (source.name !== "the old side") return [];
-  return (await within(source, NOTES, (notes) => changesIn(notes, client, database))).what;
 }
 
 async function placeOf(client: Client, name: string) {

@@ -82,6 +82,11 @@ export async function letsUsIn(side: Side): Promise<boolean> {
   return (await within(side, NOTES, (client) => one(client, sql))) === "true";
 }
 
+/** Whether Postgres has answered with this SQLSTATE. */
+export function hasCode(error: unknown, code: string): boolean {
+  return error instanceof Error && "code" in error && error.code === code;
+}
+
 export function messageOf(error: unknown): string {
   if (error instanceof AggregateError) return error.errors.map(messageOf).join(", ");
   return error instanceof Error ? error.message : String(error);

@@ -5,17 +5,42 @@
 
 import { type Client, escapeIdentifier } from "pg";
 import type { Side, StartAsked, Started } from "./api.js";
-import { bringChanges, changesIn, empty, mustBeMade, noteDefinitions, run } from "./bring_changes.js";
-import { definitionsOf } from "./changed_definitions.js";
-import { bringDatabase, bringRoles, bringTables, type Copying, loginOf } from "./definitions.js";
+import { mustArrive } from "./arrival.js";
+import { bringChanges } from "./bring_changes.js";
+import { claim } from "./claim.js";
+import { leftBehind } from "./complete.js";
+import { bringDatabase, type Copying, copyingOf } from "./definitions.js";
+import { mustNotSpoilRows } from "./findings.js";
+import { fingerprintsOf, noteFingerprints } from "./fingerprints.js";
 import { leaderNow, noteLeader } from "./leaders.js";
-import { type Moving, makeNotes, makeReadable, type Note, noteDatabase, putBackPostgres, readNote } from "./notes.js";
+import {
+  type Moving,
+  makeNotes,
+  makeReadable,
+  type Note,
+  noteDatabase,
+  noteIn,
+  putBackPostgres,
+  readNote,
+} from "./notes.js";
 import { mustBeSame, noteOldSide } from "./old_side.js";
 import { findPrograms } from "./programs.js";
 import { MoveRefused } from "./refused.js";
+import { bringRoles, bringSettings } from "./roles.js";
+import { beginToHold } from "./shapes_held.js";
+import { tellShapes, watchShapes } from "./shapes_told.js";
 import { enter, NOTES, one, rowsOf, within } from "./side.js";
-import { dropSlot, majorOf, type Source, slotOf, sourceOf, subscribe, unsubscribe } from "./subscription.js";
-import { movingDatabases, publish, publishedTables, unpublished } from "./tables.js";
+import {
+  dropCopySlots,
+  dropSlot,
+  majorOf,
+  type Source,
+  slotOf,
+  sourceOf,
+  subscribe,
+  unsubscribe,
+} from "./subscription.js";
+import { identifyRows, makeOwnSchema, movingDatabases, publish, publishedTables, setPublished } from "./tables.js";
 
 interface Work extends StartAsked {
   readonly copying: Copying;
@@ -38,8 +63,13 @@ export async function start(asked: StartAsked): Promise<Started> {
     );
   const moving = await movingDatabases(from);
   if (moving.length === 0) throw new MoveRefused("the old side has no database to move", "check the address");
-  if (there === null) await mustBeFree(to, moving);
-  else await mustBeSame(from, to);
+  if (there !== null) await mustBeSame(from, to);
+  const copies = new Set(there?.databases.map(({ name }) => name));
+  await mustBeFree(
+    to,
+    moving.filter(({ name }) => !copies.has(name)),
+  );
+  for (const { name } of moving) await within(from, name, mustNotSpoilRows);
   await makeNotes(from, "open");
   await makeNotes(to, "follows");
   // From here on quorate move cancel finds what there is to undo.
@@ -47,11 +77,10 @@ export async function start(asked: StartAsked): Promise<Started> {
   await asked.keepLeader();
   const notes = { from: await enter(from, NOTES), to: await enter(to, NOTES) };
   try {
-    const work = await workOf(asked, notes);
+    const work = await workOf(asked, notes, copies.size > 0);
     say("roles");
-    const superuser = notes.to.user ?? "postgres";
-    const withPasswords = await bringRoles(work.copying, superuser);
-    for (const database of moving) await bring(work, database, there);
+    const withPasswords = await bringRoles(work.copying, notes.to);
+    await bring(work, moving, there);
     if (there === null || there.leader === null || asked.anew) await noteLeader(to, await leaderNow(to));
     return { databases: moving.map(({ name }) => name), withPasswords };
   } finally {
@@ -59,14 +88,18 @@ export async function start(asked: StartAsked): Promise<Started> {
   }
 }
 
-async function workOf(asked: StartAsked, notes: Work["notes"]): Promise<Work> {
-  const [oldest, newest] = [await majorOf(notes.from), await majorOf(notes.to)];
-  const copying = {
-    folder: await findPrograms(asked.binDirs, oldest, newest),
-    from: loginOf(notes.from, asked.from.uri),
-    to: loginOf(notes.to, asked.to.uri),
-  };
-  return { ...asked, notes, copying, source: await sourceOf(asked.from, notes.from) };
+async function workOf(asked: StartAsked, notes: Work["notes"], hasCopies: boolean): Promise<Work> {
+  const converted = (await one(notes.to, "select converts::text from quorate_move.door")) === "true";
+  if (asked.convert && !converted) {
+    if (hasCopies && !asked.anew)
+      throw new MoveRefused(
+        "the copy has begun in the encoding of the old side",
+        "quorate move start --convert --anew",
+      );
+    await notes.to.query("update quorate_move.door set converts = true");
+  }
+  const [copying, source] = [await copyingOf(asked, notes), await sourceOf(asked.from, notes.from)];
+  return { ...asked, convert: asked.convert || converted, notes, copying, source };
 }
 
 /** A database of the same name may be the only copy of something. */
@@ -89,25 +122,52 @@ async function mustBeFree(to: Side, moving: readonly Moving[]): Promise<void> {
     );
 }
 
-async function bring(work: Work, database: Moving, there: Note | null): Promise<void> {
+async function bring(work: Work, moving: readonly Moving[], there: Note | null): Promise<void> {
   const { from, to, notes, say, anew } = work;
-  // One that was dropped and made again has another oid.
-  const known = there?.databases.find(({ name }) => name === database.name);
-  const follows = known !== undefined && !anew && (await isSubscribed(to, database));
-  await noteDatabase(notes.from, database);
-  if (follows) return bringNew(work, database);
-  if (known !== undefined) await dropCopy(work, known, there);
-  say(`${database.name}: definitions`);
-  await within(from, database.name, async (client) => {
-    await publish(notes.from, client, database);
-    await noteDefinitions(notes.from, database, await definitionsOf(client));
-  });
+  const fresh: Moving[] = [];
+  for (const database of moving) {
+    // One that was dropped and made again has another oid.
+    const known = there?.databases.find(({ name }) => name === database.name);
+    await noteDatabase(notes.from, database);
+    if (known !== undefined && !anew && (await isSubscribed(to, database))) continue;
+    if (known !== undefined) await dropCopy(work, known, there);
+    say(`${database.name}: definitions`);
+    await within(from, database.name, (client) => copyDefinitions(work, database, client));
+    fresh.push(database);
+  }
+  // Only now: the tables of one database would take the workers that the next one needs for its shapes.
+  for (const database of fresh) await copyRows(work, database);
+  for (const database of moving) {
+    if (!fresh.includes(database)) await bringNew(work, database);
+    await bringSettings(work.copying, notes.to, database);
+  }
+}
+
+async function copyDefinitions(work: Work, database: Moving, from: Client): Promise<void> {
+  const { notes, source } = work;
+  await makeOwnSchema(from);
+  await watchShapes(from);
+  await setPublished(from, []);
+  await identifyRows(notes.from, from, database);
+  await noteFingerprints(notes.from, database, await fingerprintsOf(from));
+  const shapes = await tellShapes(from);
   await noteDatabase(notes.to, database);
-  await bringDatabase(work.copying, database.name);
+  await bringDatabase(work.copying, database.name, work.convert);
   await noteDatabase(notes.to, database);
-  await copyIdentities(notes, database);
   await makeReadable(notes.to, database);
-  await within(to, database.name, (client) => subscribe(client, database, { source: work.source, after: null }));
+  await within(work.to, database.name, async (to) => {
+    await beginToHold(to, shapes);
+    await subscribe(to, database, { side: work.to, source, after: null });
+    // Shapes come in their order only once their own table is copied, which could wait behind the largest ones.
+    await mustArrive({ database, from, to, say: (line) => work.say(`${database.name}: ${line}`) });
+  });
+}
+
+async function copyRows({ from, to, notes, say }: Work, database: Moving): Promise<void> {
+  await within(from, database.name, (client) => publish(notes.from, client, database));
+  await within(to, database.name, (client) =>
+    client.query(`alter subscription ${slotOf(database)} refresh publication`),
+  );
   say(`${database.name}: its rows are being copied`);
 }
 
@@ -119,36 +179,22 @@ async function isSubscribed(to: Side, database: Moving): Promise<boolean> {
 }
 
 /** What applications have made or changed since. */
-async function bringNew({ from, to, notes, copying, say }: Work, database: Moving): Promise<void> {
-  const source = await enter(from, database.name);
-  const target = await enter(to, database.name);
-  try {
-    const [tables, all] = [await unpublished(source), await publishedTables(source)];
-    const changes = await changesIn(notes.from, source, database);
-    if (tables.length + changes.what.length === 0) return;
-    say(`${database.name}: brings ${[...tables, ...changes.what].join(", ")}`);
-    const kept = await mustBeMade(target, changes);
-    if (kept.length > 0) say(`${database.name}: see that the new side has the same ${kept.join(", ")}`);
-    for (const statement of changes.first) await run(target, statement);
-    const fresh = [...tables, ...changes.fresh];
-    if (fresh.length > 0) await bringTables(copying, database.name, fresh);
-    await bringChanges({ from: source, to: target }, changes, database);
-    if (tables.length > 0) {
-      // An earlier try may have been interrupted.
-      await empty(target, tables);
-      await publish(notes.from, source, database, all);
-      await copyIdentities(notes, database);
-      await target.query(`alter subscription ${slotOf(database)} refresh publication`);
-    }
-    await noteDefinitions(notes.from, database, changes.now);
-    // Those that the changes have caused are over.
-    await target.query(
-      "select pg_catalog.pg_stat_reset_subscription_stats(oid) from pg_catalog.pg_subscription where subname = $1",
-      [slotOf(database)],
-    );
-  } finally {
-    await Promise.all([source.end(), target.end()]);
-  }
+async function bringNew(work: Work, database: Moving): Promise<void> {
+  const { notes, binDirs } = work;
+  const say = (line: string) => work.say(`${database.name}: ${line}`);
+  await within(work.from, database.name, (from) =>
+    within(work.to, database.name, async (to) => {
+      if ((await leftBehind(notes.from, { database, from, to }, work.from)).length === 0) return;
+      await claim(to);
+      if ((await noteIn(notes.from))?.door.state !== "open")
+        throw new MoveRefused("another command changes the sides at the same time", "see quorate move status");
+      say("compares the definitions of both sides");
+      // An older pg_dump cannot read the new side.
+      const major = await majorOf(to);
+      const copying = { ...work.copying, folder: await findPrograms(binDirs, major, major) };
+      await bringChanges({ database, side: work.to, from, to, notes, copying, say });
+    }),
+  );
 }
 
 /** Only a copy that has never served: the door of the new side tells. */
@@ -162,17 +208,7 @@ async function dropCopy({ from, to, notes, say }: Work, database: Moving, there:
   const exists = await one(notes.to, "select 1 from pg_catalog.pg_database where datname = $1", [database.name]);
   if (exists !== null) await within(to, database.name, (client) => unsubscribe(client, database));
   await within(from, NOTES, (client) => dropSlot(client, database));
+  await dropCopySlots(notes, database);
   if (database.name === "postgres") await putBackPostgres(notes.to);
   else await notes.to.query(`drop database if exists ${escapeIdentifier(database.name)} with (force)`);
-}
-
-/** The definitions came after the old side had changed them. */
-async function copyIdentities(notes: Work["notes"], { name }: Moving): Promise<void> {
-  const changed = "select relation, before from quorate_move.identities where database = $1";
-  for (const { relation, before } of await rowsOf(notes.from, changed, [name]))
-    await notes.to.query("insert into quorate_move.identities values ($1, $2, $3) on conflict do nothing", [
-      name,
-      relation,
-      before,
-    ]);
 }

@@ -6,7 +6,7 @@ import { type Client, escapeLiteral } from "pg";
 import { intoDatabase } from "../feed/sessions.js";
 import type { Side } from "./api.js";
 import type { Moving } from "./notes.js";
-import { one } from "./side.js";
+import { one, rowsOf } from "./side.js";
 import { PUBLICATION } from "./tables.js";
 
 /** The first version that keeps a logical slot through a failover. */
@@ -14,6 +14,8 @@ const KEEPS_SLOTS_FROM = 17;
 const SLOT_FREE_MS = 5_000;
 /** Logs in from the old side once the new one leads. */
 const ROLE = "quorate_move";
+/** Owns the subscriptions of the new side, whose databases are read-only for all others. It has no password. */
+const APPLIER = "quorate_move_apply";
 
 /** Of the subscription, and of its slot on the other side. */
 export const slotOf = ({ oid }: Moving): string => `quorate_move_${oid}`;
@@ -56,22 +58,27 @@ export function loggedIn(uri: string, login: string): string {
 }
 
 export async function dropRole(client: Client): Promise<void> {
-  await client.query(`drop role if exists ${ROLE}`);
+  await client.query(`drop role if exists ${ROLE}, ${APPLIER}`);
 }
 
 export interface Subscribe {
+  /** The one that follows. */
+  readonly side: Side;
   readonly source: Source;
   /** Null: all rows are copied first. Else everything up to this LSN of the source is there already, and its slot too. */
   readonly after: string | null;
 }
 
 /** @param client in the database of the side that follows. */
-export async function subscribe(client: Client, database: Moving, { source, after }: Subscribe): Promise<void> {
+export async function subscribe(client: Client, database: Moving, { side, source, after }: Subscribe): Promise<void> {
   const name = slotOf(database);
   const copies = after === null;
   const options = [`slot_name = ${name}`, `create_slot = ${copies}`, `copy_data = ${copies}`, `enabled = ${copies}`];
+  // One worker applies everything in the order of the commits: a second one could wait for a table that the first one reshapes.
+  options.push("streaming = off");
   if (copies && source.major >= KEEPS_SLOTS_FROM && (await majorOf(client)) >= KEEPS_SLOTS_FROM)
     options.push("failover = true");
+  if (side.name === "the new side") await becomeApplier(client);
   const where = escapeLiteral(intoDatabase(source.uri, database.name));
   await client.query(
     `create subscription ${name} connection ${where} publication ${PUBLICATION} with (${options.join(", ")})`,
@@ -83,6 +90,42 @@ export async function subscribe(client: Client, database: Moving, { source, afte
     [after, name],
   );
   await client.query(`alter subscription ${name} enable`);
+}
+
+async function becomeApplier(client: Client): Promise<void> {
+  const there = await one(client, "select 1 from pg_catalog.pg_roles where rolname = $1", [APPLIER]);
+  await client.query(`
+    ${there === null ? "create" : "alter"} role ${APPLIER} login superuser password null;
+    alter role ${APPLIER} set default_transaction_read_only = off;
+    alter role ${APPLIER} set lock_timeout = 0;
+    set role ${APPLIER}`);
+}
+
+/** How many tables lack rows that are older than the subscription. */
+export async function stillCopied(client: Client): Promise<number> {
+  return Number(await one(client, "select count(*) from pg_catalog.pg_subscription_rel where srsubstate <> 'r'"));
+}
+
+/** How often its workers have failed. */
+export async function errorsOf(client: Client, database: Moving): Promise<number> {
+  const sql =
+    "select apply_error_count + sync_error_count from pg_catalog.pg_stat_subscription_stats where subname = $1";
+  return Number(await one(client, sql, [slotOf(database)]));
+}
+
+/** Slots and origins of first copies whose tables have gone meanwhile. Call it while no table of the database is copied. */
+export async function dropCopySlots(sessions: { readonly from: Client; readonly to: Client }, { name }: Moving) {
+  const system = await one(sessions.to, "select system_identifier from pg_catalog.pg_control_system()");
+  const dropped = await rowsOf(
+    sessions.from,
+    `select regexp_replace(slot_name, '_sync(_[0-9]+)_.*', E'\\\\1') as origin, pg_drop_replication_slot(slot_name)
+       from pg_catalog.pg_replication_slots where database = $1 and not active and slot_name ~ $2`,
+    [name, `^pg_[0-9]+_sync_[0-9]+_${system}$`],
+  );
+  await sessions.to.query(
+    "select pg_replication_origin_drop(roname) from pg_catalog.pg_replication_origin where roname = any($1)",
+    [dropped.map(({ origin }) => origin)],
+  );
 }
 
 /** Whether it is subscribed already. The password of the source is new then. */

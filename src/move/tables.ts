@@ -4,13 +4,17 @@ import type { Client } from "pg";
 import type { Side } from "./api.js";
 import type { Moving } from "./notes.js";
 import { MoveRefused } from "./refused.js";
-import { NOTES, one, rowsOf, within } from "./side.js";
+import { NOTES, one, type Row, rowsOf, within } from "./side.js";
 
 export const PUBLICATION = "quorate_move";
 /** A row that is committed last on one side, and then seen on the other one, proves that everything has arrived. */
 const MARKS = "quorate_move.mark";
+/** See shapes_told.ts. */
+export const SHAPES = "quorate_move.shapes";
+/** The event triggers that write there. */
+export const WATCHERS = { ddl_command_end: "quorate_move_changes", sql_drop: "quorate_move_drops" } as const;
 /** An application must not wait for long behind a lock that this one waits for. */
-const SHORT_LOCKS = "set lock_timeout = '3s'";
+const SHORT_LOCKS = "set local lock_timeout = '3s'";
 
 /** Extensions fill their own tables. Quorate's are of its cluster. */
 export const OWN_TABLES = `
@@ -63,40 +67,57 @@ export const NAMESAKES = `
    where n.nspname = 'quorate' and c.relkind in ('r', 'p') and pg_catalog.to_regclass('quorate.ruleset_history') is null
    order by 1`;
 
-/** Notes what it changes before it changes it. @param tables null: all. */
-export async function publish(
-  notes: Client,
-  client: Client,
-  { name: database }: Moving,
-  tables: readonly string[] | null = null,
-): Promise<void> {
-  const [namesake] = await rowsOf(client, NAMESAKES);
-  if (namesake !== undefined)
-    throw new MoveRefused(
-      `the schema of ${namesake.name} in ${database} has the name of Quorate's own, which does not move`,
-      "alter schema quorate rename to another name",
-    );
-  await client.query(SHORT_LOCKS);
+/** The owner of a schema could put its own code into the place of what a superuser runs. */
+export async function makeOwnSchema(client: Client): Promise<void> {
   await client.query("create schema if not exists quorate_move");
+  const stranger = await one(
+    client,
+    `select rolname from pg_catalog.pg_namespace join pg_catalog.pg_roles r on r.oid = nspowner
+      where nspname = 'quorate_move' and not rolsuper and rolname <> current_user`,
+  );
+  if (stranger !== null)
+    throw new MoveRefused(
+      `${client.database} has a schema quorate_move that belongs to ${stranger}`,
+      "move as that role, or alter schema quorate_move rename to another name",
+    );
   await client.query(`create table if not exists ${MARKS} (n bigint primary key)`);
-  for (const { name, before } of await rowsOf(client, WITHOUT_KEY)) {
-    const noted = "insert into quorate_move.identities values ($1, $2, $3) on conflict do nothing";
-    await notes.query(noted, [database, name, before]);
-    // Before the publication: else the application's updates fail.
-    await client.query(`alter table ${name} replica identity full`);
-  }
-  await setPublished(client, tables ?? (await publishedTables(client)));
-  await client.query("set lock_timeout = 0");
 }
 
-async function setPublished(client: Client, tables: readonly string[]): Promise<void> {
-  const all = [MARKS, ...tables].join(", ");
-  const there = await one(client, "select 1 from pg_catalog.pg_publication where pubname = $1", [PUBLICATION]);
-  await client.query(
-    there === null
-      ? `create publication ${PUBLICATION} for table ${all}`
-      : `alter publication ${PUBLICATION} set table ${all}`,
+/** Before a table is published: else the application's updates fail. It notes what it changes before it changes it. */
+export async function identifyRows(notes: Client, client: Client, { name: database }: Moving): Promise<void> {
+  for (const { name, before, oid } of await rowsOf(client, WITHOUT_KEY)) {
+    const noted = "insert into quorate_move.identities values ($1, $2, $3) on conflict do nothing";
+    await notes.query(noted, [database, oid, before]);
+    await client.query(`${SHORT_LOCKS}; alter table ${name} replica identity full`);
+  }
+}
+
+/** The tables whose replica identity the move has changed, by the names that they have now. */
+export async function identified(notes: Client, client: Client, { name }: Moving): Promise<readonly Row[]> {
+  const noted = await rowsOf(notes, "select relation, before from quorate_move.identities where database = $1", [name]);
+  return rowsOf(
+    client,
+    `select c.oid::pg_catalog.regclass::text as name, before
+       from pg_catalog.json_to_recordset($1) as noted(relation oid, before text)
+       join pg_catalog.pg_class c on c.oid = relation and c.relreplident = 'f'`,
+    [JSON.stringify(noted)],
   );
+}
+
+export async function publish(notes: Client, client: Client, database: Moving): Promise<void> {
+  // A table that is made in between has no replica identity yet.
+  const tables = await publishedTables(client);
+  await identifyRows(notes, client, database);
+  await setPublished(client, tables);
+}
+
+export async function setPublished(client: Client, tables: readonly string[]): Promise<void> {
+  // Shapes go one way only.
+  const tells = (await one(client, "select pg_catalog.to_regproc('quorate_move.tell')::text")) !== null;
+  const all = [MARKS, ...(tells ? [SHAPES] : []), ...tables].map((name) => `only ${name}`).join(", ");
+  const there = await one(client, "select 1 from pg_catalog.pg_publication where pubname = $1", [PUBLICATION]);
+  const command = there === null ? `create publication ${PUBLICATION} for` : `alter publication ${PUBLICATION} set`;
+  await client.query(`${SHORT_LOCKS}; ${command} table ${all}`);
 }
 
 /** Tables of an application that the other side does not get. */
@@ -107,18 +128,13 @@ export async function unpublished(client: Client): Promise<readonly string[]> {
 }
 
 /** Puts a database back as it was before the move. */
-export async function unpublish(notes: Client, client: Client, { name: database }: Moving): Promise<void> {
+export async function unpublish(notes: Client, client: Client, database: Moving): Promise<void> {
+  for (const name of Object.values(WATCHERS)) await client.query(`drop event trigger if exists ${name}`);
   await client.query(`drop publication if exists ${PUBLICATION}`);
-  const changed = await rowsOf(
-    notes,
-    "select relation, before from quorate_move.identities where database = $1 order by relation",
-    [database],
-  );
-  for (const { relation, before } of changed) {
-    const there = await one(client, "select pg_catalog.to_regclass($1)::text", [relation]);
-    const identity = before === "n" ? "nothing" : "default";
-    if (there !== null) await client.query(`alter table ${relation} replica identity ${identity}`);
-  }
+  for (const { name, before } of await identified(notes, client, database))
+    await client.query(
+      `${SHORT_LOCKS}; alter table ${name} replica identity ${before === "n" ? "nothing" : "default"}`,
+    );
   await client.query("drop schema if exists quorate_move cascade");
 }
 

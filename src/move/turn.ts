@@ -8,17 +8,19 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "pg";
 import { hangUp } from "../feed/sessions.js";
 import type { Side, TurnAsked, Turned } from "./api.js";
-import { analyze, carryLargeObjects, carrySequences, fillViews } from "./carry.js";
-import { traceOfChanges } from "./changed_definitions.js";
+import { analyze, carryIdentities, carryLargeObjects, carrySequences, fillViews } from "./carry.js";
 import { claim, dropUnusedSlots } from "./claim.js";
 import { closeSessions } from "./close_sessions.js";
 import { mustBeAll, mustBeComplete, mustHaveEnded } from "./complete.js";
+import { copyingOf } from "./definitions.js";
 import type { Knows } from "./door_rules.js";
+import { fingerprintsOf, noteFingerprints, traceOfChanges } from "./fingerprints.js";
 import { holdClients, letClients } from "./hold_clients.js";
 import { howToFinish, leaderNow, NO_LEADER, noteLeader, whyRowsMayMiss } from "./leaders.js";
 import { type Pair, passMarks, untilClose } from "./marks.js";
 import { inTransaction, type Moving, type Note, noteIn, readNote, step } from "./notes.js";
 import { MoveRefused } from "./refused.js";
+import { bringRoles, bringSettings } from "./roles.js";
 import { enter, letsUsIn, messageOf, NOTES, one, within } from "./side.js";
 import { dropSlot, follows, makeSlot, sourceOf, subscribe, unsubscribe } from "./subscription.js";
 import { publish } from "./tables.js";
@@ -98,6 +100,8 @@ async function prepare(asked: TurnAsked, { door, databases }: Note, toTurn: numb
   const open = async (side: Side, database: string) => {
     const client = await enter(side, database);
     sessions.push(client);
+    // Event triggers of an application would write rows that the side which serves does not have.
+    if (side === to) await client.query("set session_replication_role = replica");
     if (side === from) own.push((await one(client, "select pg_catalog.pg_backend_pid()::text")) ?? "");
     return client;
   };
@@ -114,10 +118,13 @@ async function prepare(asked: TurnAsked, { door, databases }: Note, toTurn: numb
     const [left, right] = [(await noteIn(notes.from))?.door, (await noteIn(notes.to))?.door];
     if (left?.state !== "open" || left.turn !== door.turn || right?.state !== "follows" || right.turn !== toTurn)
       throw new MoveRefused(ANOTHER, "see quorate move status");
+    for (const pair of pairs) await mustBeComplete(notes.from, pair, asked);
+    await untilClose(pairs, asked);
+    // A shape that was still on its way may have cost a table.
+    for (const pair of pairs) await mustBeComplete(notes.from, pair, asked);
     for (const { database, from: source, to: target } of pairs) {
-      await mustBeComplete(notes.from, database, source, target, from);
       say(`${database.name}: fills views and statistics`);
-      await fillViews(target);
+      await fillViews(source, target);
       await analyze(target);
       await publish(notes.to, target, database);
       say(`${database.name}: prepares the way back, once transactions of ${to.name} have ended`);
@@ -126,6 +133,7 @@ async function prepare(asked: TurnAsked, { door, databases }: Note, toTurn: numb
       await carrySequences(source, target);
       await carryLargeObjects(source, target);
     }
+    if (to.name === "the new side") await prepareNewSide(asked, notes, pairs);
     await untilClose(pairs, asked);
     const attempt = randomUUID();
     const { deadlineMs, force } = asked;
@@ -139,6 +147,18 @@ async function prepare(asked: TurnAsked, { door, databases }: Note, toTurn: numb
     for (const client of sessions) hangUp(client);
     await dropSlots(to, toTurn, databases);
     throw error;
+  }
+}
+
+/** Passwords and grants change without a trace in any database, so they are brought as late as possible. */
+async function prepareNewSide(asked: TurnAsked, notes: Work["notes"], pairs: readonly Pair[]): Promise<void> {
+  asked.say("brings roles and settings that have changed");
+  const copying = await copyingOf(asked, notes);
+  await bringRoles(copying, notes.to);
+  for (const pair of pairs) {
+    await bringSettings(copying, notes.to, pair.database);
+    await carryIdentities(notes, pair);
+    await noteFingerprints(notes.to, pair.database, await fingerprintsOf(pair.to));
   }
 }
 
@@ -208,7 +228,8 @@ const SERVES_SINCE = `
   on conflict (one) do update set since = excluded.since`;
 
 /** Everything that is committed on the side that is shut gets to the other one, and to its quorum. */
-async function bringLast({ from: side, pairs, notes, own }: Work, untilMs: number): Promise<void> {
+async function bringLast(work: Work, untilMs: number): Promise<void> {
+  const { from: side, pairs, notes, own } = work;
   const databases = pairs.map(({ database }) => database);
   const names = databases.map(({ name }) => name);
   await closeSessions(notes.from, names, own, untilMs);
@@ -216,15 +237,14 @@ async function bringLast({ from: side, pairs, notes, own }: Work, untilMs: numbe
   const [late] = await Promise.all([
     passMarks(pairs, untilMs),
     mustBeAll(side, databases),
-    ...pairs.map(async ({ database, from, to, trace }) => {
-      await mustHaveEnded(database, from);
-      if ((await traceOfChanges(from)) !== trace) await mustBeComplete(notes.from, database, from, to, side);
-    }),
+    ...pairs.map(({ database, from }) => mustHaveEnded(database, from)),
   ]);
   if (late.length > 0)
     throw new MoveRefused(`the last changes of ${late.join(", ")} did not arrive in time`, "repeat the command");
   await Promise.all(
-    pairs.map(async ({ from, to }) => {
+    pairs.map(async (pair) => {
+      const { from, to, trace } = pair;
+      if ((await traceOfChanges(from)) !== trace) await mustBeComplete(notes.from, pair, work);
       await carrySequences(from, to);
       await carryLargeObjects(from, to);
     }),
@@ -318,6 +338,6 @@ async function subscribeAll(from: Side, to: Side, databases: readonly Moving[]):
       // One that runs is of an earlier command for the same turn. A new one would bring its last rows twice.
       if (await follows(client, database, source)) return;
       await unsubscribe(client, database);
-      await subscribe(client, database, { source, after });
+      await subscribe(client, database, { side: from, source, after });
     });
 }

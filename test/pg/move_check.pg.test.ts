@@ -1,91 +1,275 @@
-import { chmod } from "node:fs/promises";
-import { expect, test } from "vitest";
-import { check } from "../../src/move/check.js";
-import { tempDir } from "../temp_dir.js";
-import { OldSide } from "./cluster/old_side.js";
+import { describe, expect, test } from "vitest";
+import { HEAL_MS } from "./cluster/cluster.js";
+import { HAS_DUMP } from "./cluster/moving.js";
+import type { OldSide } from "./cluster/old_side.js";
+import { TwoSides } from "./cluster/two_sides.js";
+import { waitFor } from "./cluster/waiting.js";
 
-/** Each makes something that stops a move or does not come along, and the words that `quorate move check` has for it. */
-const SCHEMAS: readonly (readonly [kind: "stop" | "note", sql: string, words: RegExp])[] = [
-  [
-    "stop",
-    `create table watched (n int primary key);
-     create function look() returns trigger language plpgsql as 'begin return null; end';
-     create trigger w after insert on watched for each row execute function look();
-     alter table watched enable always trigger w`,
-    /trigger w on public\.watched fires for replicated rows too/,
-  ],
-  ["stop", "create table papers (what json)", /public\.papers has no primary key, and its column what is of type json/],
-  [
-    "stop",
-    `create function low(text) returns text immutable language sql as 'select lower($1)';
-     create function lower2(text) returns text immutable language plpgsql as 'begin return low($1); end';
-     create table words (w text primary key); create index on words (lower2(w))`,
-    /uses the function public\.lower2\(text\), which may find others by the search path/,
-  ],
-  [
-    "stop",
-    "create schema quorate; create table quorate.mine (n int primary key)",
-    /quorate\.mine is in a schema that has the name of Quorate's own/,
-  ],
-  ["note", "create table keyless (n int)", /public\.keyless .* has no primary key: each update/],
-  ["note", "create unlogged table cache (n int primary key)", /unlogged table public\.cache arrives empty/],
-  [
-    "note",
-    "create role writer; alter role writer set default_transaction_read_only = off",
-    /writer has the role setting/,
-  ],
-  [
-    "note",
-    "select pg_create_logical_replication_slot('debezium', 'pgoutput')",
-    /consumer of the slot debezium begins anew/,
-  ],
-];
+type Act = (sides: TwoSides) => Promise<unknown>;
 
-test("each sentence of quorate move check has a schema that it names, and a healthy one has none", async () => {
-  const folder = await tempDir();
-  await chmod(folder, 0o755);
-  const side = await OldSide.start(folder);
-  await side.ask("create database shop");
-  await side.ask("create table orders (id int primary key)", "shop");
-  const from = { name: "the old side", uri: side.uri, logins: null } as const;
-  const found = () => check({ from, to: null, binDirs: [], say: () => undefined });
-  expect(await found()).toMatchObject({ databases: ["shop"], findings: [] });
-  for (const [, sql] of SCHEMAS) await side.ask(sql, "shop");
-  const { findings } = await found();
-  for (const [kind, , words] of SCHEMAS)
-    expect(findings).toContainEqual(expect.objectContaining({ kind, what: expect.stringMatching(words) }));
-  expect(findings.every(({ next }) => next !== "")).toBe(true);
-});
+interface Sentence {
+  readonly kind: "stop" | "note";
+  readonly words: RegExp;
+  readonly role?: "boss";
+  /** What causes it. */
+  readonly cause: Act;
+  /** What happens to one who moves all the same. */
+  readonly harm: Act;
+}
 
-test("a Postgres that does not log for logical replication is named with the remedy", async () => {
-  const folder = await tempDir();
-  await chmod(folder, 0o755);
-  const side = await OldSide.start(folder);
-  await side.ask("alter system set wal_level = replica");
+const asSuperuser =
+  (...statements: readonly string[]): Act =>
+  async ({ old }) => {
+    for (const sql of statements) await old.ask(sql, "shop");
+  };
+
+async function restartWith(side: OldSide, setting: string): Promise<void> {
+  await side.ask(`alter system set ${setting}`);
   await side.kill();
   await side.run();
-  await side.ask("create database shop");
-  const from = { name: "the old side", uri: side.uri, logins: null } as const;
-  const { findings } = await check({ from, to: null, binDirs: [], say: () => undefined });
-  expect(findings).toContainEqual({
-    kind: "stop",
-    database: null,
-    what: "wal_level of the old side is replica",
-    next: "set it to logical, and restart Postgres",
-  });
-});
+}
 
-test("a role that may not replicate is named, and one that is no superuser hears what that costs", async () => {
-  const folder = await tempDir();
-  await chmod(folder, 0o755);
-  const side = await OldSide.start(folder);
-  await side.ask("create role boss login");
-  await side.ask("create database shop owner boss");
-  const from = { name: "the old side", uri: side.uri.replace("postgres@", "boss@"), logins: null } as const;
-  const found = async () => (await check({ from, to: null, binDirs: [], say: () => undefined })).findings;
-  const noSuperuser = expect.objectContaining({ kind: "note", what: expect.stringContaining("there is no way back") });
-  const noReplication = expect.objectContaining({ kind: "stop", what: expect.stringContaining("may not replicate: ") });
-  expect(await found()).toEqual(expect.arrayContaining([noReplication, noSuperuser]));
-  await side.ask("alter role boss replication");
-  expect(await found()).toEqual(expect.not.arrayContaining([noReplication]));
+const fails = (side: OldSide) =>
+  waitFor("a worker to fail", HEAL_MS, async () => {
+    const errors = await side.ask("select sum(apply_error_count + sync_error_count) from pg_stat_subscription_stats");
+    return Number(errors) > 0;
+  });
+const startFails =
+  (words: RegExp): Act =>
+  (sides) =>
+    expect(sides.start()).rejects.toThrow(words);
+const switchFails =
+  (words: RegExp): Act =>
+  async (sides) => {
+    await sides.follow();
+    await expect(sides.switch()).rejects.toThrow(words);
+  };
+const staysBehind =
+  (rows: string): Act =>
+  async (sides) => {
+    await sides.follow();
+    await sides.switch();
+    const count = (side: OldSide) => side.ask(`select count(*) from ${rows}`, "shop");
+    expect([await count(sides.old), await count(sides.fresh)]).toEqual(["1", "0"]);
+  };
+
+/** A subscription without Quorate, into the database `postgres` of the new side. */
+async function subscribeByHand({ from, fresh }: TwoSides, definitions: string): Promise<void> {
+  await fresh.ask(definitions);
+  await fresh.ask(`create subscription own connection '${from.uri}shop' publication own`);
+  const copied = async () => (await fresh.ask("select bool_and(srsubstate = 'r') from pg_subscription_rel")) === "true";
+  await waitFor("the copy", HEAL_MS, copied);
+}
+
+const ORDERS = "create table orders (id int primary key)";
+const PUBLISHED = "create publication own for table orders";
+const DOUBLES = `
+  create function doubled() returns trigger language plpgsql as 'begin new.id := new.id * 2; return new; end';
+  create trigger w before insert on orders for each row execute function doubled();
+  alter table orders enable always trigger w`;
+
+const SENTENCES: readonly Sentence[] = [
+  {
+    kind: "stop",
+    words: /trigger w on public\.orders fires for replicated rows too/,
+    cause: asSuperuser(DOUBLES, PUBLISHED),
+    harm: async (sides) => {
+      await startFails(/fires for replicated rows/)(sides);
+      await subscribeByHand(sides, `${ORDERS}; ${DOUBLES}`);
+      expect(await sides.fresh.ask("select id from orders")).toBe("2");
+    },
+  },
+  {
+    kind: "stop",
+    words: /row security hides rows of public\.orders/,
+    role: "boss",
+    cause: asSuperuser("alter table orders enable row level security, force row level security", PUBLISHED),
+    harm: async (sides) => {
+      await startFails(/row security hides/)(sides);
+      await subscribeByHand(sides, ORDERS);
+      expect(await sides.fresh.ask("select count(*) from orders")).toBe("0");
+    },
+  },
+  {
+    kind: "stop",
+    words: /the publication own is for all tables/,
+    cause: asSuperuser("create publication own for all tables"),
+    harm: async (sides) => {
+      await subscribeByHand(sides, ORDERS);
+      await sides.start();
+      await fails(sides.fresh);
+    },
+  },
+  {
+    kind: "stop",
+    words: /public\.papers has no primary key, and its column what is of type json/,
+    cause: asSuperuser("create table papers as select '1'::json as what"),
+    harm: async (sides) => {
+      await sides.follow();
+      await sides.run("delete from papers");
+      await fails(sides.fresh);
+    },
+  },
+  {
+    kind: "stop",
+    words: /uses the function public\.twice\(integer\), which may find others by the search path/,
+    cause: asSuperuser(`
+      create function plus(int, int) returns int immutable language sql as 'select $1 + $2';
+      create function twice(int) returns int immutable language plpgsql as 'begin return plus($1, $1); end';
+      alter table orders add check (twice(id) > 0)`),
+    harm: (sides) => sides.start().then(() => fails(sides.fresh)),
+  },
+  {
+    kind: "stop",
+    words: /quorate\.mine is in a schema that has the name of Quorate's own/,
+    cause: asSuperuser("create schema quorate; create table quorate.mine (n int primary key)"),
+    harm: startFails(/name of Quorate's own/),
+  },
+  {
+    kind: "stop",
+    words: /this role may not move what belongs to postgres/,
+    role: "boss",
+    cause: asSuperuser("alter table orders owner to postgres"),
+    harm: startFails(/permission denied|must be owner/),
+  },
+  {
+    kind: "stop",
+    words: /this role may not replicate/,
+    role: "boss",
+    cause: asSuperuser("alter role boss noreplication"),
+    harm: startFails(/could not connect to the publisher/),
+  },
+  {
+    kind: "stop",
+    words: /1 prepared transactions are open/,
+    cause: (sides) =>
+      sides.follow().then(() => sides.run("begin; insert into orders values (2); prepare transaction 'p'")),
+    harm: switchFails(/prepared transactions/),
+  },
+  {
+    kind: "stop",
+    words: /large objects of 101 MB are copied while writes wait/,
+    cause: asSuperuser("select lo_from_bytea(7000, convert_to(repeat('x', 101 * 1024 * 1024), 'UTF8'))"),
+    harm: async (sides) => {
+      await sides.follow();
+      expect(await sides.fresh.ask("select count(*) from pg_largeobject_metadata", "shop")).toBe("0");
+    },
+  },
+  {
+    kind: "stop",
+    words: /the subscription own brings rows into this database/,
+    cause: asSuperuser("create subscription own connection 'dbname=other' publication own with (connect = false)"),
+    harm: staysBehind("pg_subscription where subname = 'own'"),
+  },
+  {
+    kind: "stop",
+    words: /wal_level of the old side is replica/,
+    cause: ({ old }) => restartWith(old, "wal_level = replica"),
+    harm: startFails(/wal_level/),
+  },
+  {
+    kind: "stop",
+    words: /1 replication slots of the old side are free/,
+    cause: ({ old }) => restartWith(old, "max_replication_slots = 1"),
+    harm: startFails(/do not arrive/),
+  },
+  {
+    kind: "stop",
+    words: /wal_level of the new side is replica/,
+    cause: ({ fresh }) => restartWith(fresh, "wal_level = replica"),
+    harm: switchFails(/wal_level/),
+  },
+  {
+    kind: "stop",
+    words: /max_logical_replication_workers of the new side is 1/,
+    cause: ({ fresh }) => restartWith(fresh, "max_logical_replication_workers = 1"),
+    harm: startFails(/do not arrive/),
+  },
+  {
+    kind: "stop",
+    words: /the new side refuses a definition: .*"fast"/,
+    cause: asSuperuser(
+      "alter database shop set allow_in_place_tablespaces = on",
+      "create tablespace fast location ''",
+      "alter table orders set tablespace fast",
+    ),
+    harm: startFails(/refuses definitions of shop/),
+  },
+  {
+    kind: "note",
+    words: /there is no way back/,
+    role: "boss",
+    cause: asSuperuser(),
+    harm: async (sides) => {
+      await sides.follow();
+      expect((await sides.switch()).noWayBack).toMatch(/gives no superuser/);
+    },
+  },
+  {
+    kind: "note",
+    words: /public\.keyless .* has no primary key: each update/,
+    cause: asSuperuser("create table keyless as select generate_series(1, 100) as n"),
+    harm: async (sides) => {
+      await sides.follow();
+      await sides.run("update keyless set n = -n");
+      await sides.switch();
+      const scans = () =>
+        sides.fresh.ask("select seq_scan >= 100 from pg_stat_user_tables where relname = 'keyless'", "shop");
+      await waitFor("a search of the table for each row", HEAL_MS, async () => (await scans()) === "true");
+    },
+  },
+  {
+    kind: "note",
+    words: /guest has the role setting/,
+    cause: asSuperuser("alter role guest set default_transaction_read_only = off; grant all on orders to guest"),
+    harm: async (sides) => {
+      await sides.follow();
+      expect(await sides.fresh.ask("insert into orders values (7) returning id", "shop", "guest")).toBe("7");
+    },
+  },
+  ...(
+    [
+      [/unlogged table public\.cache arrives empty/, "create unlogged table cache as select 1", "cache"],
+      [/the publication own does not come along/, PUBLISHED, "pg_publication where pubname = 'own'"],
+      [
+        /this database does not come along/,
+        "create database model is_template true",
+        "pg_database where datname = 'model'",
+      ],
+      [
+        /consumer of the slot own begins anew/,
+        "select pg_create_logical_replication_slot('own', 'pgoutput')",
+        "pg_replication_slots where slot_name = 'own'",
+      ],
+      [
+        /public\.orders, a table of the extension pg_trgm/,
+        "create extension pg_trgm; alter extension pg_trgm add table orders",
+        "pg_class where relname = 'orders'",
+      ],
+    ] as const
+  ).map(([words, sql, rows]): Sentence => ({ kind: "note", words, cause: asSuperuser(sql), harm: staysBehind(rows) })),
+];
+
+async function shop(role?: "boss"): Promise<TwoSides> {
+  const sides = await TwoSides.begin(role);
+  await sides.run(`${ORDERS}; insert into orders values (1)`);
+  return sides;
+}
+
+describe.skipIf(!HAS_DUMP)("quorate move check", () => {
+  test("finds nothing in a healthy database, also while it moves", async () => {
+    const sides = await shop();
+    await sides.run("create policy own on orders to guest using (true)");
+    expect(await sides.check()).toMatchObject({ databases: ["shop"], findings: [] });
+    await sides.follow();
+    expect(await sides.check()).toMatchObject({ databases: ["shop"], findings: [] });
+  });
+
+  test.for(SENTENCES)("says $words, and is right", async ({ kind, words, role, cause, harm }) => {
+    const sides = await shop(role);
+    await cause(sides);
+    const said = { kind, what: expect.stringMatching(words), next: expect.stringMatching(/\w/) };
+    expect((await sides.check()).findings).toContainEqual(expect.objectContaining(said));
+    await harm(sides);
+  });
 });

@@ -37,6 +37,7 @@ const CLUSTERS = [
   "test/pg/commands",
   "test/pg/demo",
   "test/pg/feed",
+  ...(ALL ? ["test/pg/move_"] : []),
   "test/pg/package",
   "test/pg/testing",
 ];
@@ -63,7 +64,7 @@ const TAKES_LONG = [
 /** It moves from the distribution's version to that of the clusters, so the second one says more. */
 const MOVE = "test/pg/cluster_move.pg.test.ts";
 /** Of a second version: a crash of everything that can crash, a move to it, and the demo. */
-const CLUSTERS_TELLING = ["test/pg/cluster_crash", MOVE, "test/pg/demo"];
+const CLUSTERS_TELLING = ["test/pg/cluster_crash", MOVE, "test/pg/move_definitions", "test/pg/demo"];
 
 const steps = new Steps();
 const excluded = ALL ? [] : TAKES_LONG.flatMap((file) => ["--exclude", file]);

@@ -42,6 +42,8 @@ PGPASSWORD or ~/.pgpass. docs/upgrade-postgres.md leads from one major version t
 Exit codes: 0 done, 1 failed, 3 no sidecar answered, 4 refused: the message says why, and nothing is half done.`;
 
 const WAIT_EVERY_MS = 1_000;
+/** Postgres tries a copy that fails again for ever, every 5 s. */
+const LASTING_ERRORS = 6;
 
 /** What main.ts hands in. */
 export interface MoveParts {
@@ -62,6 +64,8 @@ export interface MoveParts {
 
 interface MoveOptions extends CommonOptions {
   readonly anew?: boolean;
+  readonly convert?: boolean;
+  readonly leaveDefinitions?: boolean;
   readonly wait?: boolean;
   readonly deadline?: string;
   readonly force?: boolean;
@@ -107,11 +111,16 @@ export function registerMove(parts: MoveParts): RegisterCommand {
       );
     };
     add("check", "say what would stop the move, and what would not come along", runCheck);
-    add("start", "copy everything, and follow", runStart).option("--anew", "copy everything again");
+    add("start", "copy everything, and follow", runStart)
+      .option("--anew", "copy everything again")
+      .option("--convert", "give the databases the encoding and the locale of the new cluster");
     add("status", "show how far it is", runStatus).option("--wait", "until the new side is close behind");
     const turns = [
       add("switch", "let the new side take over", runTurn("switch")),
-      add("back", "let the old side take over again, with all that was written since", runTurn("back")),
+      add("back", "let the old side take over again, with all that was written since", runTurn("back")).option(
+        "--leave-definitions",
+        "although definitions have changed on the new side: they do not go back",
+      ),
     ];
     for (const turn of turns)
       turn
@@ -172,11 +181,13 @@ const runStart: Action = async (asked) => {
   const say = (line: string) => writeLines(context.stderr, line);
   const cluster = { config, tls: await requireMaterial(context, config, options.node) };
   const keepLeader = () => keepOthers(asked, cluster, to);
-  const anew = options.anew === true;
-  const started = await parts.start({ from, to, anew, binDirs: binDirsOf(config), keepLeader, say });
+  const [anew, convert] = [options.anew === true, options.convert === true];
+  const started = await parts.start({ from, to, anew, convert, binDirs: binDirsOf(config), keepLeader, say });
   if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_start/1", ok: true, ...started });
   else writeLines(context.stdout, doneText(started));
 };
+
+const errorsIn = (progress: Progress | null) => progress?.databases.reduce((sum, { errors }) => sum + errors, 0) ?? 0;
 
 const runStatus: Action = async (asked) => {
   const { context, parts, options } = asked;
@@ -186,13 +197,14 @@ const runStatus: Action = async (asked) => {
   for (;;) {
     const progress = await parts.progressOf(from, to);
     first ??= progress;
-    const waits = options.wait === true && progress?.phase === "copying" && progress.broken === null;
+    const fails = errorsIn(progress) - errorsIn(first) >= LASTING_ERRORS;
+    const waits = options.wait === true && progress?.phase === "copying" && progress.broken === null && !fails;
     if (waits) {
       writeLines(context.stderr, waitLine(progress, first, performance.now() - startedMs));
       await sleep(WAIT_EVERY_MS);
       continue;
     }
-    context.exitWith(progress === null || progress.broken !== null ? EXIT.failed : EXIT.done);
+    context.exitWith(progress === null || progress.broken !== null || fails ? EXIT.failed : EXIT.done);
     if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_status/1", move: progress });
     else writeLines(context.stdout, progressText(progress));
     return;
@@ -221,7 +233,8 @@ const runTurn =
     const { config, from, to } = await sidesOf(asked);
     const say = (line: string) => writeLines(context.stderr, line);
     const [leaves, enters] = what === "switch" ? [from, to] : [to, from];
-    const turned = await parts.turn({ from: leaves, to: enters, deadlineMs, force: options.force === true, say });
+    const wishes = { deadlineMs, force: options.force === true, leaveDefinitions: options.leaveDefinitions === true };
+    const turned = await parts.turn({ from: leaves, to: enters, binDirs: binDirsOf(config), say, ...wishes });
     const cluster = { config, tls: await requireMaterial(context, config, options.node) };
     await (what === "back" ? keepOthers(asked, cluster, to) : letOthers(asked, cluster, to));
     if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_turn/1", ok: true, ...turned });

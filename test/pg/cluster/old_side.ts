@@ -1,6 +1,6 @@
 /** The Postgres that a move leaves: one that was not made for Quorate. */
 import { execFile } from "node:child_process";
-import { mkdtemp, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
@@ -16,6 +16,7 @@ import { clusterBinaries } from "./binaries.js";
 
 const run = promisify(execFile);
 const CONNECT_MS = 15_000;
+const LOG_SHOWN = 2_000;
 const CONF = [
   "shared_buffers = '16MB'",
   "dynamic_shared_memory_type = mmap",
@@ -24,6 +25,12 @@ const CONF = [
   `listen_addresses = '${HOST}'`,
 ];
 
+interface Wishes {
+  readonly of?: Binaries;
+  /** Lines for postgresql.conf. */
+  readonly conf?: readonly string[];
+}
+
 export class OldSide {
   private constructor(
     readonly port: number,
@@ -31,22 +38,27 @@ export class OldSide {
     private readonly binaries: Binaries,
   ) {}
 
-  /** Of the distribution's version, which may be older than the cluster's. */
-  static async start(folder: string): Promise<OldSide> {
-    const binaries = await findBinaries({ sources: ["distribution"], user: testUser }).catch(clusterBinaries);
+  /** By default of the distribution's version, which may be older than the cluster's. */
+  static async start(folder: string, { of, conf = [] }: Wishes = {}): Promise<OldSide> {
+    const binaries = of ?? (await findBinaries({ sources: ["distribution"], user: testUser }).catch(clusterBinaries));
     const home = await mkdtemp(join(folder, "old-"));
     await giveTo(testUser, home);
     const [port = 0] = await freePorts(1);
     const dataDir = join(home, "pgdata");
     await initdb({ binaries, user: testUser, dataDir, superuser: "postgres", sync: false });
     const more = [`port = ${port}`, `unix_socket_directories = '${home}'`, ""];
-    await writeFile(join(dataDir, "postgresql.conf"), [...CONF, ...more].join("\n"));
+    await writeFile(join(dataDir, "postgresql.conf"), [...CONF, ...conf, ...more].join("\n"));
     await writeFile(
       join(dataDir, "pg_hba.conf"),
       `host all all ${HOST}/32 trust\nhost replication all ${HOST}/32 trust\n`,
     );
     const side = new OldSide(port, dataDir, binaries);
-    onTestFinished(() => side.kill());
+    onTestFinished(async ({ task }) => {
+      await side.kill();
+      // Only there do workers of a subscription say why they fail.
+      if (task.result?.state === "fail")
+        process.stderr.write((await readFile(join(dataDir, "log"), "utf8")).slice(-LOG_SHOWN));
+    });
     await side.run();
     return side;
   }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isThere, rolesToBring } from "../../src/move/definitions.js";
+import { rolesToBring, statementsOf } from "../../src/move/roles.js";
 
 test("roles of users come along, also those whose names begin like Quorate's", () => {
   const users = [
@@ -22,7 +22,8 @@ test("the superuser keeps its password, also if its name has to be quoted", () =
   expect(rolesToBring(lines.join("\n"), "Admin")).toBe("CREATE ROLE shop;");
 });
 
-test("a view that loses a column is refused, and does not count as done", () => {
-  expect(isThere({ code: "42P16", text: "cannot drop columns from view" })).toBe(false);
-  expect(isThere({ code: "42P16", text: 'multiple primary keys for table "orders" are not allowed' })).toBe(true);
+test("lines within a value are no statements", () => {
+  const setting = "ALTER ROLE shop SET \"a.b\" TO 'it''s;\nCREATE ROLE x;\n-- ';";
+  const script = `-- User Config "o'brien"\n\\restrict KEY\n${setting}\n\nCREATE ROLE "a;b";\n`;
+  expect(statementsOf(script)).toEqual([setting, 'CREATE ROLE "a;b";']);
 });

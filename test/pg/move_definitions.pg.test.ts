@@ -1,0 +1,177 @@
+import { describe, expect, test } from "vitest";
+import { connect, hangUp } from "../../src/demo/client.js";
+import { HOST } from "../../src/demo/plan.js";
+import { finish } from "../../src/move/finish.js";
+import { HEAL_MS } from "./cluster/cluster.js";
+import { BEGINNING, MIGRATIONS, type Migration, NEED_A_TRIGGER } from "./cluster/migrations.js";
+import { HAS_DUMP } from "./cluster/moving.js";
+import { TwoSides } from "./cluster/two_sides.js";
+import { waitFor } from "./cluster/waiting.js";
+
+type Migrations = readonly (readonly [schema: string, Migration])[];
+
+const ALL: Migrations = Object.entries({ ...MIGRATIONS, ...NEED_A_TRIGGER });
+
+async function prepare(sides: TwoSides, migrations: Migrations): Promise<void> {
+  await sides.run("create table last (n int primary key)");
+  for (const [schema, { before = "" }] of migrations)
+    await sides.run(`create schema ${schema}; set search_path = ${schema}; ${BEGINNING}; ${before}`);
+}
+
+async function migrate(sides: TwoSides, migrations: Migrations): Promise<void> {
+  for (const [schema, { steps }] of migrations)
+    await sides.run(...steps.map((sql) => `set search_path = ${schema}; ${sql}`));
+  await sides.run("insert into last values (1)");
+}
+
+/** The new side is as a dump and a restore would have made it, and nothing of the move is left. */
+async function endsEqual(sides: TwoSides): Promise<void> {
+  await sides.switch();
+  // A superuser of the service clears the old side, which has to be compared.
+  await finish(sides.to, { ...sides.from, uri: sides.old.uri });
+  expect(await sides.rowsOf(sides.fresh)).toEqual(await sides.rowsOf(sides.old));
+  const definitions = sides.definitionsOf(sides.fresh);
+  const unnamed = (script: string) => script.replaceAll(/CONSTRAINT \S+ NOT NULL/g, "NOT NULL");
+  expect(unnamed(definitions)).toBe(unnamed(await sides.restoredDefinitions()));
+  expect(definitions).not.toMatch(/quorate|REPLICA IDENTITY/);
+  for (const side of [sides.old, sides.fresh])
+    expect(await side.ask("select count(*) from pg_replication_slots")).toBe("0");
+}
+
+describe.skipIf(!HAS_DUMP)("definitions that change during a move", () => {
+  test("never stop the rows, and cost a second copy only of tables whose rows they change", async () => {
+    const sides = await TwoSides.begin();
+    await prepare(sides, ALL);
+    await sides.follow();
+    const copies = async (name: (keeps: string) => string) => {
+      const oids: string[] = [];
+      for (const [schema, { keeps }] of ALL)
+        if (keeps !== undefined)
+          oids.push(
+            `${schema} ${await sides.fresh.ask(`set search_path = ${schema}; select '${name(keeps)}'::regclass::oid`, "shop")}`,
+          );
+      return oids;
+    };
+    const before = await copies(() => "t");
+    await migrate(sides, ALL);
+    const errors = () => sides.fresh.ask("select apply_error_count from pg_stat_subscription_stats");
+    const hasLast = async () => (await sides.fresh.ask("select n from last", "shop")) === "1";
+    await waitFor("the last row, or an error", HEAL_MS, async () => (await hasLast()) || (await errors()) !== "0");
+    expect(await errors()).toBe("0");
+    await expect(sides.switch()).rejects.toThrow(/next: quorate move start brings/);
+    await sides.follow();
+    expect(await copies((keeps) => keeps)).toEqual(before);
+    await endsEqual(sides);
+  });
+
+  test("arrive also if they change during the first copy, and a start dies halfway", async () => {
+    const sides = await TwoSides.begin();
+    await prepare(sides, ALL);
+    await sides.start();
+    await migrate(sides, ALL);
+    const say = (line: string) => {
+      if (line.includes("makes table t in")) throw new Error("dies");
+    };
+    await expect(sides.start({ say })).rejects.toThrow("dies");
+    await expect(sides.switch()).rejects.toThrow(/next: quorate move start brings/);
+    await sides.follow();
+    await endsEqual(sides);
+  });
+
+  test("arrive from a service that allows no event trigger", async () => {
+    const sides = await TwoSides.begin("boss");
+    await prepare(sides, Object.entries(MIGRATIONS));
+    await sides.follow();
+    await migrate(sides, Object.entries(MIGRATIONS));
+    await sides.follow();
+    await endsEqual(sides);
+  });
+
+  test("that stop the rows for good are answered by a refusal, and by a new copy", async () => {
+    const sides = await TwoSides.begin("boss");
+    await sides.run(BEGINNING);
+    await sides.follow();
+    await sides.run("alter table t add c int", "update t set c = 1", "alter table t drop c");
+    await expect(sides.start()).rejects.toThrow(/do not arrive.*--anew/);
+    await sides.follow({ anew: true });
+    await endsEqual(sides);
+  });
+
+  test("cost no table that the new side alone has", async () => {
+    const sides = await TwoSides.begin();
+    await sides.run(BEGINNING);
+    await sides.follow();
+    await sides.fresh.ask(
+      "begin read write; create schema mine; create table mine.notes as select 1 as n; commit",
+      "shop",
+    );
+    await sides.run("create index on t (a)");
+    await expect(sides.start()).rejects.toThrow(/the new side has rows in mine\.notes/);
+    expect(await sides.fresh.ask("select n from mine.notes", "shop")).toBe("1");
+  });
+
+  test("on the new side are left behind only on purpose; temporary tables and upkeep are none", async () => {
+    const sides = await TwoSides.begin();
+    await sides.run(BEGINNING);
+    await sides.follow();
+    const client = await connect({ host: HOST, port: sides.old.port, database: "shop", user: "guest" });
+    await client.query("create temp table scratch (id serial primary key, n text check (n <> ''))");
+    await sides.run("vacuum full analyze t", "reindex table t");
+    await sides.switch().finally(() => hangUp(client));
+    await sides.fresh.ask("create index on t (a); update t set a = 0", "shop");
+    await expect(sides.back()).rejects.toThrow(/index public\.t_a_idx.*--leave-definitions/);
+    await sides.back({ leaveDefinitions: true });
+    await sides.run("alter table t rename a to z", "update t set b = z");
+    await sides.follow();
+    await endsEqual(sides);
+  });
+});
+
+describe.skipIf(!HAS_DUMP)("a switch brings what Postgres does not replicate", () => {
+  test("restarted sequences, large objects, the rows of views, roles and settings", async () => {
+    const sides = await TwoSides.begin();
+    const { old, fresh } = sides;
+    await sides.run(
+      BEGINNING,
+      "create materialized view m as select sum(a) from t; create materialized view k as table m",
+      "select lo_from_bytea(7000, 'x'); grant select on large object 7000 to guest",
+      "create role leaver login; grant pg_monitor to guest; alter database shop set work_mem = '5MB'",
+    );
+    await sides.follow();
+    await sides.run(
+      "select setval('t_id_seq', 500, false)",
+      "drop role leaver; revoke pg_monitor from guest; alter role guest password 'new'",
+      "alter database shop reset work_mem; alter database shop set search_path = app, public",
+    );
+    await sides.switch();
+    for (const sql of [
+      "select string_agg(concat(rolname, rolpassword), ' ') from pg_authid where rolname in ('guest', 'leaver')",
+      "select concat(pg_has_role('guest', 'pg_monitor', 'member'), current_setting('work_mem'), current_setting('search_path'))",
+    ])
+      expect(await fresh.ask(sql, "shop")).toBe(await old.ask(sql, "shop"));
+    expect(await fresh.ask("select lo_get(7000)", "shop", "guest")).toBe("x");
+    expect(await fresh.ask("select lo_unlink(7000); insert into t (a) values (10) returning id", "shop")).toBe("500");
+    await sides.back();
+    expect(await old.ask("select sum || ' ' || (select count(*) from pg_largeobject_metadata) from k", "shop")).toBe(
+      "14 0",
+    );
+  });
+
+  test.for([
+    [false, "LATIN1"],
+    [true, "UTF8"],
+  ] as const)("the letters of a database in LATIN1; converted: %s", async ([convert, encoding]) => {
+    const sides = await TwoSides.begin(
+      "postgres",
+      "template template0 encoding 'LATIN1' locale_provider libc locale 'C'",
+    );
+    await sides.run("create table größen (name text primary key default 'café'); insert into größen values ('süß')");
+    await sides.follow({ convert });
+    await sides.switch();
+    await sides.fresh.ask("insert into größen default values", "shop");
+    await sides.back();
+    expect(await sides.fresh.ask("show server_encoding", "shop")).toBe(encoding);
+    for (const side of [sides.old, sides.fresh])
+      expect(await side.ask("select string_agg(name, ' ' order by name) from größen", "shop")).toBe("café süß");
+  });
+});
