@@ -21,6 +21,7 @@ services:
     <<: *node
     environment: { QUORATE_NODE: n2 }
     volumes: ["./deploy/docker/quorate.yaml:/etc/quorate/quorate.yaml:ro", "tls-n2:/etc/quorate/tls:ro", "n2:/var/lib/quorate"]
+  # To make it a witness, which has no copy of the data, take the commented line in deploy/docker/quorate.yaml before the first start.
   n3:
     <<: *node
     environment: { QUORATE_NODE: n3 }

@@ -4,6 +4,7 @@
  */
 import { clusterState, follows, hasPostgres } from "../core/status/cluster_state.js";
 import { type Answer, best } from "./answers.js";
+import { copiesText } from "./copies.js";
 import type { ExplainJson } from "./insight_schemas.js";
 import { orderLines } from "./orders_shown.js";
 import { restartNext, settingLines, troubleLines } from "./pending_settings.js";
@@ -49,6 +50,7 @@ export function explain({ cluster, answers, start }: ExplainOptions): ExplainJso
   const writable = leader !== null && established && blocked === null;
   const paused = status.paused ? ["elections are paused: a leader that dies is not replaced"] : [];
   const orders = answers.flatMap((answer) => answer.status?.orders ?? []);
+  const copies = copiesText(status);
   const disagreements = otherLeaders(status, answers);
   return {
     ...common,
@@ -66,6 +68,7 @@ export function explain({ cluster, answers, start }: ExplainOptions): ExplainJso
       ...troubleLines(status, "trouble"),
       ...troubleLines(status, "warning"),
     ],
+    ...(copies === null ? {} : { copies }),
     missing: blocked?.missing ?? [],
     enough: blocked?.enough ?? [],
     next_step: blocked?.next_step ?? (status.paused ? RESUME : restartNext(status)),

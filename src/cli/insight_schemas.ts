@@ -84,6 +84,8 @@ export const explainShape = z.looseObject({
   /** Sets of missing nodes. If all nodes of any one set come back, writes go on. */
   enough: z.array(z.array(id)),
   next_step: z.string().nullable(),
+  /** Only with a witness: which nodes have the data, for people. */
+  copies: z.string().optional(),
   /** Sets of nodes that may fail next: writes go on without a pause, or after a failover. */
   may_die: z.looseObject({ without_pause: z.array(z.array(id)), with_failover: z.array(z.array(id)) }),
   nodes: z.array(

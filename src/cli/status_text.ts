@@ -3,6 +3,7 @@ import { readPolicy } from "../core/ruleset/read_policy.js";
 import { clusterState, hasPostgres, headline } from "../core/status/cluster_state.js";
 import { policyWritten } from "../core/status/configured.js";
 import type { Answer } from "./answers.js";
+import { copiesText } from "./copies.js";
 import { orderLines } from "./orders_shown.js";
 import type { Paint } from "./paint.js";
 import { restartNext, settingLines, troubleLines } from "./pending_settings.js";
@@ -60,6 +61,7 @@ function changeFields({ change, enforced }: StatusJson): (readonly [string, stri
 /** What stands above the table, except for the state. */
 export function factsOf(status: StatusJson): (readonly [string, string])[] {
   const { ruleset, leader, term, established, survives, uri } = status;
+  const copies = copiesText(status);
   const read = ruleset === null ? null : readPolicy(ruleset.policy);
   const policy = read?.ok ? policyWritten(read.policy) : ruleset === null ? "-" : JSON.stringify(ruleset.policy);
   return [
@@ -74,6 +76,7 @@ export function factsOf(status: StatusJson): (readonly [string, string])[] {
           : "nothing"
         : survives.map((s) => s.join(" and ")).join(", or "),
     ],
+    ...(copies === null ? [] : ([["copies of the data", copies]] as const)),
     ...changeFields(status),
     ...timelineFields(status),
     ...poolerFields(status),

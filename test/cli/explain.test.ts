@@ -115,6 +115,15 @@ describe("the explanation", () => {
     expect(explained(answersOf(joining)).nodes[2]?.says).toBe("observes term 3: its copy does not count; gets all WAL");
   });
 
+  test("with a witness: two copies of the data, and one until the clone of a lost node is done", () => {
+    const n3 = { role: "witness", wal_from: "0/1000000" } as const;
+    const copies = (n2 = {}) => explained(answersOf(statusOf({}, { n2, n3 }))).copies;
+    expect(copies()).toBe("2, on n1 and n2; on n3 the end of the WAL alone");
+    for (const n2 of [{ reachable: false }, { postgres: "cloning" }])
+      expect(copies(n2)).toMatch(/^only 1 that runs, on n1;/);
+    expect(explained(answersOf(statusOf())).copies).toBeUndefined();
+  });
+
   test("if no sidecar answers: what to start", () => {
     const told = explained(answersOf(statusOf(), []));
     expect(told).toMatchObject({ state: "unreachable", missing: ["n1", "n2", "n3"], next_step: "start n1" });

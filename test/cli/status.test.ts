@@ -74,6 +74,7 @@ describe("quorate status", () => {
       render(statusOf({}, { n3: { role, wal_from: "0/1000000" } }), [], paintFor({}, false));
     for (const role of ["witness", "observer", "none"] as const)
       expect(shown(role)).toMatch(new RegExp(`^n3 +${role} +- `, "m"));
+    expect(shown("witness")).toMatch(/^copies of the data +2, on n1 and n2; /m);
   });
 
   test("over TLS: warns of a certificate that expires soon, and ends if the command has none", async () => {

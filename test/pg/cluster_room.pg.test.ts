@@ -1,12 +1,14 @@
-import { mkdtemp, realpath, rm } from "node:fs/promises";
+import { mkdtemp, readFile, realpath, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { lastIsWitness } from "../../src/demo/plan.js";
 import { stateReserve } from "../../src/sidecar/reserves.js";
 import { openState } from "../../src/sidecar/state.js";
-import { TestCluster } from "./cluster/cluster.js";
+import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { loadOn, ownCluster } from "./cluster/scenarios.js";
 import { mayMountDisks, SmallDisk } from "./cluster/small_disk.js";
+import { waitFor } from "./cluster/waiting.js";
 
 const DISK_MB = 400;
 /** Less than two WAL segments, and enough to go on for a while. */
@@ -42,6 +44,46 @@ test.skipIf(!mayMountDisks())(
 
     disk.grow();
     await cluster.healed();
+    await load.settle();
+  },
+);
+
+test.skipIf(!mayMountDisks())(
+  "a witness whose disk is full, and that is killed then, has every row that it has acknowledged",
+  async (context) => {
+    const made = await TestCluster.create(3, {}, lastIsWitness);
+    const witness = "n3";
+    // With less than 1 GB of room it is not healthy.
+    const disk = new SmallDisk(made.node(witness).dataDir, 4 * DISK_MB);
+    const cluster = await ownCluster(context, made);
+    onTestFinished(async () => {
+      await cluster.killNode(witness);
+      disk.unmount();
+    });
+    cluster.startAll();
+    const { leader } = await cluster.healed();
+    const follower = cluster.others(leader).find((id) => id !== witness) ?? "";
+    const load = await loadOn(cluster);
+    await cluster.killNode(follower);
+    await load.goesOn();
+
+    disk.shrink(0);
+    // It has one segment in store.
+    for (let i = 0; i < 2; i++)
+      await cluster.askPostgres(leader, "select pg_switch_wal(), pg_create_restore_point('more')");
+    const log = () => readFile(join(cluster.home.logs, `${witness}.log`), "utf8");
+    await waitFor("the witness to run out of room", HEAL_MS, async () =>
+      /no WAL comes.*(space|full)/.test(await log()),
+    );
+    for (const id of [witness, leader]) await cluster.killNode(id);
+    await rm(cluster.node(leader).dataDir, { recursive: true });
+
+    for (const id of [witness, follower]) cluster.start(id);
+    await waitFor("a catch-up from the full witness", HEAL_MS, () => cluster.marks(follower, "caught_up").length > 0);
+    disk.grow();
+    expect(await cluster.untilLed([leader])).toBe(follower);
+    await load.goesOn();
+    cluster.start(leader);
     await load.settle();
   },
 );

@@ -112,6 +112,7 @@ export function renderExplanation(explanation: ExplainJson, paint: Paint): strin
   if (silent.length > 0)
     lines.push(`only if they are gone for good: quorate give-up ${silent.join(" ")} --dry-run says what would be lost`);
   if (writable) lines.push("", mayDie(explanation));
+  if (explanation.copies !== undefined) lines.push("", `copies of the data: ${explanation.copies}`);
   if (explanation.elected != null) lines.push("", electedText(explanation.elected));
   lines.push("", "what each node says:", indent(renderFields(nodes.map(({ id, says }) => [id, says]))));
   return lines.join("\n");
