@@ -62,6 +62,7 @@ export async function bringChanges(work: Bringing): Promise<void> {
     await mustArrive(work);
     await align(aligning, () => false);
   }
+  await noteFingerprints(notes.to, database, await fingerprintsOf(to));
   await noteFingerprints(notes.from, database, prints);
   // Those that the changes have caused are over.
   await to.query("select pg_stat_reset_subscription_stats(oid) from pg_subscription where subname = $1", [

@@ -88,7 +88,7 @@ export async function fillViews(from: Client, to: Client): Promise<void> {
       await to.query(`refresh materialized view ${name}`).catch((error: unknown) => {
         throw new MoveRefused(
           `the materialized view ${name} cannot be filled on the side that follows: ${messageOf(error)}`,
-          "mend its query there, and repeat the command",
+          "mend its query on the side that serves, or empty it there (refresh materialized view ... with no data)",
         );
       });
 }

@@ -6,7 +6,7 @@ import { changedIn } from "./fingerprints.js";
 import type { Pair } from "./marks.js";
 import type { Moving } from "./notes.js";
 import { MoveRefused } from "./refused.js";
-import { unaligned } from "./shapes_held.js";
+import { distrust, unaligned } from "./shapes_held.js";
 import { one, rowsOf } from "./side.js";
 import { slotOf, stillCopied } from "./subscription.js";
 import { movingDatabases, PUBLICATION, publishedTables, unpublished } from "./tables.js";
@@ -34,15 +34,20 @@ async function unsubscribed({ from, to }: Ends): Promise<readonly string[]> {
   return [...new Set([...(await unpublished(from)), ...lacking])];
 }
 
-/** All definitions in which the other side may differ. @param notes of the side that serves. */
-export async function leftBehind(notes: Client, ends: Ends, serves: Side): Promise<readonly string[]> {
+/** Of the side that serves, and of the other one. */
+type Notes = Pick<Pair, "from" | "to">;
+
+/** All definitions in which the two sides may differ. */
+export async function leftBehind(notes: Notes, ends: Ends, serves: Side): Promise<readonly string[]> {
   const tables = (await unsubscribed(ends)).map((name) => `table ${name}`);
-  const reshaped = serves.name === "the old side" ? await unaligned(ends.to) : [];
-  return [...new Set([...tables, ...reshaped, ...(await changedIn(notes, ends.from, ends.database))])];
+  const changed = [...tables, ...(await changedIn(notes.from, ends.from, ends.database))];
+  if (serves.name === "the old side")
+    changed.push(...(await unaligned(ends.to)), ...(await changedIn(notes.to, ends.to, ends.database)));
+  return [...new Set(changed)];
 }
 
 export async function mustBeComplete(
-  notes: Client,
+  notes: Notes,
   ends: Ends,
   { from: side, leaveDefinitions }: TurnAsked,
 ): Promise<void> {
@@ -63,12 +68,13 @@ export async function mustBeComplete(
       `on ${side.name}: grant select on all sequences in schema ... to that role`,
     );
   const isBack = side.name === "the new side";
-  const changed = isBack && leaveDefinitions ? [] : await leftBehind(notes, ends, side);
-  if (changed.length > 0)
+  const changed = await leftBehind(notes, ends, side);
+  if (isBack && leaveDefinitions) await distrust(from, changed);
+  else if (changed.length > 0)
     throw new MoveRefused(
-      `definitions of ${name} have changed on ${side.name}: ${changed.join(", ")}`,
+      `definitions of ${name} have changed: ${changed.join(", ")}`,
       isBack
-        ? "make the changes that you need on the old side too (as a superuser: set default_transaction_read_only = off), then quorate move back --leave-definitions"
+        ? "make the changes that you need on the old side too (as a superuser: set default_transaction_read_only = off), then quorate move back --leave-definitions, which gives up the others with what they hold"
         : "quorate move start brings the changes along",
     );
   const copying = await stillCopied(to);

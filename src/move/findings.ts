@@ -8,7 +8,7 @@ import { NAMESAKES, OWN_TABLES, PUBLICATION, WITHOUT_KEY } from "./tables.js";
 
 interface Question {
   readonly kind: Finding["kind"];
-  /** Rows would be wrong or missing without any error, so no move begins. */
+  /** Rows would be wrong or missing without any error, or applications would fail, so no move begins. */
   readonly spoils?: true;
   /** Columns `what` and `next`. */
   readonly sql: string;
@@ -19,6 +19,9 @@ const INCOMPARABLE = "json xml point box polygon lseg path line circle"
   .split(" ")
   .map((name) => `'${name}'`)
   .join(", ");
+const BY_ALL_COLUMNS = `
+  select name, oid from (${OWN_TABLES}) as t
+   where relreplident = 'f' and not exists (select from pg_catalog.pg_index where indrelid = t.oid and indisprimary)`;
 const LARGE_OBJECTS_MAX = 100 * 1024 ** 2;
 
 const QUESTIONS: readonly Question[] = [
@@ -46,6 +49,16 @@ const QUESTIONS: readonly Question[] = [
   },
   {
     kind: "stop",
+    spoils: true,
+    sql: `select pg_catalog.format('rows of %s are identified by the generated column %I: Postgres 18 refuses their updates during a move', name, attname) as what,
+                 'give the table a primary key without that column, and replica identity default' as next
+            from (${OWN_TABLES}) as t join pg_catalog.pg_attribute on attrelid = t.oid and attgenerated <> '' and not attisdropped
+           where relkind = 'r' and relpersistence = 'p' and not exists (
+             select from pg_catalog.pg_index where indrelid = t.oid and attnum <> all(indkey)
+                and (indisreplident or indisprimary and indimmediate and relreplident = 'd'))`,
+  },
+  {
+    kind: "stop",
     sql: `select pg_catalog.format('the publication %I is for all tables, so also for those of the move: a subscriber that lacks them stops', pubname) as what,
                  'publish tables or schemas by name; a consumer that takes any table may stay' as next
             from pg_catalog.pg_publication where puballtables`,
@@ -68,7 +81,8 @@ const QUESTIONS: readonly Question[] = [
     sql: `select pg_catalog.format('table %s has no primary key, and its column %I is of type %s, which cannot be compared: an update or delete would stop the move',
                    b.name, a.attname, pg_catalog.format_type(a.atttypid, null)) as what,
                  'give the table a primary key' as next
-            from (${WITHOUT_KEY}) as b join pg_catalog.pg_attribute a on a.attrelid = b.oid and a.attnum > 0 and not a.attisdropped
+            from (select name, oid from (${WITHOUT_KEY}) as b union ${BY_ALL_COLUMNS}) as b
+            join pg_catalog.pg_attribute a on a.attrelid = b.oid and a.attnum > 0 and not a.attisdropped
             join pg_catalog.pg_type y on y.oid = a.atttypid and y.typnamespace = 'pg_catalog'::pg_catalog.regnamespace
            where y.typname in (${INCOMPARABLE})`,
   },

@@ -58,6 +58,12 @@ const CONTENT: ReadonlyMap<string, string> = new Map([
 /** The schema `public` is the one object that comes with Postgres and that people change. */
 const PUBLIC = "'pg_namespace'::regclass, 2200::oid";
 
+/** Catalogs know roles by their oids, which stay when a role is renamed. It also has grants on what comes with Postgres. */
+const ROLES = `
+  select classid::regclass, objid, pg_get_userbyid(refobjid)::text from pg_catalog.pg_shdepend
+   where dbid = (select oid from pg_catalog.pg_database where datname = current_database()) and refclassid = 'pg_authid'::regclass
+     and classid::regclass::text !~ '^pg_(largeobject|publication|subscription)'`;
+
 /** By the kind and the name of each object. */
 export type Fingerprints = ReadonlyMap<string, string>;
 
@@ -70,8 +76,9 @@ export async function fingerprintsOf(client: Client): Promise<Fingerprints> {
     client,
     `select type || ' ' || identity as name, print
        from (select catalog, id, sum(hashtextextended(content collate "C", 0))::text as print
-               from (${parts.join(" union all ")}) as part(catalog, id, content)
-              where id >= 16384 or (catalog, id) = (${PUBLIC}) group by catalog, id) as object,
+               from (select * from (${parts.join(" union all ")}) as part(catalog, id, content)
+                      where id >= 16384 or (catalog, id) = (${PUBLIC}) union all ${ROLES}) as part
+              group by catalog, id) as object,
             pg_catalog.pg_identify_object(catalog, id, 0)
       where identity is not null
         and case type when 'schema' then name else coalesce(schema, '') end !~ '^(pg_temp|pg_toast|quorate$|quorate_move$)'`,

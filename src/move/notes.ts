@@ -130,6 +130,17 @@ export async function noteDatabase(client: Client, { name, oid }: Moving): Promi
   );
 }
 
+/** The side that opens gets the settings which the serving one has now. */
+export async function carryDoorSettings({ from, to }: { from: Client; to: Client }, database: Moving): Promise<void> {
+  await noteDatabase(from, database);
+  const [noted] = await rowsOf(from, "select * from quorate_move.databases where name = $1", [database.name]);
+  await to.query("update quorate_move.databases set connection_limit = $2, read_only = $3 where name = $1", [
+    database.name,
+    noted?.connection_limit,
+    noted?.read_only,
+  ]);
+}
+
 /** Takes a step, and sets the databases accordingly. False: it does not fit any more, and nothing was changed. */
 export async function step(client: Client, name: StepName, { turn, attempt }: Knows): Promise<boolean> {
   return inTransaction(client, async () => {

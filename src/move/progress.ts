@@ -79,15 +79,10 @@ async function databaseProgress(source: Side, target: Side, database: Moving): P
     copying: await rowsOf(client, COPYING),
     errors: await errorsOf(client, database),
   }));
-  const here = await within(source, database.name, async (client) => ({
-    sizes: await rowsOf(client, SIZES),
-    fresh: await within(source, NOTES, (notes) =>
-      within(target, database.name, (to) => leftBehind(notes, { database, from: client, to }, source)),
-    ),
-  }));
+  const sizes = await within(source, database.name, (client) => rowsOf(client, SIZES));
   const place = await within(source, NOTES, (client) => placeOf(client, name));
   const ready = there.relations.filter(({ state }) => state === "r").map((row) => row.name ?? null);
-  const sizeOf = new Map(here.sizes.map((row) => [row.name ?? null, Number(row.bytes)]));
+  const sizeOf = new Map(sizes.map((row) => [row.name ?? null, Number(row.bytes)]));
   const published = there.relations.map((row) => row.name ?? null);
   const partly = there.copying.reduce(
     (sum, row) => sum + Math.min(Number(row.bytes), sizeOf.get(row.name ?? null) ?? 0),
@@ -100,9 +95,15 @@ async function databaseProgress(source: Side, target: Side, database: Moving): P
     bytes: total(published, sizeOf),
     bytes_copied: total(ready, sizeOf) + partly,
     errors: there.errors,
-    changed: here.fresh,
+    changed: await changed(source, target, database),
     ...place,
   };
+}
+
+function changed(source: Side, target: Side, database: Moving): Promise<readonly string[]> {
+  const inBoth = <T>(name: string, use: (sessions: { from: Client; to: Client }) => Promise<T>) =>
+    within(source, name, (from) => within(target, name, (to) => use({ from, to })));
+  return inBoth(NOTES, (notes) => inBoth(database.name, (ends) => leftBehind(notes, { database, ...ends }, source)));
 }
 
 async function placeOf(client: Client, name: string) {

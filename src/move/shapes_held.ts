@@ -6,7 +6,7 @@
 import type { Client } from "pg";
 import { olderValue, PLAIN_SESSION, SHAPES_TABLE } from "./shapes_told.js";
 import { rowsOf } from "./side.js";
-import { makeOwnSchema, SHAPES } from "./tables.js";
+import { makeOwnSchema, OTHERS_ONLY_READ, SHAPES } from "./tables.js";
 
 /** The shape that each copy has. *Aligned:* all its other definitions are those of the old side too. */
 const HELD = `
@@ -33,15 +33,21 @@ const routine = (head: string, variables: string, body: string) =>
  */
 const REMOVE = routine(
   "remove(copy regclass) returns void",
-  "child record;",
+  "child record; filled boolean;",
   `if copy is null then return; end if;
+   if exists (select from pg_class where oid = copy and relkind = 'r')
+      and not exists (select from pg_subscription_rel where srrelid = copy)
+      and not exists (select from quorate_move.held where to_regclass(${nameIn("shape")}) = copy) then
+     execute format('select true from only %s limit 1', copy) into filled;
+     if filled then raise 'the new side has rows of its own in %, and the old side has taken that name: save and drop them', copy; end if;
+   end if;
    for child in select relnamespace::regnamespace::text as schema, quote_ident(relname) as name
                   from pg_inherits join pg_class on oid = inhrelid where inhparent = copy and relkind in ('r', 'p') loop
      perform quorate_move.stand_in(to_jsonb(child), '{}');
    end loop;
    perform pg_terminate_backend(pid, 10000) from pg_stat_subscription where relid = copy;
    delete from pg_subscription_rel where srrelid = copy and srsubstate <> 'r';
-   execute format('drop table %s cascade', copy);`,
+   execute format('drop %s %s cascade', (pg_identify_object('pg_class'::regclass, copy, 0)).type, copy);`,
 );
 
 /** Postgres asks for the columns of a row before it sees that the table is none of the subscription. */
@@ -68,6 +74,7 @@ const KEEPS_ROWS = routine(
      into columns from ${BOTH};
    return was->'frame' = now->'frame' and was->'parents' = now->'parents' and columns.computed = 0
       and (was->'file' = now->'file' or columns.touched = 0)
+      and not exists (select from jsonb_each(was->'uses') where value <> now->'uses'->key)
       and (in_order or columns.changed = 0 and ${nameIn("was")} = ${nameIn("now")})
       and (stepwise or columns.touched <= 1 and was->'stamp' = now->'stamp' and (now->'width')::int = (was->'width')::int + columns.added);`,
 );
@@ -189,7 +196,7 @@ export async function beginToHold(client: Client, shapes: string): Promise<void>
   await client.query("drop schema if exists quorate_move cascade");
   await makeOwnSchema(client);
   const routines = [REMOVE, STAND, KEEPS_ROWS, RENAME, RESHAPE, FOLLOW_TABLE, FOLLOW_ENUM, FOLLOW];
-  await client.query([SHAPES_TABLE, HELD, ...routines, ...HEAR].join(";"));
+  await client.query([SHAPES_TABLE, HELD, ...routines, ...HEAR, OTHERS_ONLY_READ].join(";"));
   await noteAligned(client, shapes);
 }
 
@@ -216,6 +223,15 @@ export async function removeUnproven(client: Client, shapes: string, unpublished
        select to_regclass(${nameIn("shape")}) from ${TOLD} where shape ? 'columns' and id not in (select id from quorate_move.held)
        union select to_regclass(name) from unnest($2::text[]) as name) order by relkind desc`,
     [shapes, unpublished],
+  );
+}
+
+/** The next start copies these tables again. @param changed what was done to the new side alone, as `fingerprints.ts` names it. */
+export async function distrust(client: Client, changed: readonly string[]): Promise<void> {
+  await client.query(
+    `update quorate_move.held set version = 0, aligned = false, shape = shape || '{"frame": "unknown"}'
+      where 'table ' || to_regclass(${nameIn("shape")}) = any($1)`,
+    [changed],
   );
 }
 

@@ -5,7 +5,7 @@
  */
 import type { Client } from "pg";
 import { hasCode, one } from "./side.js";
-import { OWN_TABLES, SHAPES, WATCHERS } from "./tables.js";
+import { OTHERS_ONLY_READ, OWN_TABLES, SHAPES, WATCHERS } from "./tables.js";
 
 /** Both sides have it. *Stepwise:* one command has made this version of the one before. A null shape is of what was dropped. */
 export const SHAPES_TABLE = `
@@ -34,16 +34,37 @@ const COLUMNS = `
 
 const KEY = "(i.indisreplident or i.indisprimary and t.relreplident = 'd')";
 
-/** What may refuse a row. Foreign keys do not look at replicated ones. */
+/** What may refuse a row. A foreign key looks at no replicated one, and refuses a TRUNCATE. */
 const RULES = `
   select jsonb_object_agg(id, rule) from (
     select c.oid, jsonb_build_array('constraint', c.conname) from pg_constraint c
-     where c.conrelid = t.oid and c.contype in ('c', 'p', 'u', 'x') and c.coninhcount = 0
-       and not exists (select from pg_index i where i.indexrelid = c.conindid and ${KEY})
+     where c.conrelid = t.oid and c.contype in ('c', 'f', 'p', 'u', 'x') and c.coninhcount = 0
+       and not exists (select from pg_index i where i.indexrelid = c.conindid and c.contype <> 'f' and ${KEY})
     union all
     select x.oid, jsonb_build_array('index', x.relname) from pg_index i join pg_class x on x.oid = i.indexrelid
      where i.indrelid = t.oid and not x.relispartition and not ${KEY}
        and not exists (select from pg_constraint c where c.conrelid = t.oid and c.conindid = x.oid and c.contype <> 'f')) as each(id, rule)`;
+
+/** Types and functions that decide which values the table has and takes. They change without a command that names the table. */
+const USES = `
+  with recursive types(id) as (
+    select atttypid from pg_attribute where attrelid = t.oid and atttypid >= 16384
+    union
+    select part from types join pg_type y on y.oid = types.id,
+           unnest(array[y.typelem, y.typbasetype] || array(select atttypid from pg_attribute where attrelid = y.typrelid)) as part
+     where part >= 16384)
+  select jsonb_object_agg(id, print) from (
+    select y.oid, concat(y.typnotnull, array(select oid from pg_constraint where contypid = y.oid order by 1),
+                         array(select attnum from pg_attribute where attrelid = y.typrelid and not attisdropped order by 1))
+      from pg_type y where y.oid = any(array(table types))
+    union all
+    select p.oid, md5(concat(p.prosrc, p.prosqlbody))
+      from (select tableoid, oid from pg_constraint where conrelid = t.oid and contype = 'c'
+            union all
+            select e.tableoid, e.oid from pg_attrdef e join pg_attribute on attrelid = adrelid and attnum = adnum
+             where adrelid = t.oid and attgenerated <> '') as caller(catalog, id)
+      join pg_depend d on d.classid = caller.catalog and d.objid = caller.id and d.refclassid = 'pg_proc'::regclass
+      join pg_proc p on p.oid = d.refobjid) as each(id, print)`;
 
 /** The frame says how a row is found, and where it may be. A table that is renamed gets a new row type, so a new stamp. */
 const TABLES = `
@@ -53,7 +74,7 @@ const TABLES = `
            'frame', concat_ws(' ', t.relreplident, (select min(i.indkey::text) from pg_index i where i.indrelid = t.oid and ${KEY}),
                       md5(t.relpartbound::text)),
            'parents', array(select inhparent::text from pg_inherits where inhrelid = t.oid order by inhseqno),
-           'columns', coalesce((${COLUMNS}), '[]'), 'rules', coalesce((${RULES}), '{}')) as shape
+           'columns', coalesce((${COLUMNS}), '[]'), 'rules', coalesce((${RULES}), '{}'), 'uses', coalesce((${USES}), '{}')) as shape
     from (${OWN_TABLES}) as t where t.oid = f.id and t.relkind in ('r', 'p') and t.relpersistence = 'p'`;
 
 const ENUMS = `
@@ -113,7 +134,7 @@ const NOT_ALLOWED = "42501";
 
 /** Without a superuser there is mostly no event trigger, and shapes are told only by `tellShapes`. */
 export async function watchShapes(client: Client): Promise<void> {
-  await client.query([SHAPES_TABLE, FAMILY, TELL, WATCH].join(";"));
+  await client.query([SHAPES_TABLE, FAMILY, TELL, WATCH, OTHERS_ONLY_READ].join(";"));
   const triggers = Object.entries(WATCHERS).map(
     ([event, name]) => `
       drop event trigger if exists ${name};

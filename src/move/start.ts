@@ -157,6 +157,7 @@ async function copyDefinitions(work: Work, database: Moving, from: Client): Prom
   await makeReadable(notes.to, database);
   await within(work.to, database.name, async (to) => {
     await beginToHold(to, shapes);
+    await noteFingerprints(notes.to, database, await fingerprintsOf(to));
     await subscribe(to, database, { side: work.to, source, after: null });
     // Shapes come in their order only once their own table is copied, which could wait behind the largest ones.
     await mustArrive({ database, from, to, say: (line) => work.say(`${database.name}: ${line}`) });
@@ -184,7 +185,7 @@ async function bringNew(work: Work, database: Moving): Promise<void> {
   const say = (line: string) => work.say(`${database.name}: ${line}`);
   await within(work.from, database.name, (from) =>
     within(work.to, database.name, async (to) => {
-      if ((await leftBehind(notes.from, { database, from, to }, work.from)).length === 0) return;
+      if ((await leftBehind(notes, { database, from, to }, work.from)).length === 0) return;
       await claim(to);
       if ((await noteIn(notes.from))?.door.state !== "open")
         throw new MoveRefused("another command changes the sides at the same time", "see quorate move status");

@@ -67,6 +67,30 @@ export const NAMESAKES = `
    where n.nspname = 'quorate' and c.relkind in ('r', 'p') and pg_catalog.to_regclass('quorate.ruleset_history') is null
    order by 1`;
 
+/**
+ * The nightly pg_dump of an application has to read the tables of the move. A superuser runs what stands there, so neither default
+ * privileges nor `pg_write_all_data` may let others write.
+ */
+export const OTHERS_ONLY_READ = `
+  do $body$
+  declare
+    one record;
+    others text;
+  begin
+    for one in
+      select 'schema' as kind, nspname::text as name, nspacl as acl, nspowner as owner from pg_namespace where nspname = 'quorate_move'
+      union all
+      select 'table', oid::regclass::text, relacl, relowner from pg_class where relnamespace = 'quorate_move'::regnamespace and relkind = 'r'
+    loop
+      others := (select string_agg(distinct ', ' || grantee::regrole, '') from aclexplode(one.acl) where grantee not in (0, one.owner));
+      execute format('revoke all on %s %s from public%s', one.kind, one.name, others);
+      continue when one.kind = 'schema';
+      execute format('alter table %s drop constraint if exists own, add constraint own check (pg_has_role(%s::oid, ''usage'')) not valid', one.name, one.owner);
+    end loop;
+    grant usage on schema quorate_move to public;
+    grant select on all tables in schema quorate_move to public;
+  end $body$`;
+
 /** The owner of a schema could put its own code into the place of what a superuser runs. */
 export async function makeOwnSchema(client: Client): Promise<void> {
   await client.query("create schema if not exists quorate_move");

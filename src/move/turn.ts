@@ -14,11 +14,11 @@ import { closeSessions } from "./close_sessions.js";
 import { mustBeAll, mustBeComplete, mustHaveEnded } from "./complete.js";
 import { copyingOf } from "./definitions.js";
 import type { Knows } from "./door_rules.js";
-import { fingerprintsOf, noteFingerprints, traceOfChanges } from "./fingerprints.js";
+import { traceOfChanges } from "./fingerprints.js";
 import { holdClients, letClients } from "./hold_clients.js";
 import { howToFinish, leaderNow, NO_LEADER, noteLeader, whyRowsMayMiss } from "./leaders.js";
 import { type Pair, passMarks, untilClose } from "./marks.js";
-import { inTransaction, type Moving, type Note, noteIn, readNote, step } from "./notes.js";
+import { carryDoorSettings, inTransaction, type Moving, type Note, noteIn, readNote, step } from "./notes.js";
 import { MoveRefused } from "./refused.js";
 import { bringRoles, bringSettings } from "./roles.js";
 import { enter, letsUsIn, messageOf, NOTES, one, within } from "./side.js";
@@ -118,10 +118,10 @@ async function prepare(asked: TurnAsked, { door, databases }: Note, toTurn: numb
     const [left, right] = [(await noteIn(notes.from))?.door, (await noteIn(notes.to))?.door];
     if (left?.state !== "open" || left.turn !== door.turn || right?.state !== "follows" || right.turn !== toTurn)
       throw new MoveRefused(ANOTHER, "see quorate move status");
-    for (const pair of pairs) await mustBeComplete(notes.from, pair, asked);
+    for (const pair of pairs) await mustBeComplete(notes, pair, asked);
     await untilClose(pairs, asked);
     // A shape that was still on its way may have cost a table.
-    for (const pair of pairs) await mustBeComplete(notes.from, pair, asked);
+    for (const pair of pairs) await mustBeComplete(notes, pair, asked);
     for (const { database, from: source, to: target } of pairs) {
       say(`${database.name}: fills views and statistics`);
       await fillViews(source, target);
@@ -158,7 +158,7 @@ async function prepareNewSide(asked: TurnAsked, notes: Work["notes"], pairs: rea
   for (const pair of pairs) {
     await bringSettings(copying, notes.to, pair.database);
     await carryIdentities(notes, pair);
-    await noteFingerprints(notes.to, pair.database, await fingerprintsOf(pair.to));
+    await carryDoorSettings(notes, pair.database);
   }
 }
 
@@ -244,7 +244,7 @@ async function bringLast(work: Work, untilMs: number): Promise<void> {
   await Promise.all(
     pairs.map(async (pair) => {
       const { from, to, trace } = pair;
-      if ((await traceOfChanges(from)) !== trace) await mustBeComplete(notes.from, pair, work);
+      if ((await traceOfChanges(from)) !== trace) await mustBeComplete(notes, pair, work);
       await carrySequences(from, to);
       await carryLargeObjects(from, to);
     }),

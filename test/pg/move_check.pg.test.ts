@@ -68,7 +68,24 @@ const DOUBLES = `
   create trigger w before insert on orders for each row execute function doubled();
   alter table orders enable always trigger w`;
 
+const GENERATED = "create table sums (a int, g int generated always as (a * 2) stored)";
+
 const SENTENCES: readonly Sentence[] = [
+  {
+    kind: "stop",
+    words: /rows of public\.sums are identified by the generated column g/,
+    cause: asSuperuser(GENERATED),
+    harm: async (sides) => {
+      await startFails(/generated column/)(sides);
+      const { fresh } = sides;
+      await fresh.ask(`${GENERATED}; alter table sums replica identity full; create publication own for table sums`);
+      const refused = await fresh.ask("update sums set a = 1").then(
+        () => false,
+        () => true,
+      );
+      expect(refused).toBe(Number(await fresh.ask("show server_version_num")) >= 180_000);
+    },
+  },
   {
     kind: "stop",
     words: /trigger w on public\.orders fires for replicated rows too/,

@@ -107,7 +107,52 @@ describe.skipIf(!HAS_DUMP)("definitions that change during a move", () => {
     );
     await sides.run("create index on t (a)");
     await expect(sides.start()).rejects.toThrow(/the new side has rows in mine\.notes/);
+    await sides.run("create schema mine; create table mine.notes (n int)");
+    await expect(sides.start()).rejects.toThrow(/the new side has rows of its own in mine\.notes/);
     expect(await sides.fresh.ask("select n from mine.notes", "shop")).toBe("1");
+  });
+
+  test("are found also where no command names their table, or the new side has changed", async () => {
+    const sides = await TwoSides.begin();
+    const times = (n: number) => `create or replace function f(int) returns int immutable return $1 * ${n}`;
+    await sides.run(
+      `${BEGINNING}; ${times(2)}; create domain small as int check (value < 5); create table u (n small primary key)`,
+      "alter table t add g int generated always as (f(a)) stored, owner to guest; create unique index once on t (a)",
+    );
+    await sides.follow();
+    for (const change of [
+      () => sides.run("alter role guest rename to host"),
+      () => sides.run("grant execute on function pg_ls_waldir() to host"),
+      () => sides.fresh.ask("begin read write; drop index once; commit", "shop"),
+      () =>
+        sides.run(
+          times(3),
+          "update t set a = -a",
+          "alter domain small drop constraint small_check",
+          "insert into u values (9)",
+        ),
+    ]) {
+      await change();
+      await expect(sides.switch()).rejects.toThrow(/next: quorate move start brings/);
+      await sides.follow();
+    }
+    await endsEqual(sides);
+  });
+
+  test("are told by tables that an application can dump, and cannot write", async () => {
+    const sides = await TwoSides.begin();
+    await sides.run(
+      "alter default privileges grant all on tables to guest; grant pg_write_all_data to boss",
+      BEGINNING,
+    );
+    await sides.follow();
+    for (const side of [sides.old, sides.fresh]) {
+      expect(sides.definitionsOf(side, "shop?user=guest")).toContain("public.t");
+      const write = (role: string) =>
+        side.ask("begin read write; update quorate_move.shapes set shape = null", "shop", role);
+      await expect(write("guest")).rejects.toThrow(/permission denied/);
+      await expect(write("boss")).rejects.toThrow(/violates check constraint/);
+    }
   });
 
   test("on the new side are left behind only on purpose; temporary tables and upkeep are none", async () => {
@@ -118,9 +163,12 @@ describe.skipIf(!HAS_DUMP)("definitions that change during a move", () => {
     await client.query("create temp table scratch (id serial primary key, n text check (n <> ''))");
     await sides.run("vacuum full analyze t", "reindex table t");
     await sides.switch().finally(() => hangUp(client));
-    await sides.fresh.ask("create index on t (a); update t set a = 0", "shop");
+    await sides.fresh.ask("create index on t (a); alter table t alter a type int using a * 100", "shop");
     await expect(sides.back()).rejects.toThrow(/index public\.t_a_idx.*--leave-definitions/);
     await sides.back({ leaveDefinitions: true });
+    await expect(sides.switch()).rejects.toThrow(/table public\.t/);
+    await sides.follow();
+    expect(await sides.rowsOf(sides.fresh)).toEqual(await sides.rowsOf(sides.old));
     await sides.run("alter table t rename a to z", "update t set b = z");
     await sides.follow();
     await endsEqual(sides);
@@ -142,6 +190,7 @@ describe.skipIf(!HAS_DUMP)("a switch brings what Postgres does not replicate", (
       "select setval('t_id_seq', 500, false)",
       "drop role leaver; revoke pg_monitor from guest; alter role guest password 'new'",
       "alter database shop reset work_mem; alter database shop set search_path = app, public",
+      "alter database shop connection limit 50",
     );
     await sides.switch();
     for (const sql of [
@@ -149,6 +198,7 @@ describe.skipIf(!HAS_DUMP)("a switch brings what Postgres does not replicate", (
       "select concat(pg_has_role('guest', 'pg_monitor', 'member'), current_setting('work_mem'), current_setting('search_path'))",
     ])
       expect(await fresh.ask(sql, "shop")).toBe(await old.ask(sql, "shop"));
+    expect(await fresh.ask("select datconnlimit from pg_database where datname = 'shop'")).toBe("50");
     expect(await fresh.ask("select lo_get(7000)", "shop", "guest")).toBe("x");
     expect(await fresh.ask("select lo_unlink(7000); insert into t (a) values (10) returning id", "shop")).toBe("500");
     await sides.back();

@@ -115,6 +115,24 @@ export const MIGRATIONS: Readonly<Record<string, Migration>> = {
     steps: ["alter table t add c int default 2", "alter table t rename a to z", "update t set b = 0"],
     keeps: "t",
   },
+  loaded_without_its_key: {
+    before: "create table u (id int primary key references t)",
+    steps: [
+      "alter table u drop constraint u_id_fkey",
+      "truncate t",
+      WRITE,
+      "alter table u add foreign key (id) references t",
+    ],
+    keeps: "t",
+  },
+  name_of_a_view: {
+    before: "create materialized view v as select 1",
+    steps: ["drop materialized view v; alter table t rename to v"],
+  },
+  attribute_again: {
+    before: "create type pair as (x int, y int); alter table t add p pair[]; update t set p = array[(1, 2)::pair]",
+    steps: ["alter type pair drop attribute y", "alter type pair add attribute y int"],
+  },
   logged: { before: "alter table t set unlogged", steps: ["alter table t set logged", WRITE] },
   all_else: {
     before: `
