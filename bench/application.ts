@@ -15,6 +15,7 @@ export interface SeenError {
   readonly beganMs: number | null;
   /** Whether Postgres had answered to that. */
   readonly hadBegun: boolean;
+  readonly text: string;
 }
 
 const RETRY_MS = 20;
@@ -64,8 +65,8 @@ export class Application {
         await client.query("commit");
         const seen = this.seen[i];
         if (seen !== undefined) seen.longestMs = Math.max(seen.longestMs, performance.now() - lastMs);
-      } catch {
-        this.seen[i]?.errors.push({ beganMs, hadBegun });
+      } catch (error) {
+        this.seen[i]?.errors.push({ beganMs, hadBegun, text: String(error) });
         client?.end().catch(() => undefined);
         client = null;
         await delay(RETRY_MS);

@@ -67,7 +67,13 @@ async function meet(bench: Bench, cluster: LocalCluster, application: Applicatio
   const atMs = await change(bench, cluster, fault);
   await cluster.untilHealthy("the old leader to follow", HEAL_MS);
   await delay(SETTLED_MS, undefined, { signal: bench.signal });
-  return application.take().map((each) => judged(each, atMs));
+  return application.take().map((each) => {
+    const verdict = judged(each, atMs);
+    const [first] = each.errors;
+    if (first?.beganMs != null && !verdict.wasBusy)
+      bench.say(`  began ${Math.round(first.beganMs - atMs)} ms after the fault: ${first.text}`);
+    return verdict;
+  });
 }
 
 async function createTable({ signal }: Bench, cluster: LocalCluster, leader: string | null): Promise<void> {
