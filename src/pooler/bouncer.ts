@@ -5,6 +5,7 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Console, type ConsolePlace, type Row } from "./console.js";
+import { awaitFirstLogins, FIRST_LOGINS_MS, lacksServers } from "./first_logins.js";
 import { Guard } from "./guard.js";
 import { hostsText, type ReadName, type Targets, writeHosts } from "./hosts_file.js";
 import { listenerOn } from "./listener.js";
@@ -35,8 +36,6 @@ export interface BouncerOptions {
 
 const AGAIN_MS = 250;
 const LOOK_EVERY_MS = 100;
-/** By then the agent has let the clients go, unless it hangs. */
-const GUARD_MARGIN_S = 2;
 
 export class Bouncer {
   private wish: Wish = { hold: false, targets: null };
@@ -53,6 +52,7 @@ export class Bouncer {
   /** The databases that lead to followers: transactions there run on while the leader changes. */
   private apart: ReadonlySet<unknown> = new Set();
   private paused = false;
+  private pausedAtMs = 0;
   /** The steps that are under way. */
   private working: Promise<void> | null = null;
   private ending = false;
@@ -187,7 +187,8 @@ export class Bouncer {
     if (this.guard?.runs === false) await this.setGuard();
     const pausing = await this.spare.take();
     this.pausing = pausing;
-    this.guard?.hold(this.options.holdMs / 1000 + GUARD_MARGIN_S);
+    this.pausedAtMs = performance.now();
+    this.guard?.hold(this.options.holdMs / 1000);
     this.options.log.info("holds the clients");
     pausing.ask("PAUSE").then(
       () => this.nowHeld(pausing),
@@ -225,10 +226,23 @@ export class Bouncer {
     // Before PgBouncer hears it: a leader that asks meanwhile must not hear that clients are held.
     this.pausing = null;
     this.paused = false;
-    await letGo(orders).finally(() => pausing?.close());
+    await this.logInFirst(orders)
+      .then(() => letGo(orders))
+      .finally(() => pausing?.close());
     this.spare.keep();
     this.guard?.free();
     this.options.log.info("lets the clients go on");
+  }
+
+  /** A suspended PgBouncer takes no new console, so only the guard could help if this one broke. */
+  private async logInFirst(orders: Console): Promise<void> {
+    const hasTime = performance.now() - this.pausedAtMs + FIRST_LOGINS_MS < this.options.holdMs;
+    if (this.ending || !hasTime || this.guard?.runs !== true || !(await lacksServers(orders))) return;
+    const spare = await this.spare.take();
+    this.guard.hold(FIRST_LOGINS_MS / 1000);
+    await letGo(orders)
+      .then(() => awaitFirstLogins(orders, spare))
+      .finally(() => spare.close());
   }
 
   /**

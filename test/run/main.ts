@@ -37,7 +37,7 @@ const CLUSTERS = [
   "test/pg/commands",
   "test/pg/demo",
   "test/pg/feed",
-  ...(ALL ? ["test/pg/move_"] : []),
+  ...(ALL ? ["test/pg/move_", "test/pg/pooler_"] : []),
   "test/pg/package",
   "test/pg/testing",
 ];

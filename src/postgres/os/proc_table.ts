@@ -31,6 +31,7 @@ interface ProcStat {
   readonly state: string;
   readonly parent: number;
   readonly session: number;
+  readonly flags: number;
   readonly startTicks: string;
 }
 
@@ -60,11 +61,11 @@ function readStat(pid: number): ProcStat | null {
   // The second field is the command in parentheses and may hold blanks and parentheses of its own.
   const nameEnds = text.lastIndexOf(")");
   const fields = text.slice(nameEnds + 2).split(" ");
-  const [state, parent, , session] = fields;
+  const [state, parent, , session, , , flags] = fields;
   const startTicks = fields[19];
   if (state === undefined || parent === undefined || startTicks === undefined) return null;
   const name = text.slice(text.indexOf("(") + 1, nameEnds);
-  return { name, state, parent: Number(parent), session: Number(session), startTicks };
+  return { name, state, parent: Number(parent), session: Number(session), flags: Number(flags), startTicks };
 }
 
 /** A zombie that is never reaped, as in a container without an init, looks alive to kill(pid, 0). */
@@ -94,6 +95,13 @@ export function answersSignalZero(pid: number): boolean {
 
 export function isRunning(id: ProcessId): boolean {
   return identify(id.pid)?.startTicks === id.startTicks;
+}
+
+const PF_EXITING = 0x4;
+
+/** A killed process closes its files milliseconds before it is a zombie. No proof that it is gone: `isRunning` gives that. */
+export function isDying(id: ProcessId): boolean {
+  return !isRunning(id) || ((readStat(id.pid)?.flags ?? 0) & PF_EXITING) !== 0;
 }
 
 /** Signals exactly this process; false: it is gone. Signals no group, since every backend is a group of its own. */

@@ -5,7 +5,7 @@ import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { hasCode } from "../os/error_code.js";
 import { explain } from "../os/explain.js";
 import type { OsUser } from "../os/os_user.js";
-import { isRunning, type ProcessId } from "../os/proc_table.js";
+import { isDying, isRunning, type ProcessId } from "../os/proc_table.js";
 import { checkSocketDir, holdSocket } from "../os/socket_dir.js";
 import { Entrance, HOME_DATABASE } from "../session/entrance.js";
 import type { Session } from "../session/session.js";
@@ -42,8 +42,8 @@ const LOCK_TIMEOUTS_MS: Readonly<Record<Purpose, number>> = {
 
 /**
  * One running Postgres: its processes, and two sessions of the sidecar, one for operations and one for observing. Emits
- * `gone` once if Postgres ends although the sidecar did not end it. `heard` tells that both sessions are lost, milliseconds before it
- * is known why, and that they are back.
+ * `gone` once if Postgres ends although the sidecar did not end it. `heard` tells that it seems to end, milliseconds before that
+ * is certain, and that a session is back.
  */
 export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }> {
   readonly running: Running;
@@ -173,7 +173,8 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
     const session = this.sessions[purpose];
     const replace = (cause: Error): void => {
       if (this.ending || this.over !== null) return;
-      if (!this.sessions.operations.alive && !this.sessions.looking.alive) this.emit("heard", false);
+      const areBothLost = !this.sessions.operations.alive && !this.sessions.looking.alive;
+      if (areBothLost || isDying(this.running.process)) this.emit("heard", false);
       // A Postgres that is no child of ours gives no exit event: a lost session is the only sign of its end.
       const graceMs = isRunning(this.running.process) ? SESSION_GRACE_MS : 0;
       setTimeout(() => void this.replace(purpose, cause), graceMs).unref();
