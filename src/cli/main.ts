@@ -77,15 +77,12 @@ export async function runCli(
 
 /** Below a message about a wrong command line: the right one, ready to be typed. */
 async function sayMeant(argv: readonly string[], program: Command, context: CliContext): Promise<void> {
-  const [{ meantBy, optionsIn }, { loadConfig }] = await Promise.all([
-    import("./meant.js"),
-    import("../config/load.js"),
-  ]);
+  const [{ meantBy }, { loadConfig }] = await Promise.all([import("./meant.js"), import("../config/load.js")]);
   const file = findConfig(context.env)?.file;
   const read = file === undefined ? null : await loadConfig({ file, env: context.env, secrets: "skip" });
   const config = read?.kind === "loaded" ? read.config : null;
   const names = { cluster: config?.cluster ?? null, nodes: config?.nodes.map(({ id }) => id) ?? [] };
-  const meant = meantBy(argv, names, optionsIn(program));
+  const meant = meantBy(argv, names, program);
   if (meant === null || meant === ["quorate", ...argv].join(" ")) return;
   context.stderr.write(`type: ${redactText(meant)}\n`);
 }

@@ -1,6 +1,7 @@
 /** The whole command that a person meant who typed one of another system, or put its words in another order. */
 
 import type { Command } from "commander";
+import { nearestWord } from "../core/nearest_word.js";
 import { shellWord } from "../core/shell_word.js";
 
 /** What this knows of the cluster; without a configuration, nothing. */
@@ -10,7 +11,7 @@ export interface KnownNames {
 }
 
 /** The options of a command without their dashes, each with whether it takes a value; null: there is no such command. */
-export type KnownOptions = (command: string) => ReadonlyMap<string, boolean> | null;
+type KnownOptions = (command: string) => ReadonlyMap<string, boolean> | null;
 
 /** Words of Patroni, repmgr, pg_auto_failover, Kubernetes, systemd and psql. NODE is the node that was named, if any. */
 const PHRASES: readonly (readonly [string, string])[] = [
@@ -34,6 +35,9 @@ const PHRASES: readonly (readonly [string, string])[] = [
   ["query|exec|connect|sql|\\l|\\conninfo|\\d", "psql"],
   ["top|monitor", "watch"],
   ["list|ls|ps", "status"],
+  ["move rollback|move revert|move undo", "move back"],
+  ["move cutover|move switchover|move promote", "move switch"],
+  ["move stat|move progress|move show", "move status"],
   ["v", "version"],
 ];
 /** How others name the node that is to lead, and the one that leads now. */
@@ -43,12 +47,15 @@ const TAKES_NODE = new Set(["restart", "reinit", "remove", "join", "maintenance"
 const HANDS_OVER = new Set(["switchover", "failover"]);
 
 /** Null if nothing better is known than what was typed. */
-export function meantBy(argv: readonly string[], names: KnownNames, optionsOf: KnownOptions): string | null {
+export function meantBy(argv: readonly string[], names: KnownNames, program: Command): string | null {
+  const optionsOf = optionsIn(program);
   const words = argv[0] === "quorate" ? argv.slice(1) : [...argv];
   const found = commandIn(words, optionsOf);
   if (found === null) return null;
   const { command, rest } = found;
   if (rest.includes("help")) return `quorate ${command} --help`;
+  const below = visible(program).find((each) => each.name() === command)?.commands ?? [];
+  if (below.length > 0 && /^\w/.test(rest[0] ?? "")) return meantBelow(command, rest, below);
   const known = optionsOf(command.replace(/ (NODE|--).*/, "")) ?? new Map<string, boolean>();
   const { options, plain, to, watches } = sorted(rest, known);
   if (command === "psql") return `quorate psql${statementIn(rest)}`;
@@ -69,6 +76,17 @@ export function meantBy(argv: readonly string[], names: KnownNames, optionsOf: K
   // Without the name of a node that is not there, the command would mean the one of this host.
   if (each.length === 0) return plain.length === 0 ? say(command) : null;
   return each.map((node) => say(command, node)).join(" && ");
+}
+
+/** The line with its second word mended. `move end` is never guessed: the way back would be gone. */
+function meantBelow(
+  command: string,
+  [word = "", ...more]: readonly string[],
+  below: readonly Command[],
+): string | null {
+  const names = below.map((each) => each.name());
+  const near = names.includes(word) ? undefined : nearestWord(word.toLowerCase(), names);
+  return near === undefined || near === "end" ? null : ["quorate", command, near, ...more.map(shellWord)].join(" ");
 }
 
 /** With psql, -c begins a statement; here it names the configuration, as long as it stands before `--`. */
@@ -121,7 +139,7 @@ function nodeOf(word: string, { nodes }: KnownNames): string {
 const visible = (command: Command | undefined) => command?.createHelp().visibleCommands(command) ?? [];
 
 /** The options as the program itself has them. */
-export function optionsIn(program: Command): KnownOptions {
+function optionsIn(program: Command): KnownOptions {
   return (path) => {
     let command: Command | undefined = program;
     for (const word of path.split(" "))

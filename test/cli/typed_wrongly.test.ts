@@ -5,6 +5,7 @@ import { registerRemove } from "../../src/cli/commands/cohort.js";
 import { registerFailover, registerSwitchover } from "../../src/cli/commands/handover.js";
 import { registerHistory } from "../../src/cli/commands/history.js";
 import { registerMaintenance } from "../../src/cli/commands/maintenance.js";
+import { registerMove } from "../../src/cli/commands/move.js";
 import { registerPause, registerResume } from "../../src/cli/commands/pause.js";
 import { registerPsql } from "../../src/cli/commands/psql.js";
 import { registerReinit } from "../../src/cli/commands/reinit.js";
@@ -12,6 +13,7 @@ import { registerReload } from "../../src/cli/commands/reload.js";
 import { registerRestart } from "../../src/cli/commands/restart.js";
 import { registerStatus } from "../../src/cli/commands/status.js";
 import { registerUri } from "../../src/cli/commands/uri.js";
+import { moveParts } from "../../src/move/parts.js";
 import { tempDir } from "../temp_dir.js";
 import { cli } from "./cli_run.js";
 
@@ -35,6 +37,7 @@ const COMMANDS = [
     outsideParts: UNUSED,
   }),
   registerUri,
+  registerMove({ ...moveParts, environment: {} }),
   registerPsql(UNUSED),
 ];
 
@@ -67,6 +70,11 @@ const TYPED: Readonly<Record<string, readonly (readonly [string, string])[]>> = 
     ["history shop", "history"],
     ["dsn", "uri"],
     ["query -c select", "psql"],
+  ],
+  "a slip in the second word": [
+    ["config chek --details", "config check --details"],
+    ["move swich --deadline 9s", "move switch --deadline 9s"],
+    ["move rollback", "move back"],
   ],
   repmgr: [
     ["node status", "status"],
