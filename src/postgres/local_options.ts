@@ -59,7 +59,7 @@ export interface LocalPostgresOptions {
   readonly slots: () => readonly KeptSlot[] | null;
   /** Told again and again while a move of databases concerns this cluster. @returns what the command is to hear of the clients. */
   readonly moving?: (notes: MoveNotes | null) => string | null;
-  /** Told at once when the sidecar loses all its sessions, which a Postgres that dies ends first, and when it has one again. */
+  /** Told at once when Postgres seems to die, which ends the sessions of the sidecar first, and when one of them is back. */
   readonly heard?: (isHeard: boolean) => void;
   /** How this node came to lead its term, to be kept for people. */
   readonly evidence: () => TermEvidence | null;
