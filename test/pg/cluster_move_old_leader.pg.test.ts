@@ -38,18 +38,33 @@ describe.skipIf(!HAS_DUMP)("a move whose old side is a cluster", () => {
     const hosts = portsOf(old).map((port) => `${HOST}:${port}`);
     expect(await move("start", `postgresql://postgres@${hosts.join(",")}/`)).toMatchObject({ code: 0 });
     expect(await move("status", "--wait")).toMatchObject({ code: 0 });
-    // Followers have copies of the slot only then.
+    const version = Number(await ask(old, "select current_setting('server_version_num')::int / 10000"));
     const { leader } = await old.healed();
+    // Postgres needs some seconds for that, and the sidecars as long to see that it has not happened yet.
+    const copies = "select count(*) from pg_replication_slots where synced and not temporary";
+    for (const id of version < KEEPS_SLOTS_FROM ? [] : old.others(leader))
+      await waitFor(
+        `${id} to have a copy of the slot`,
+        HEAL_MS,
+        async () => (await old.askPostgres(id, copies)) === "1",
+      );
     await old.killNode(leader);
     await application.goesOn();
     old.start(leader);
-    const version = Number(await ask(old, "select current_setting('server_version_num')::int / 10000"));
     if (version < KEEPS_SLOTS_FROM) {
       expect((await move("status")).stdout).toContain("next: quorate move start --anew");
       expect(await move("start", "--anew")).toMatchObject({ code: 0 });
     }
-    const isClose = async () => (await move("status", "--wait")).code === 0;
-    await waitFor("the new side to follow the next leader", HEAL_MS, isClose);
+    let said = "";
+    await waitFor(
+      () => `the new side to follow the next leader: ${said}`,
+      HEAL_MS,
+      async () => {
+        const { code, stdout, stderr } = await move("status", "--wait");
+        said = stdout + stderr;
+        return code === 0;
+      },
+    );
     expect(await move("switch")).toMatchObject({ code: 0 });
     await application.goesOn();
     const acked = await application.end();

@@ -59,7 +59,7 @@ const TAKES_LONG = [
   ...["resolver", "room", "slow", "reach", "released", "archive", "rewind"],
   ...["letters", "renamed", "socket", "tablespace", "move_faults"],
   ...["reload_all", "heavy_writes", "slots", "adopt_refused", "give_up", "commands_of_root"],
-  ...["move_pooler", "move_old_leader", "founding_refused", "zones"],
+  ...["move_pooler", "move_old_leader", "move_managed", "founding_refused", "zones"],
 ].map((name) => `test/pg/cluster_${name}.pg.test.ts`);
 /** It moves from the distribution's version to that of the clusters, so the second one says more. */
 const MOVE = "test/pg/cluster_move.pg.test.ts";
