@@ -10,7 +10,7 @@ import { differing, fingerprintsOf, noteFingerprints } from "./fingerprints.js";
 import { partsOf } from "./in_place.js";
 import type { Moving } from "./notes.js";
 import { MoveRefused } from "./refused.js";
-import { noteAligned, removeUnproven, takeShapes } from "./shapes_held.js";
+import { giveUpCatchUps, noteAligned, removeUnproven, takeShapes } from "./shapes_held.js";
 import { tellShapes } from "./shapes_told.js";
 import { one, within } from "./side.js";
 import { dropCopySlots, slotOf } from "./subscription.js";
@@ -73,9 +73,9 @@ export async function bringChanges(work: Bringing): Promise<void> {
 /** Rows that are older than the new definitions may not fit them, so all of these arrive first. */
 async function catchUp(work: Bringing, shapes: string): Promise<void> {
   // Shapes that come between the rows keep more tables than those that overtake them.
-  await arrives(work, 1);
+  await arrives(work, "changes");
   await takeShapes(work.to, shapes);
-  await mustArrive(work);
+  await mustArrive(work, () => giveUpCatchUps(work.to));
   await dropCopySlots(work.notes, work.database);
 }
 

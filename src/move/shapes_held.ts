@@ -226,6 +226,18 @@ export async function removeUnproven(client: Client, shapes: string, unpublished
   );
 }
 
+/**
+ * A worker that catches up after a first copy reads the changes of all tables, and needs the names that they had then. So it fails
+ * for ever once the other worker has dropped or renamed one. @returns whether there was such a copy.
+ */
+export async function giveUpCatchUps(client: Client): Promise<boolean> {
+  const { rowCount } = await client.query(`
+    update quorate_move.held set aligned = false
+     where to_regclass(${nameIn("shape")}) in (select srrelid from pg_subscription_rel where srsubstate = 'f')
+    returning quorate_move.stand_in(shape, '{}')`);
+  return rowCount !== 0;
+}
+
 /** The next start copies these tables again. @param changed what was done to the new side alone, as `fingerprints.ts` names it. */
 export async function distrust(client: Client, changed: readonly string[]): Promise<void> {
   await client.query(

@@ -106,10 +106,9 @@ export async function stillCopied(client: Client): Promise<number> {
   return Number(await one(client, "select count(*) from pg_catalog.pg_subscription_rel where srsubstate <> 'r'"));
 }
 
-/** How often its workers have failed. */
-export async function errorsOf(client: Client, database: Moving): Promise<number> {
-  const sql =
-    "select apply_error_count + sync_error_count from pg_catalog.pg_stat_subscription_stats where subname = $1";
+/** How often its workers have failed. @param copies whether those count that make the first copies of tables. */
+export async function errorsOf(client: Client, database: Moving, copies = true): Promise<number> {
+  const sql = `select apply_error_count ${copies ? "+ sync_error_count" : ""} from pg_catalog.pg_stat_subscription_stats where subname = $1`;
   return Number(await one(client, sql, [slotOf(database)]));
 }
 

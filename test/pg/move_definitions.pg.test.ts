@@ -78,6 +78,27 @@ describe.skipIf(!HAS_DUMP)("definitions that change during a move", () => {
     await endsEqual(sides);
   });
 
+  test("of one table do not stop for good the long first copy of another one", async () => {
+    const sides = await TwoSides.begin();
+    const { fresh } = sides;
+    await fresh.ask("create role gate");
+    await sides.run(
+      BEGINNING,
+      `create function passes() returns boolean language plpgsql as $$ begin
+         while exists (select from pg_roles where rolname = 'gate') loop perform pg_sleep(0.05); end loop; return true; end $$`,
+      "create table large (n int primary key check (passes())); insert into large values (1)",
+    );
+    await sides.start();
+    const until = (sql: string) => waitFor(sql, HEAL_MS, async () => (await fresh.ask(sql, "shop")) !== null);
+    await until("select 1 from pg_stat_activity where wait_event = 'PgSleep'");
+    await sides.run("update t set a = 0", "alter table t rename to u");
+    await until("select to_regclass('u')");
+    await fresh.ask("drop role gate");
+    await sides.follow();
+    expect(sides.said).toContain("shop: makes table large in public");
+    await endsEqual(sides);
+  });
+
   test("arrive from a service that allows no event trigger", async () => {
     const sides = await TwoSides.begin("boss");
     await prepare(sides, Object.entries(MIGRATIONS));
