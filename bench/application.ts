@@ -8,6 +8,8 @@ export interface SeenByClient {
   readonly errors: SeenError[];
   /** From the last success to the next one. */
   longestMs: number;
+  /** Of each transaction that succeeded. */
+  readonly tookMs: number[];
 }
 
 export interface SeenError {
@@ -64,6 +66,7 @@ export class Application {
         await client.query("insert into written values ($1)", [i]);
         await client.query("commit");
         const seen = this.seen[i];
+        seen?.tookMs.push(wallMs() - beganMs);
         if (seen !== undefined) seen.longestMs = Math.max(seen.longestMs, performance.now() - lastMs);
       } catch (error) {
         this.seen[i]?.errors.push({ beganMs, hadBegun, text: String(error) });
@@ -101,5 +104,5 @@ export class Application {
 }
 
 function fresh(): SeenByClient {
-  return { errors: [], longestMs: 0 };
+  return { errors: [], longestMs: 0, tookMs: [] };
 }

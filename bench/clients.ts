@@ -63,12 +63,12 @@ async function measure(bench: Bench): Promise<Result> {
 
 async function meet(bench: Bench, cluster: LocalCluster, application: Application, fault: Fault) {
   await delay(SETTLED_MS, undefined, { signal: bench.signal });
-  application.take();
+  const calm = application.take();
   const atMs = await change(bench, cluster, fault);
   await cluster.untilHealthy("the old leader to follow", HEAL_MS);
   await delay(SETTLED_MS, undefined, { signal: bench.signal });
-  return application.take().map((each) => {
-    const verdict = judged(each, atMs);
+  return application.take().map((each, i) => {
+    const verdict = { ...judged(each, atMs), usualMs: calm[i]?.tookMs ?? [] };
     const [first] = each.errors;
     if (first?.beganMs != null && !verdict.wasBusy)
       bench.say(`  began ${Math.round(first.beganMs - atMs)} ms after the fault: ${first.text}`);
@@ -85,13 +85,10 @@ async function createTable({ signal }: Bench, cluster: LocalCluster, leader: str
   hangUp(client);
 }
 
-/** @returns when the leader was dead, or was asked to leave. */
+/** @returns when the leader was sent the signal, or was asked to leave. */
 async function change({ signal }: Bench, cluster: LocalCluster, fault: Fault): Promise<number> {
   const leader = leaderOf(await cluster.untilHealthy("a healthy cluster", HEAL_MS));
-  if (fault === "postmaster") {
-    await strike("postmaster", cluster.home, leader, signal);
-    return wallMs();
-  }
+  if (fault === "postmaster") return (await strike("postmaster", cluster.home, leader, signal)).atMs;
   const port = cluster.plan.nodes.find(({ id }) => id === leader.id)?.port ?? 0;
   const to = { id: leader.id, host: HOST, port, cluster: cluster.plan.cluster, deadlineMs: HEAL_MS, tls: null };
   const request = { to: null, deadlineMs: ORDER_MS, cause: "the bench asks" };
@@ -107,9 +104,11 @@ interface Judged {
   /** An error ended a transaction that was under way when the leader changed. No proxy can save that one. */
   readonly wasBusy: boolean;
   readonly longestMs: number;
+  /** What its transactions took before the fault. */
+  readonly usualMs: readonly number[];
 }
 
-function judged({ errors, longestMs }: SeenByClient, atMs: number): Judged {
+function judged({ errors, longestMs }: SeenByClient, atMs: number): Omit<Judged, "usualMs"> {
   const wasBusy = errors.some(({ beganMs, hadBegun }) => hadBegun || (beganMs !== null && beganMs < atMs));
   return { errors: errors.length, wasBusy, longestMs };
 }
@@ -124,11 +123,18 @@ function summarize(seen: readonly Judged[]) {
     idle_with_errors: seen.filter(({ errors, wasBusy }) => errors > 0 && !wasBusy).length,
     wait_median_ms: at(0.5),
     wait_max_ms: at(1),
+    transaction_median_ms: rounded(
+      quantile(
+        seen.flatMap(({ usualMs }) => usualMs),
+        0.5,
+      ) ?? 0,
+      2,
+    ),
   };
 }
 
 function describe(of: ReturnType<typeof summarize>): string {
-  return `${of.errors} errors; of ${of.clients} clients ${of.cut} were cut in a transaction, and ${of.idle_with_errors} others saw an error; waited ${of.wait_median_ms} ms, at most ${of.wait_max_ms} ms`;
+  return `${of.errors} errors; of ${of.clients} clients ${of.cut} were cut in a transaction, and ${of.idle_with_errors} others saw an error; waited ${of.wait_median_ms} ms, at most ${of.wait_max_ms} ms; before, a transaction took ${of.transaction_median_ms} ms`;
 }
 
 function render({ summary }: Result): string {

@@ -68,6 +68,8 @@ export const benchClientsShape = z.looseObject({
       idle_with_errors: count,
       wait_median_ms: ms,
       wait_max_ms: ms,
+      /** Before the fault. */
+      transaction_median_ms: ms,
     }),
   ),
 });

@@ -27,6 +27,8 @@ export interface Way {
 
 /** PgBouncer as most people have it hears of the next leader from a script. */
 const TOLD_EVERY_MS = 50;
+/** PgBouncer's default: it hands out a connection that was just used without trying it. */
+const UNCHECKED = "server_check_delay = 30\n";
 
 /** Those whose names have this part: the others would take processor time from them. */
 export async function startWays(cluster: LocalCluster, folder: string, part: string): Promise<readonly Way[]> {
@@ -50,7 +52,8 @@ const WAYS: Readonly<
     }
   >
 > = {
-  "PgBouncer with quorate pooler": { program: "pgbouncer", start: heldBouncer },
+  "PgBouncer with quorate pooler": { program: "pgbouncer", start: heldBouncer("held", "") },
+  "the same without server_check_delay = 0": { program: "pgbouncer", start: heldBouncer("unchecked", UNCHECKED) },
   "PgBouncer that hears of the next leader": { program: "pgbouncer", start: toldBouncer },
   "HAProxy with health checks": { program: "haproxy", start: haproxy },
   "a list of hosts in the client": {
@@ -70,17 +73,18 @@ function required(program: string): string {
   return found;
 }
 
-async function heldBouncer(cluster: LocalCluster, folder: string): Promise<Started> {
-  const place = await bouncerPlace(folder, "held");
-  await prepareBouncer(place);
-  const children = [runBouncer(place), runPooler(place, cluster.home.config)];
-  return way(place.port, children);
+function heldBouncer(name: string, settings: string) {
+  return async (cluster: LocalCluster, folder: string): Promise<Started> => {
+    const place = await bouncerPlace(folder, name);
+    await prepareBouncer(place, settings);
+    return way(place.port, [runBouncer(place), runPooler(place, cluster.home.config)]);
+  };
 }
 
 /** The same PgBouncer without the agent: a script writes the next leader into its file, and lets it read that. */
 async function toldBouncer(cluster: LocalCluster, folder: string): Promise<Started> {
   const place = await bouncerPlace(folder, "told");
-  await prepareBouncer(place);
+  await prepareBouncer(place, UNCHECKED);
   const bouncer = runBouncer(place);
   const questions = cluster.plan.nodes.map(({ pgPort, httpPort }) => ({
     pgPort,

@@ -41,6 +41,7 @@ auth_type = ${authentication}
 auth_file = ${join(folder, "users")}
 pool_mode = transaction
 max_client_conn = 500
+server_check_delay = 0
 server_login_retry = 0.1
 server_connect_timeout = 3
 query_wait_timeout = 60
@@ -48,11 +49,14 @@ server_tls_sslmode = disable
 `;
 }
 
-/** Writes its files. The user `postgres` needs no password here, as on the nodes themselves. */
-export async function prepareBouncer(place: BouncerPlace): Promise<void> {
+/**
+ * Writes its files. The user `postgres` needs no password here, as on the nodes themselves.
+ * @param settings further lines, which override the usual ones.
+ */
+export async function prepareBouncer(place: BouncerPlace, settings = ""): Promise<void> {
   const { folder, user } = place;
   await mkdir(folder, { recursive: true });
-  const config = bouncerConfig(place, "trust");
+  const config = bouncerConfig(place, "trust") + settings;
   const files = [
     [join(folder, "pgbouncer.ini"), config],
     [join(folder, "users"), '"postgres" ""\n'],

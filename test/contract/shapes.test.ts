@@ -254,6 +254,7 @@ const SAMPLES: readonly (readonly [string, z.ZodType, object])[] = [
           idle_with_errors: 9,
           wait_median_ms: 700,
           wait_max_ms: 1_500,
+          transaction_median_ms: 4.2,
         },
       ],
     },
