@@ -6,7 +6,7 @@ import { shellWord } from "../core/shell_word.js";
 import { Console, type ConsolePlace, type Row } from "./console.js";
 
 export interface Finding {
-  /** *Wrong*: clients will see errors. *Better*: they will in rare cases. */
+  /** *Wrong*: clients will see errors. *Better*: some will after a fault, or with some drivers. */
   readonly kind: "wrong" | "better";
   readonly what: string;
   readonly next: string;
@@ -88,6 +88,30 @@ export function judgeConfig(config: ReadonlyMap<string, unknown>, holdMs: number
       kind: "better",
       what: `server_connect_timeout is ${seconds("server_connect_timeout")} s: so long a try to reach a dead host lasts`,
       next: "server_connect_timeout = 3",
+    });
+  return [...findings, ...judgeServerCheck(config)];
+}
+
+/**
+ * The agent hears of a crash some milliseconds late, and of a frozen leader after seconds. Only a PgBouncer that tries a connection
+ * before it hands it out keeps the clients waiting that begin meanwhile.
+ */
+function judgeServerCheck(config: ReadonlyMap<string, unknown>): readonly Finding[] {
+  const harm =
+    "a client that begins a transaction right after the leader has died gets a dead connection, and an error";
+  const delayS = Number(config.get("server_check_delay"));
+  const findings: Finding[] = [];
+  if (delayS !== 0)
+    findings.push({
+      kind: "better",
+      what: `server_check_delay is ${delayS} s: ${harm}`,
+      next: "server_check_delay = 0",
+    });
+  if ((config.get("server_check_query") ?? "") === "")
+    findings.push({
+      kind: "better",
+      what: `server_check_query is empty: ${harm}`,
+      next: "server_check_query = select 1",
     });
   return findings;
 }

@@ -11,8 +11,9 @@ export const FIRST_LOGINS_MS = 1_000;
 const LOOK_EVERY_MS = 2;
 
 export async function lacksServers(orders: Console): Promise<boolean> {
-  const lacks = ({ cl_waiting, sv_active, sv_idle }: Row) =>
-    Number(cl_waiting) > 0 && Number(sv_active) + Number(sv_idle) === 0;
+  // A server that is being tested may be one of a frozen leader.
+  const lacks = ({ cl_waiting, sv_active, sv_idle, sv_used }: Row) =>
+    Number(cl_waiting) > 0 && Number(sv_active) + Number(sv_idle) + Number(sv_used) === 0;
   return (await orders.ask("SHOW POOLS")).some(lacks);
 }
 

@@ -89,6 +89,20 @@ describe.skipIf(PGBOUNCER === null)("the clients of a PgBouncer with quorate poo
     cluster.start(leader);
   });
 
+  test("merely wait if they begin on a frozen leader before the agent knows of it", async () => {
+    const cluster = shared();
+    const { leader } = await cluster.healed();
+    const bouncer = await Bouncer.start(cluster);
+    const clients = [await bouncer.client(), await bouncer.client(), await bouncer.client()];
+    // PgBouncer has a connection to this leader for each of them.
+    for (const text of ["begin", "commit"]) for (const client of clients) await client.query(text);
+    const thaw = cluster.freezeNode(leader);
+    const answers = await Promise.all(clients.map((client) => client.query("show transaction_read_only"))).finally(
+      thaw,
+    );
+    expect(answers.flatMap(({ rows }) => rows)).toEqual(clients.map(() => ({ transaction_read_only: "off" })));
+  });
+
   // An earlier PgBouncer cannot end a single client: such a transaction waits until TCP gives up.
   test.skipIf(!KILLS_CLIENTS)(
     "go on after the leader's machine freezes, and a transaction there ends soon",
@@ -148,6 +162,22 @@ describe.skipIf(PGBOUNCER === null)("the clients of a PgBouncer with quorate poo
     await other.query("select 1");
     await slow.query("commit").catch(() => undefined);
     await switched;
+  });
+
+  test("are let go after --hold if the agent hears no node any more", async () => {
+    const cluster = shared();
+    await cluster.healed();
+    const bouncer = await Bouncer.start(cluster, "1s");
+    const client = await bouncer.client();
+    const thaws = cluster.plan.nodes.map(({ id }) => cluster.freezeNode(id));
+    await waitFor("the agent to let the clients go", HEAL_MS, () => bouncer.tells("lets the clients go on")).finally(
+      () => {
+        for (const thaw of thaws) thaw();
+      },
+    );
+    expect(bouncer.tells("no leader since 1 s")).toBe(true);
+    await cluster.healed();
+    await waitFor("the client to be served", HEAL_MS, async () => (await client.query("select 1")).rowCount === 1);
   });
 
   test("are held again if PgBouncer is restarted meanwhile, and never led to a node that does not serve", async () => {

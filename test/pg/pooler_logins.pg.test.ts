@@ -26,9 +26,8 @@ test.skipIf(PGBOUNCER === null)(
     const postgres = await OldSide.start(folder);
     const [port = 0, dead = 0, next = 0] = await freePorts(3);
     const place = { program: PGBOUNCER ?? "", folder: join(folder, "bouncer"), port, user: testUser };
-    await prepareBouncer(place);
     // This process may be of another user than PgBouncer.
-    await appendFile(join(place.folder, "pgbouncer.ini"), "admin_users = pgbouncer\n");
+    await prepareBouncer(place, "admin_users = pgbouncer\n");
     await appendFile(join(place.folder, "users"), '"pgbouncer" ""\n');
     const program = runBouncer(place);
     onTestFinished(() => endChild(program));

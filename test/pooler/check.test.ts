@@ -8,12 +8,16 @@ const DEBIAN = new Map<string, unknown>([
   ["server_login_retry", "15"],
   ["query_wait_timeout", "120"],
   ["server_connect_timeout", "15"],
+  ["server_check_delay", "30"],
+  ["server_check_query", "select 1"],
 ]);
 const SET_UP = new Map<string, unknown>([
   ["pool_mode", "transaction"],
   ["server_login_retry", "0.1"],
   ["query_wait_timeout", "60"],
   ["server_connect_timeout", "3"],
+  ["server_check_delay", "0"],
+  ["server_check_query", "<empty>"],
 ]);
 const whats = (findings: ReturnType<typeof judgeConfig>) => findings.map(({ kind, next }) => `${kind}: ${next}`);
 
@@ -23,6 +27,10 @@ describe("quorate pooler --check", () => {
       "wrong: pool_mode = transaction",
       "wrong: server_login_retry = 0.1",
       "better: server_connect_timeout = 3",
+      "better: server_check_delay = 0",
+    ]);
+    expect(whats(judgeConfig(new Map([...SET_UP, ["server_check_query", ""]]), 60_000))).toEqual([
+      "better: server_check_query = select 1",
     ]);
     expect(whats(judgeConfig(new Map([...DEBIAN, ["query_wait_timeout", "30"]]), 60_000))).toContain(
       "wrong: query_wait_timeout = 60",

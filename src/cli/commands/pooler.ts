@@ -24,6 +24,7 @@ clients; then it leads them to the next leader. It needs these lines in pgbounce
   %include /etc/pgbouncer/quorate.ini
   [pgbouncer]
   pool_mode = transaction
+  server_check_delay = 0
   server_login_retry = 0.1
   query_wait_timeout = 60
 
