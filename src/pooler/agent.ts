@@ -9,6 +9,7 @@ import { Bouncer, type BouncerOptions, type PoolerLog } from "./bouncer.js";
 import type { Place } from "./heard.js";
 import { askedBy, freshHolder, type Holder, hear, type News, toTry, withNodes } from "./holder.js";
 import type { Targets } from "./hosts_file.js";
+import { LeavingFollowers } from "./leaving_followers.js";
 import { singleAt } from "./single_postgres.js";
 import { answers } from "./try_postgres.js";
 
@@ -36,6 +37,7 @@ const NAME_RUNNING_MS = 300;
 export class Agent {
   private holder: Holder;
   private readonly bouncer: Bouncer;
+  private readonly leaving: LeavingFollowers;
   private readonly pooler: PoolerName;
   private routes: ReadonlyMap<string, { readonly at: string; readonly client: RouteClient }> = new Map();
   private readonly timer: NodeJS.Timeout;
@@ -47,6 +49,11 @@ export class Agent {
     const { from, file } = options;
     this.holder = freshHolder({}, from === undefined ? null : singleAt(from, file));
     this.bouncer = new Bouncer({ ...options, held: () => this.answer() });
+    this.leaving = new LeavingFollowers({
+      reads: options.reads.length > 0,
+      console: () => this.bouncer.onceLed(),
+      say: (node, answer) => this.routes.get(node)?.client.say(answer),
+    });
     this.pooler = { id: randomUUID(), name: options.name };
     this.know(options.config, options.also?.config);
     this.timer = setInterval(() => this.look(), TRY_EVERY_MS);
@@ -89,6 +96,7 @@ export class Agent {
   /** Lets the clients go on, and ends. */
   async close(): Promise<void> {
     clearInterval(this.timer);
+    this.leaving.close();
     for (const { client } of this.routes.values()) client.close();
     await this.bouncer.close();
   }
@@ -106,6 +114,7 @@ export class Agent {
     const targets: Targets | null = leader === null ? null : { leader, readers: readersOf(this.holder), ...moved };
     this.bouncer.want({ hold: heldMs !== null, targets });
     this.answer();
+    this.leaving.hear(this.holder.nodes);
     if (news.kind === "lost") void this.tryPostgres();
   }
 

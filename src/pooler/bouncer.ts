@@ -4,7 +4,7 @@
  */
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Console, type ConsolePlace, type Row } from "./console.js";
+import { Console, type ConsolePlace, namesOf, type Row } from "./console.js";
 import { awaitFirstLogins, FIRST_LOGINS_MS, lacksServers } from "./first_logins.js";
 import { Guard } from "./guard.js";
 import { hostsText, type ReadName, type Targets, writeHosts } from "./hosts_file.js";
@@ -78,9 +78,14 @@ export class Bouncer {
   /** Who is still in a transaction, for people. */
   async running(): Promise<string> {
     const clients = (await this.orders?.ask("SHOW CLIENTS").catch(() => [])) ?? [];
-    const busy = clients.filter((client) => client.database !== "pgbouncer" && this.isAtLeader(client)).map(nameOf);
-    const more = busy.length > 3 ? `, and ${busy.length - 3} more` : "";
-    return busy.slice(0, 3).join(", ") + more;
+    return namesOf(clients.filter((client) => client.database !== "pgbouncer" && this.isAtLeader(client)));
+  }
+
+  /** Its console, if PgBouncer has read where clients are to go now; else null. */
+  async onceLed(): Promise<Console | null> {
+    await this.working;
+    const { targets } = this.wish;
+    return targets !== null && this.loaded === hostsText(targets, this.options.reads) ? this.orders : null;
   }
 
   /** Lets the clients go, and ends. */
@@ -258,7 +263,7 @@ export class Bouncer {
       if (!stuck.has(client.ptr)) continue;
       if (client.id === undefined)
         return this.options.log.warn(
-          `${nameOf(client)} is in a transaction on a leader that is gone, and may wait until TCP gives up; next: PgBouncer 1.24 or newer ends such clients`,
+          `${namesOf([client])} is in a transaction on a leader that is gone, and may wait until TCP gives up; next: PgBouncer 1.24 or newer ends such clients`,
         );
       await orders.ask(`KILL_CLIENT ${String(client.id)}`);
     }
@@ -283,10 +288,6 @@ export class Bouncer {
     this.trouble = reason;
     setTimeout(() => void this.work(), AGAIN_MS);
   }
-}
-
-function nameOf({ user, addr, port }: Row): string {
-  return `${String(user)} at ${String(addr)}:${String(port)}`;
 }
 
 async function letGo(orders: Console): Promise<void> {

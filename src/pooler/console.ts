@@ -47,3 +47,9 @@ export class Console {
     await this.client.end().catch(() => undefined);
   }
 }
+
+/** Rows of SHOW CLIENTS, for people. */
+export function namesOf(clients: readonly Row[]): string {
+  const names = clients.slice(0, 3).map(({ user, addr, port }) => `${String(user)} at ${String(addr)}:${String(port)}`);
+  return names.join(", ") + (clients.length > 3 ? `, and ${clients.length - 3} more` : "");
+}

@@ -7,7 +7,7 @@ import type { Machine } from "./machine.js";
  * answer to an older question.
  */
 export function poolersSay({ loop }: Machine, words: readonly string[]): void {
-  const askedMs = loop?.state.volatile.leaderTransfer?.askedMs ?? 0;
+  const askedMs = (loop === null ? null : routeOf(loop.state).askedMs) ?? 0;
   const poolers = words.map((word): Pooler => {
     const [name = "", says] = word.split(":");
     const running = says === "runs" ? "since 7 s" : "";

@@ -146,6 +146,34 @@ describe.skipIf(PGBOUNCER === null)("the clients of a PgBouncer with quorate poo
     await expect(slow.query("commit")).rejects.toThrow();
   });
 
+  test("read on while their follower is restarted, and make that refuse if they take too long", async () => {
+    const cluster = shared();
+    await cluster.healed();
+    const bouncer = await Bouncer.start(cluster, "60s", ["--reads", "reports=postgres"]);
+    const [slow, other] = [await bouncer.client("reports"), await bouncer.client("reports")];
+    const nodeOf = async (client: pg.Client) => {
+      const { rows } = await client.query<{ port: number }>(
+        "select inet_server_port() as port where pg_is_in_recovery()",
+      );
+      return cluster.plan.nodes.find(({ pgPort }) => pgPort === rows[0]?.port)?.id;
+    };
+    await waitFor("reads to go to a follower", HEAL_MS, async () => (await nodeOf(slow)) !== undefined);
+    await slow.query("begin");
+    const follower = (await nodeOf(slow)) ?? "";
+    const refused = await order("restart", follower, "--deadline", "4s");
+    expect([refused.code, JSON.parse(refused.stdout)]).toMatchObject([
+      4,
+      { refusal: { code: "too_slow", reason: expect.stringMatching(/behind app1 \(postgres at 127.0.0.1:\d+\)/) } },
+    ]);
+    await waitFor("readers to be back", HEAL_MS, async () => (await nodeOf(other)) === follower);
+    const restarted = order("restart", follower);
+    await waitFor("new readers to go elsewhere", HEAL_MS, async () => (await nodeOf(other)) !== follower);
+    expect(await nodeOf(slow)).toBe(follower);
+    await slow.query("commit");
+    expect((await restarted).code).toBe(0);
+    await slow.query("select 1");
+  });
+
   test.each([
     ["killed", "SIGKILL", "60s"],
     ["frozen", "SIGSTOP", "2s"],

@@ -3,10 +3,15 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { ClusterConfig } from "../../src/config/cluster_config.js";
 import { Agent } from "../../src/pooler/agent.js";
+import type { ReadName } from "../../src/pooler/hosts_file.js";
 import { FakeConsole } from "./fake_console.js";
 import { HOST, sidecar } from "./sidecar.js";
 
-async function agentOf(nodes: readonly { readonly id: string; readonly port: number }[], holdMs = 60_000) {
+async function agentOf(
+  nodes: readonly { readonly id: string; readonly port: number }[],
+  holdMs = 60_000,
+  reads: readonly ReadName[] = [],
+) {
   const pgbouncer = await FakeConsole.start();
   const configOf = (of: typeof nodes) => {
     const all = of.map((node) => ({ ...node, host: HOST, data_dir: pgbouncer.place.folder }));
@@ -18,7 +23,7 @@ async function agentOf(nodes: readonly { readonly id: string; readonly port: num
     tls: () => null,
     console: pgbouncer.place,
     file: join(pgbouncer.place.folder, "quorate.ini"),
-    reads: [],
+    reads,
     holdMs,
     log: { info: () => undefined, warn: () => undefined },
   });
@@ -67,4 +72,32 @@ test("a cluster that asks for the clients of a single Postgres does not wait for
   await expect.poll(() => pgbouncer.asked.slice(pgbouncer.asked.indexOf("PAUSE"))).toContain("RESUME");
   desk.publish({ state: "closed", term: 2n, askedMs: 77, port, part });
   await expect.poll(() => told.at(-1)?.[0]?.answer).toEqual({ askedMs: 77, held: true, running: "" });
+});
+
+test("a follower that leaves hears at once from a pooler that leads no reader to followers", async () => {
+  const { desk, port, told } = await sidecar();
+  const { pgbouncer } = await agentOf([{ id: "n2", port }]);
+  desk.publish({ state: "leaves", term: 0n, askedMs: 77, port });
+  await expect.poll(() => told.at(-1)?.[0]?.answer).toEqual({ askedMs: 77, held: true, running: "" });
+  expect(pgbouncer.asked).not.toContain("PAUSE");
+});
+
+test("a follower that leaves waits for its own readers alone, once PgBouncer leads no new one there", async () => {
+  const [leader, follower] = [await sidecar(), await sidecar()];
+  const nodes = [leader, follower].map(({ port }, i) => ({ id: `n${i + 1}`, port }));
+  const { pgbouncer } = await agentOf(nodes, 60_000, [{ name: "shop_ro", database: "shop" }]);
+  const text = () => readFile(join(pgbouncer.place.folder, "quorate.ini"), "utf8").catch(() => "");
+  leader.desk.publish({ state: "serves", term: 2n, askedMs: null, port: 5001 });
+  follower.desk.publish({ state: "reads", term: 2n, askedMs: null, port: 5432 });
+  await expect.poll(text).toContain("port=5432");
+  const elsewhere = { ptr: "s2", link: "c2", addr: "127.0.0.2", port: 5432 };
+  pgbouncer.servers = [{ ptr: "s1", link: "c1", addr: HOST, port: 5432 }, elsewhere];
+  pgbouncer.clients = [1, 2].map((n) => ({ ptr: `c${n}`, link: `s${n}`, user: `user${n}`, addr: HOST, port: n }));
+  follower.desk.publish({ state: "leaves", term: 0n, askedMs: 77, port: 5432 });
+  const answer = () => follower.told.at(-1)?.[0]?.answer;
+  await expect.poll(answer).toEqual({ askedMs: 77, held: false, running: "(user1 at 127.0.0.1:1)" });
+  expect(await text()).not.toContain("port=5432");
+  pgbouncer.servers = [elsewhere];
+  await expect.poll(answer).toEqual({ askedMs: 77, held: true, running: "" });
+  expect(pgbouncer.asked).not.toContain("PAUSE");
 });

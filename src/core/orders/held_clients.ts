@@ -1,14 +1,16 @@
 /**
  * Before a leader shuts its door for a planned change, the poolers that listen hold their clients: then no client meets the
- * shut door, and all of them merely wait. See docs/clients.md#no-client-sees-a-switchover.
+ * shut door, and all of them merely wait. Before a follower restarts, they lead its readers elsewhere.
+ * See docs/clients.md#no-client-sees-a-switchover.
  */
 
 import { POOLER_SILENT_MS } from "../limits.js";
+import type { OrderRefusal } from "../messages/operators.js";
 import type { Pooler } from "../messages/poolers.js";
-import type { LeaderTransfer } from "../state/orders.js";
+import type { LeaderTransfer, RestartOrder } from "../state/orders.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { refuseHandover } from "./answers.js";
+import { refuseHandover, refuseRestart } from "./answers.js";
 
 /** What the poolers have answered since this transfer asked them to hold their clients. */
 interface Heard {
@@ -16,6 +18,14 @@ interface Heard {
   readonly running: readonly Pooler[];
   readonly silent: readonly Pooler[];
 }
+
+/** An order that has asked the poolers. */
+type Asking = Pick<LeaderTransfer, "untilMs" | "firstAskedMs" | "force">;
+
+type Verdict =
+  | { readonly kind: "go" }
+  | { readonly kind: "wait"; readonly waitsFor: string }
+  | { readonly kind: "refuse"; readonly refusal: OrderRefusal };
 
 /** Whether the door may be shut now. If not, the transfer waits, or was refused because a transaction runs for too long. */
 export function holdsClients(ctx: StepContext, transfer: LeaderTransfer): boolean {
@@ -27,25 +37,42 @@ export function holdsClients(ctx: StepContext, transfer: LeaderTransfer): boolea
     ctx.set({ leaderTransfer: { ...transfer, askedMs: ctx.nowMs, firstAskedMs, waitsFor: waitsFor(poolers) } });
     return false;
   }
-  const { running, silent } = heard(poolers, askedMs);
-  const patient = ctx.nowMs < askedMs + drainMs(transfer, askedMs);
-  if (patient && (running.length > 0 || silent.some((pooler) => ctx.nowMs < heardByMs(transfer, pooler, askedMs)))) {
-    const waits = waitsFor([...running, ...silent]);
-    if (waits !== transfer.waitsFor) ctx.set({ leaderTransfer: { ...transfer, waitsFor: waits } });
+  const verdict = judge(ctx, transfer, askedMs);
+  if (verdict.kind === "refuse") refuseHandover(ctx, transfer.call, verdict.refusal);
+  if (verdict.kind === "wait" && verdict.waitsFor !== transfer.waitsFor)
+    ctx.set({ leaderTransfer: { ...transfer, waitsFor: verdict.waitsFor } });
+  return verdict.kind === "go";
+}
+
+/** Whether a follower may stop its Postgres now. If not, the restart waits, or was refused because a reader takes too long. */
+export function readersHaveLeft(ctx: StepContext, restart: RestartOrder): boolean {
+  const { poolers } = ctx.volatile;
+  if (poolers.length === 0) return true;
+  const { asked } = restart;
+  if (asked === undefined) {
+    ctx.set({ restart: { ...restart, asked: { atMs: ctx.nowMs, waitsFor: waitsFor(poolers) } } });
     return false;
   }
-  if (running.length > 0 && transfer.force !== true) {
-    refuseHandover(ctx, transfer.call, {
-      code: "too_slow",
-      reason: `a transaction runs for longer than ${Math.round((ctx.nowMs - askedMs) / 100) / 10} s: ${running.map(said).join("; ")}`,
-      missing: [],
-      nextStep: "wait until it has ended, give it more time with a longer --deadline, or end it with --force",
-    });
-    return false;
+  const verdict = judge(ctx, { ...restart, firstAskedMs: asked.atMs }, asked.atMs);
+  if (verdict.kind === "refuse") refuseRestart(ctx, restart.call, verdict.refusal);
+  if (verdict.kind === "wait" && verdict.waitsFor !== asked.waitsFor)
+    ctx.set({ restart: { ...restart, asked: { ...asked, waitsFor: verdict.waitsFor } } });
+  return verdict.kind === "go";
+}
+
+function judge(ctx: StepContext, order: Asking, askedMs: number): Verdict {
+  const { running, silent } = heard(ctx.volatile.poolers, askedMs);
+  const patient = ctx.nowMs < askedMs + drainMs(order, askedMs);
+  if (patient && (running.length > 0 || silent.some((pooler) => ctx.nowMs < heardByMs(order, pooler, askedMs))))
+    return { kind: "wait", waitsFor: waitsFor([...running, ...silent]) };
+  if (running.length > 0 && order.force !== true) {
+    const reason = `a transaction runs for longer than ${Math.round((ctx.nowMs - askedMs) / 100) / 10} s: ${running.map(said).join("; ")}`;
+    const nextStep = "wait until it has ended, give it more time with a longer --deadline, or end it with --force";
+    return { kind: "refuse", refusal: { code: "too_slow", reason, missing: [], nextStep } };
   }
   for (const { name } of silent)
     ctx.note("warn", "pooler_silent", `the pooler ${name} does not answer: its clients may see errors`, { name });
-  return true;
+  return { kind: "go" };
 }
 
 /** Who keeps a move of databases waiting; null: all clients are held, but for those of poolers that have been silent for long. */
@@ -64,12 +91,12 @@ function heard(poolers: readonly Pooler[], askedMs: number): Heard {
 }
 
 /** One that has answered no question of this transfer is not waited for anew with each one. */
-function heardByMs({ firstAskedMs = 0 }: LeaderTransfer, { answer }: Pooler, askedMs: number): number {
+function heardByMs({ firstAskedMs = 0 }: Asking, { answer }: Pooler, askedMs: number): number {
   return (answer !== null && answer.askedMs >= firstAskedMs ? askedMs : firstAskedMs) + POOLER_SILENT_MS;
 }
 
-/** How long transactions may run on. The rest of the deadline is for the change of the leader. */
-function drainMs({ untilMs }: LeaderTransfer, askedMs: number): number {
+/** How long transactions may run on. The rest of the deadline is for the order itself. */
+function drainMs({ untilMs }: Asking, askedMs: number): number {
   return (untilMs - askedMs) / 2;
 }
 
@@ -86,4 +113,11 @@ export function holdTicksMs({ volatile: { leaderTransfer } }: State): readonly n
   if (leaderTransfer?.stage !== "waiting" || leaderTransfer.askedMs === undefined) return [];
   const { askedMs, firstAskedMs = askedMs } = leaderTransfer;
   return [firstAskedMs, askedMs].map((ms) => ms + POOLER_SILENT_MS).concat(askedMs + drainMs(leaderTransfer, askedMs));
+}
+
+/** The same for the readers of a follower. */
+export function readerTicksMs(restart: RestartOrder): readonly number[] {
+  if (restart.stage !== "due" || restart.asked === undefined) return [];
+  const { atMs } = restart.asked;
+  return [atMs + POOLER_SILENT_MS, atMs + drainMs(restart, atMs)];
 }

@@ -24,6 +24,7 @@ import { knownLeader } from "../view/leaders.js";
 import { isFresh } from "../view/peers.js";
 import { postgresState, settingsShown } from "../view/postgres.js";
 import { answerRestart, refuseRestart } from "./answers.js";
+import { readersHaveLeft, readerTicksMs } from "./held_clients.js";
 import { onSwitchover, underWay } from "./switchover.js";
 
 /** An operator orders this node to restart its Postgres. */
@@ -209,6 +210,7 @@ function considerStop(ctx: StepContext, restart: RestartOrder): void {
     if (ctx.nowMs >= restart.untilMs) refuseRestart(ctx, restart.call, tooSlow());
     return;
   }
+  if (!readersHaveLeft(ctx, restart)) return;
   ctx.note("info", "restarting", "stops its Postgres, to start it again", {});
   ctx.operate({ kind: "stop" }, ctx.durable.promise.term);
   ctx.setPostgres(NOT_STREAMING);
@@ -252,5 +254,5 @@ function back(
 
 /** When the order needs the next step, in ms of `nowMs`'s clock. */
 export function restartTicksMs({ volatile: { restart, nowMs } }: State): readonly number[] {
-  return restart !== null && restart.untilMs > nowMs ? [restart.untilMs] : [];
+  return restart === null ? [] : [restart.untilMs, ...readerTicksMs(restart)].filter((ms) => ms > nowMs);
 }

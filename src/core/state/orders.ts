@@ -37,8 +37,9 @@ export interface LeaderTransfer {
 
 /**
  * A restart of this node's Postgres: flushing (a checkpoint, so that it stops quickly; nothing is done yet) → due (it
- * is stopped as soon as no other operation runs on it) → returning (it starts, and dials its leader). A leader hands
- * over instead of the first two stages: that restarts its Postgres too, since a former leader always does.
+ * is stopped as soon as no other operation runs on it, and no client of a pooler reads there) → returning (it starts, and
+ * dials its leader). A leader hands over instead of the first two stages: that restarts its Postgres too, since a
+ * former leader always does.
  */
 export interface RestartOrder {
   readonly stage: "handing_over" | "flushing" | "due" | "returning";
@@ -51,6 +52,8 @@ export interface RestartOrder {
   readonly postmasterPid: number | null;
   readonly untilMs: number;
   readonly cause: string;
+  /** Since when the poolers are asked to lead their readers elsewhere, and who still reads; absent: they are not. */
+  readonly asked?: { readonly atMs: number; readonly waitsFor: string };
 }
 
 /** A candidate takes the newest log from another node before its promotion. */

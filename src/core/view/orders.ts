@@ -71,7 +71,7 @@ function restartOrdered({ config, volatile: { leaderTransfer, restart } }: State
       ? (leaderTransfer?.waitsFor ?? "")
       : stage === "flushing"
         ? "a checkpoint, which makes the stop short"
-        : "another operation on its Postgres";
+        : (restart.asked?.waitsFor ?? "another operation on its Postgres");
   return { ...order, waitsFor, untilMs: leaderTransfer?.untilMs ?? untilMs, tooLate: null };
 }
 

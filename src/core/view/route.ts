@@ -10,14 +10,16 @@ import { isHandingOver } from "./office.js";
 export interface Route {
   /**
    * *Serves*: an established leader whose door is open. *Leaves*: it is about to shut its door, or has shut it, for another
-   * leader. *Reads*: a follower that streams, its door open. *Closed*: everything else.
+   * leader; without a term it is a follower that is about to stop its Postgres. *Reads*: a follower that streams, its door
+   * open. *Closed*: everything else.
    */
   readonly state: "serves" | "leaves" | "reads" | "closed";
   /** Under which it leads or follows; else 0. A leader that is *closed* for a move tells it too. */
   readonly term: Term;
   /**
-   * With `leaves`: the poolers are to hold their clients, and to answer with this number. With `closed`: those of the single Postgres
-   * whose databases move to this cluster. Null: no answer is awaited.
+   * With `leaves`: the poolers are to hold their clients, or to lead the readers of a follower elsewhere, and to answer with this
+   * number. With `closed`: they are to hold those of the single Postgres whose databases move to this cluster. Null: no answer is
+   * awaited.
    */
   readonly askedMs: number | null;
   /** Of its Postgres. */
@@ -35,11 +37,13 @@ export interface MovePart {
 }
 
 export function routeOf(state: State): Route {
-  const { leading, leaderTransfer, following, postgres } = state.volatile;
+  const { leading, leaderTransfer, following, postgres, restart } = state.volatile;
   const port = state.config.postgresPort;
   const closed: Route = { state: "closed", term: TERM_NONE, askedMs: null, port };
   const open = postgres.door === "open";
   if (leading?.stage !== "established") {
+    if (restart?.stage === "due" && restart.asked !== undefined)
+      return { ...closed, state: "leaves", askedMs: restart.asked.atMs };
     const reads = open && leading === null && following !== null && postgres.streaming && !isMaintained(state);
     return reads ? { state: "reads", term: following.term, askedMs: null, port } : closed;
   }
@@ -51,12 +55,17 @@ export function routeOf(state: State): Route {
   return open ? { state: "serves", term, askedMs: null, port } : closed;
 }
 
+/** Whether this is a follower that waits until no client of a pooler reads there any more. */
+export function isFollowerLeaving({ state, term }: Route): boolean {
+  return state === "leaves" && term === TERM_NONE;
+}
+
 /**
  * A leader whose databases are on the other side takes no clients, and one that is about to leave has them held.
  * @param askedMs names the question whether they are.
  */
 export function routeInMove(route: Route, notes: MoveNotes | null, askedMs: number | null): Route {
-  if (notes === null) return route;
+  if (notes === null || isFollowerLeaving(route)) return route;
   const { state, turn } = notes;
   const { term, port } = route;
   if (state === "follows" || state === "left") {
