@@ -121,7 +121,7 @@ export class LocalPostgres implements PostgresPort {
       placeOf: options.placeOf,
       take: (leader, place) => this.queue.push(() => this.following.redirect(leader, place)),
     });
-    const newLogs = new NewWitnessLogs(warn);
+    const newLogs = new NewWitnessLogs(this.inTurn, warn);
     this.observer = new Observer(
       instance,
       (observation) => {

@@ -12,7 +12,11 @@ export class NewWitnessLogs {
   private told: readonly number[] = [];
   private telling = false;
 
-  constructor(private readonly warn: (text: string, cause: unknown) => void) {}
+  /** @param inTurn runs this while no record is written. */
+  constructor(
+    private readonly inTurn: (run: () => Promise<void>) => Promise<void>,
+    private readonly warn: (text: string, cause: unknown) => void,
+  ) {}
 
   /** Never rejects, and tries again with the next look: commits wait for what the leader sees, and not for a witness that begins. */
   async look(session: SqlRunner, { walsenders }: Pick<LeaderView, "walsenders">): Promise<void> {
@@ -22,7 +26,13 @@ export class NewWitnessLogs {
     if (this.telling || pids.every((pid) => this.told.includes(pid))) return;
     this.telling = true;
     try {
-      await tellRules(session, recordsInForce(await listRulesets(session)));
+      // Every witness believes the last message. One that was read before a record and written after it would hide that record.
+      await this.inTurn(async () => {
+        const records = recordsInForce(await listRulesets(session));
+        // A user has dropped them. The leader writes them again, and tells them then.
+        if (records.length === 0) throw new Error("the table of rulesets is empty or gone");
+        await tellRules(session, records);
+      });
       this.told = pids;
     } catch (error) {
       this.warn("a witness that begins its log was not told the rules", error);
