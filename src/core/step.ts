@@ -21,7 +21,7 @@ import { rememberMoves } from "./detector/moves.js";
 import { hearPeer, losePeer, noteMembership, rememberCluster } from "./detector/peers.js";
 import { checkInvariants } from "./invariants/invariants.js";
 import { keep } from "./keeper/keeper.js";
-import { noteStream, onReport } from "./keeper/reports.js";
+import { noteServed, noteStream, onReport } from "./keeper/reports.js";
 import { onCancelOrder } from "./leader/change/cancel.js";
 import { onChangeRules } from "./leader/change/cohort.js";
 import { callFollowers, onFollowResult, sendFollow } from "./leader/follow_calls.js";
@@ -224,6 +224,7 @@ function onPostgres(ctx: StepContext, report: PostgresReport): void {
     const stands = ctx.postgres.finalPosition !== null;
     const streaming = ctx.postgres.receiver !== null && observation.streaming;
     noteStream(ctx, streaming);
+    if (observation.cannotWrite === true) noteServed(ctx);
     ctx.setPostgres({
       flushLsn: observation.flushLsn,
       replayLsn: observation.replayLsn,

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
-import { lowestCopy } from "../core/view/lowest_copy.js";
+import { lowestCopy, streamingCopies } from "../core/view/lowest_copy.js";
 import { hasCode } from "../postgres/os/error_code.js";
 import { explain } from "../postgres/os/explain.js";
 import type { Log } from "../telemetry/log.js";
@@ -31,6 +31,7 @@ export async function witnessNode({ config, node, ground, link, log }: Parts): P
     password: () => ground.credentials.current()?.replicationPassword ?? null,
     placeOf: placeOf(config, link),
     lowestCopy: () => (link.loop === null ? null : lowestCopy(link.loop.state)),
+    streamingCopies: () => (link.loop === null ? [] : streamingCopies(link.loop.state)),
     keepBytes: node.rejoin.keep_wal_kb * 1024,
     holdRoom: () => ground.reserve.hold(),
     report: (report) => {
@@ -44,6 +45,10 @@ export async function witnessNode({ config, node, ground, link, log }: Parts): P
     if (hasCode(error, "EADDRINUSE"))
       throw new StartRefused(
         `postgres.port: another program listens on ${node.postgres.port}, where candidates connect to the witness; give ${node.id} another postgres.port`,
+      );
+    if (hasCode(error, "EACCES", "EADDRNOTAVAIL") && (error as NodeJS.ErrnoException).syscall === "listen")
+      throw new StartRefused(
+        `postgres.port: the witness cannot listen on ${node.postgres.port}, where candidates connect to it: ${explain(error)}; give ${node.id} another postgres.port or host`,
       );
     const log = join(node.data_dir, "wal");
     throw new StartRefused(

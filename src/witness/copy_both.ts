@@ -37,9 +37,17 @@ export class CopyBothQuery implements Submittable {
 
   submit(connection: Connection): void {
     this.connection = connection as CopyBoth;
-    connection.once("replicationStart", () => this.options.began());
-    connection.once("copyDone", () => this.connection?.endCopyFrom());
-    connection.once("end", () => this.settle.done(null));
+    const heard = Object.entries({
+      replicationStart: () => this.options.began(),
+      copyDone: () => this.connection?.endCopyFrom(),
+      end: () => this.settle.done(null),
+    });
+    for (const [event, hear] of heard) connection.once(event, hear);
+    // The same connection takes the next timeline, and one without WAL to send has none of these events.
+    const deafen = () => {
+      for (const [event, hear] of heard) connection.off(event, hear);
+    };
+    this.over.then(deafen, deafen);
     connection.query(this.options.command);
   }
 
@@ -57,7 +65,9 @@ export class CopyBothQuery implements Submittable {
   report(asks = false): void {
     const reply = Buffer.alloc(34);
     reply.write("r");
-    for (const at of [1, 9, 17]) reply.writeBigUInt64BE(this.options.flushed(), at);
+    // Written and flushed. Nothing is applied: a commit with `remote_apply` must wait for a node that can show it.
+    const flushed = this.options.flushed();
+    for (const at of [1, 9]) reply.writeBigUInt64BE(flushed, at);
     reply.writeBigInt64BE(BigInt(Date.now()) * 1000n - EPOCH_US, 25);
     if (asks) reply.writeUInt8(1, 33);
     this.connection?.sendCopyFromChunk(reply);

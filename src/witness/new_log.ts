@@ -1,7 +1,7 @@
 /** Begins a log of a witness beside the one that it has, or the first one. It is complete once it reaches the leader's end. */
 
 import type { History } from "../core/log/history.js";
-import { formatLsn, type Lsn, parseLsn } from "../core/log/lsn.js";
+import { formatLsn, type Lsn, maxLsn, parseLsn } from "../core/log/lsn.js";
 import type { Term } from "../core/log/position.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import { parseHistoryFile } from "../postgres/data_directory/history_file.js";
@@ -10,7 +10,7 @@ import { slotName } from "../postgres/replication/slots.js";
 import { clientOf, rowOf } from "./leader_client.js";
 import type { WitnessOptions } from "./options.js";
 import { stream } from "./stream.js";
-import { WalLog } from "./wal_log.js";
+import { NotWritten, WalLog } from "./wal_log.js";
 
 /** An earlier version of the leader never tells the rules. */
 const RULES_WITHIN_MS = 30_000;
@@ -32,18 +32,15 @@ export async function newLog(options: NewLogOptions): Promise<WalLog> {
   const client = await clientOf(leader, name, witness, signal);
   const facts = await factsOf(client, witness).finally(() => client.end());
   for (const from of facts.beginnings) {
-    const log = await WalLog.begin(options.dir, witness.user, {
-      ...facts,
-      from,
-      history: historyAt(facts.history, from),
-    });
+    const log = await WalLog.begin(options.dir, witness.user, { ...facts, from });
     try {
       await fill(options, log, name, facts.end);
       return log;
     } catch (error) {
       await log.close();
-      // The leader keeps less than the data node that is furthest behind would need.
-      if (!hasCode(error, WAL_REMOVED)) throw error;
+      // The leader keeps less than the data node that is furthest behind would need, or this disk has no room for so much.
+      const isTooLong = error instanceof NotWritten && from !== facts.beginnings.at(-1);
+      if (!isTooLong && !hasCode(error, WAL_REMOVED)) throw error;
     }
   }
   throw new Error(`${leader} has removed the WAL that a new log would begin with`);
@@ -86,7 +83,9 @@ async function factsOf(
   const { restart_lsn: slot } = await rowOf(client, `READ_REPLICATION_SLOT "${slotName({ id, incarnation })}"`);
   const end = parseLsn(String(xlogpos));
   const lowest = lowestCopy();
-  const known = [...(lowest === null ? [] : [lowest]), ...(typeof slot === "string" ? [parseLsn(slot)] : []), end];
+  const held = typeof slot === "string" ? parseLsn(slot) : end;
+  // No node needs what lies before the lowest copy, and the slot of a witness that was away holds gigabytes.
+  const known = lowest === null ? [held, end] : [lowest, maxLsn(held, lowest), end];
   const starts = known.filter((lsn) => lsn <= end).map((lsn) => lsn - (lsn % BigInt(segmentBytes)));
   return {
     systemIdentifier: String(systemid),
@@ -104,15 +103,6 @@ async function historyOf(client: Awaited<ReturnType<typeof clientOf>>, timeline:
   const read = parseHistoryFile(timeline, Buffer.from(content as Buffer | string));
   if (read.kind !== "history") throw new Error(`the leader has no history of timeline ${timeline}`);
   return read.history;
-}
-
-/** The history up to the timeline on which this byte was written. */
-function historyAt(history: History, at: Lsn): History {
-  const index = history.ancestors.findIndex(({ end }) => at < end);
-  const ancestor = history.ancestors[index];
-  return ancestor === undefined
-    ? history
-    : { timeline: ancestor.timeline, ancestors: history.ancestors.slice(0, index) };
 }
 
 /** `16MB`, as Postgres shows it. */

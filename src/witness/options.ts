@@ -19,6 +19,8 @@ export interface WitnessOptions {
   readonly placeOf: (node: NodeId) => Place | null;
   /** Where the data node stands that is furthest behind; null: not known. */
   readonly lowestCopy: () => Lsn | null;
+  /** Where those stand that get WAL now. */
+  readonly streamingCopies: () => readonly Lsn[];
   /** Beyond so much WAL nothing is kept for a node that is away, unless there is ample room. */
   readonly keepBytes: number;
   /** Holds room for the state file while there is some. */

@@ -1,5 +1,6 @@
 /** Lets the log of a witness follow a leader, until it is to stand still. */
 import { setTimeout as delay } from "node:timers/promises";
+import { type Lsn, maxLsn } from "../core/log/lsn.js";
 import type { Term } from "../core/log/position.js";
 import { followerName } from "../core/quorum/sync_standby_names.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
@@ -8,15 +9,16 @@ import { slotName } from "../postgres/replication/slots.js";
 import { clientOf, rowOf } from "./leader_client.js";
 import type { WitnessOptions } from "./options.js";
 import { stream } from "./stream.js";
-import type { WalLog } from "./wal_log.js";
+import { NotWritten, type WalLog } from "./wal_log.js";
 
 const AGAIN_MS = 100;
 
 export class Receiver {
   private readonly ending = new AbortController();
   private readonly over: Promise<void>;
-  /** Whether WAL comes, or would come. */
-  streaming = false;
+  private isServed = false;
+  /** Where the log stood when its disk took no more; null: the last connection did not end for that. */
+  private stuckAt: Lsn | null = null;
 
   constructor(
     private readonly options: WitnessOptions,
@@ -27,19 +29,44 @@ export class Receiver {
     this.over = this.receive();
   }
 
+  /** Whether WAL comes, or would come. */
+  get streaming(): boolean {
+    return this.isServed && !this.cannotWrite;
+  }
+
+  /** Whether the leader sends WAL that the disk does not take. */
+  get cannotWrite(): boolean {
+    return this.stuckAt !== null;
+  }
+
   /** Returns once all that has come is on disk, and no more comes. */
   async end(): Promise<void> {
     this.ending.abort();
     await this.over;
+    this.tell(null);
+  }
+
+  private tell(failed: NotWritten | null): void {
+    if (failed === null && this.stuckAt === null) return;
+    const { flushedTo, dir } = this.log;
+    this.stuckAt = failed === null ? null : maxLsn(flushedTo, this.stuckAt ?? flushedTo);
+    const text = `the witness cannot write WAL into ${dir}, so no commit counts it: ${failed?.message}`;
+    const next = "make room on that disk or mend it, but remove no file of the witness: it goes on by itself";
+    this.options.troubles("witness_disk", failed === null ? [] : [{ code: "witness_disk", text, next }]);
   }
 
   private async receive(): Promise<void> {
     const { signal } = this.ending;
     let told = "";
     while (!signal.aborted) {
-      const trouble = await this.connect().then(() => "", explain);
-      this.streaming = false;
+      const failed = await this.connect().then(
+        () => null,
+        (error: unknown) => error,
+      );
+      this.isServed = false;
       if (signal.aborted) return;
+      this.tell(failed instanceof NotWritten ? failed : null);
+      const trouble = failed === null ? "" : explain(failed);
       if (trouble !== told && trouble !== "")
         this.options.warn(`no WAL comes from ${this.leader}: ${trouble}`, trouble);
       told = trouble;
@@ -61,7 +88,10 @@ export class Receiver {
         slot: slotName({ id, incarnation }),
         signal: this.ending.signal,
         began: () => {
-          this.streaming = true;
+          this.isServed = true;
+        },
+        moved: () => {
+          if (this.stuckAt !== null && log.flushedTo > this.stuckAt) this.tell(null);
         },
       });
     } finally {

@@ -1,5 +1,6 @@
 /** How much of the log a witness keeps: what the data node that is furthest behind lacks. */
 import { statfs } from "node:fs/promises";
+import type { Lsn } from "../core/log/lsn.js";
 import { inSteps } from "../postgres/watch/room_left.js";
 import type { WitnessOptions } from "./options.js";
 import type { WalLog } from "./wal_log.js";
@@ -12,7 +13,7 @@ const ROOM_SEGMENTS = 8n;
 /** A former leader may have to go back somewhat before it follows. And after a crash the end of the log is read again. */
 const MARGIN_SEGMENTS = 4;
 
-type Given = "dir" | "lowestCopy" | "keepBytes" | "holdRoom" | "report" | "troubles" | "warn";
+type Given = "dir" | "lowestCopy" | "streamingCopies" | "keepBytes" | "holdRoom" | "report" | "troubles" | "warn";
 
 export interface RetentionOptions extends Pick<WitnessOptions, Given> {
   /** The bytes that are free on the disk of the log. */
@@ -27,7 +28,7 @@ export class Retention {
 
   /**
    * Never rejects.
-   * @param grows whether WAL comes. Else a candidate may be taking the oldest.
+   * @param grows whether a leader sends WAL. Else it may be lost, and this log the only place of acknowledged commits.
    */
   async look(log: WalLog, grows: boolean): Promise<void> {
     const nowMs = performance.now();
@@ -37,12 +38,15 @@ export class Retention {
     try {
       const margin = BigInt(MARGIN_SEGMENTS * log.segmentBytes);
       const lowest = this.options.lowestCopy();
-      if (lowest !== null) await log.forget((lowest < log.flushedTo ? lowest : log.flushedTo) - margin);
-      if ((await free()) < AMPLE_BYTES) await log.forget(log.flushedTo - BigInt(this.options.keepBytes));
+      const end = log.position?.lsn ?? log.from;
+      if (lowest !== null) await log.forget(least(lowest, end) - margin);
+      // What a node lacks that gets WAL stays, even if this witness has to stop: commits wait for that node then.
+      const helped = this.options.streamingCopies().filter((lsn) => lsn >= log.from);
+      const last = helped.reduce(least, end) - margin;
+      if (grows && (await free()) < AMPLE_BYTES) await log.forget(least(end - BigInt(this.options.keepBytes), last));
       const segment = BigInt(log.segmentBytes);
       const lacking = ROOM_SEGMENTS - BigInt(await free()) / segment;
-      const [wanted, last] = [log.from + lacking * segment, log.flushedTo - margin];
-      if (lacking > 0n && grows) await log.forget(wanted < last ? wanted : last);
+      if (grows && lacking > 0n) await log.forget(least(log.from + lacking * segment, last));
       this.tell(await free());
       if (lacking <= 0n) await this.options.holdRoom();
     } catch (error) {
@@ -56,9 +60,14 @@ export class Retention {
     if (freeBytes !== this.toldBytes) this.options.report({ kind: "room_seen", room: { freeBytes, lacking: false } });
     this.toldBytes = freeBytes;
     const isShort = free < AMPLE_BYTES;
-    const text = `the disk of ${this.options.dir} has ${Math.round(free / 2 ** 20)} MB left: the oldest WAL goes, and a node that is away may have to clone`;
-    this.options.troubles("witness_room", isShort ? [{ code: "witness_room", text, next: "make room there" }] : []);
+    const text = `the disk of ${this.options.dir} has ${Math.round(free / 2 ** 20)} MB left: the witness gives up its oldest WAL, and a node that is away may be unable to take over`;
+    const next = "make room there, but remove no file of the witness";
+    this.options.troubles("witness_room", isShort ? [{ code: "witness_room", text, next }] : []);
   }
+}
+
+function least(a: Lsn, b: Lsn): Lsn {
+  return a < b ? a : b;
 }
 
 async function freeAt(dir: string): Promise<number> {

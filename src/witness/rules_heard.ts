@@ -17,6 +17,7 @@ export const NO_RULES: RulesKept = Object.freeze({ text: "", at: "0", begun: [] 
 
 /** @returns the very same object if the record changes nothing. */
 export function hearing(kept: RulesKept, record: Told): RulesKept {
+  if (kept.begun.length === 0 && record.kind !== "restore_point") return kept;
   // A log is read again from somewhat before its end.
   if (record.end <= BigInt(kept.at)) return kept;
   const begun = kept.begun.find(({ xid }) => xid === record.xid);
@@ -31,6 +32,9 @@ export function hearing(kept: RulesKept, record: Told): RulesKept {
       if (begun === undefined || text === null || begun.text === text) return kept;
       return { ...kept, begun: [...others, { xid: record.xid, text }] };
     }
+    // Transactions end with their timeline. Its history does not say so yet: another leader may go on with it, and commit them.
+    case "timeline_begins":
+      return { ...kept, begun: [] };
     case "abort":
       return begun === undefined ? kept : { ...kept, begun: others };
     case "commit":
@@ -44,11 +48,6 @@ export function hearing(kept: RulesKept, record: Told): RulesKept {
 /** @throws if a later version wrote them, with something that this one does not know. */
 export function recordsOf({ text }: RulesKept): readonly RulesetRecord[] {
   return text === "" ? [] : readRulesText(text);
-}
-
-/** Transactions end with the timeline that they began on. */
-export function onNewTimeline(kept: RulesKept): RulesKept {
-  return kept.begun.length === 0 ? kept : { ...kept, begun: [] };
 }
 
 /** access/xlog_internal.h: xl_restore_point has a time and 64 characters. */

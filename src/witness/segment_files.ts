@@ -15,7 +15,7 @@ const LEFT_BYTES = 16 * 2 ** 20;
 const WRITES = constants.O_RDWR | constants.O_DSYNC;
 
 export class SegmentFiles {
-  private current: { readonly name: string; readonly handle: FileHandle } | null = null;
+  private current: (Segment & { readonly handle: FileHandle }) | null = null;
   /** Made ahead of need: commits would wait for megabytes of zeros. */
   private spare: Promise<void> | null = null;
 
@@ -44,7 +44,9 @@ export class SegmentFiles {
     while (left.length > 0) {
       const offset = Number(at % BigInt(this.segmentBytes));
       const [now, later] = split(left, this.segmentBytes - offset);
-      const handle = await this.forWriting({ timeline, number: this.numberOf(at) });
+      const segment = { timeline, number: this.numberOf(at) };
+      // With no wait before it, the disk is at work while the caller walks through the same bytes.
+      const handle = this.opened(segment) ?? (await this.forWriting(segment));
       const bytes = now.reduce((sum, { length }) => sum + length, 0);
       const { bytesWritten } = await handle.writev(now as Buffer[], offset);
       if (bytesWritten !== bytes) throw full();
@@ -58,7 +60,8 @@ export class SegmentFiles {
     const number = this.numberOf(begins);
     const start = this.startOf({ number });
     await this.close();
-    await rm(this.path({ timeline: to, number }), { force: true });
+    // Of an earlier try, which got no whole record.
+    await this.remove((await this.list()).filter(({ timeline }) => timeline === to).reverse());
     const bytes = await this.read(from, start, Number(begins - start));
     // An empty file as well: a candidate asks for whole segments.
     await this.forWriting({ timeline: to, number });
@@ -79,7 +82,7 @@ export class SegmentFiles {
     }
   }
 
-  /** The oldest first, so that no gap is left whenever it ends. */
+  /** In the order given, so that no gap is left whenever it ends. */
   async remove(segments: readonly Segment[]): Promise<void> {
     for (const segment of segments) await rm(this.path(segment), { force: true });
   }
@@ -91,8 +94,13 @@ export class SegmentFiles {
     await this.spare?.catch(() => undefined);
   }
 
-  /** After a start: a crash may have left a part, which keeps the disk full. */
-  async removeSpare(): Promise<void> {
+  /** A crash may have left a part of the spare, which keeps the disk full, and names that a power cut would still take. */
+  async afterStart(): Promise<void> {
+    await this.removeSpare();
+    await syncDirectory(this.dir);
+  }
+
+  private async removeSpare(): Promise<void> {
     await rm(join(this.dir, SPARE), { force: true });
   }
 
@@ -100,13 +108,17 @@ export class SegmentFiles {
     return join(this.dir, segmentName(segment, BigInt(this.segmentBytes)));
   }
 
+  private opened({ timeline, number }: Segment): FileHandle | undefined {
+    const { current } = this;
+    return current?.timeline === timeline && current.number === number ? current.handle : undefined;
+  }
+
   /** A segment gets its name when it is whole. */
   private async forWriting(segment: Segment): Promise<FileHandle> {
-    const name = segmentName(segment, BigInt(this.segmentBytes));
-    if (this.current?.name === name) return this.current.handle;
-    await this.current?.handle.close();
+    const { current } = this;
     this.current = null;
-    const path = join(this.dir, name);
+    await current?.handle.close();
+    const path = this.path(segment);
     const there = await open(path, WRITES).catch((error: NodeJS.ErrnoException) => {
       if (error.code === "ENOENT") return null;
       throw error;
@@ -116,10 +128,14 @@ export class SegmentFiles {
       this.spare = null;
       await spare;
       await rename(join(this.dir, SPARE), path);
-      await syncDirectory(this.dir);
     }
     const handle = there ?? (await open(path, WRITES));
-    this.current = { name, handle };
+    // Also for one that was there: the try that gave it its name may have failed here.
+    await syncDirectory(this.dir).catch(async (error: unknown) => {
+      await handle.close();
+      throw error;
+    });
+    this.current = { ...segment, handle };
     this.spare ??= this.makeSpare();
     // The write that needs it fails then.
     this.spare.catch(() => undefined);

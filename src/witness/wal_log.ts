@@ -3,14 +3,15 @@ import { mkdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod";
 import type { History } from "../core/log/history.js";
-import type { Lsn } from "../core/log/lsn.js";
+import { formatLsn, type Lsn } from "../core/log/lsn.js";
 import type { Position, Term } from "../core/log/position.js";
 import type { Segment } from "../postgres/data_directory/segment_name.js";
 import { writeFileDurably } from "../postgres/os/durable_files.js";
+import { explain } from "../postgres/os/explain.js";
 import type { OsUser } from "../postgres/os/os_user.js";
-import { hearing, NO_RULES, onNewTimeline, type RulesKept } from "./rules_heard.js";
+import { hearing, NO_RULES, type RulesKept } from "./rules_heard.js";
 import { SegmentFiles } from "./segment_files.js";
-import { WalWalk } from "./wal_walk.js";
+import { continuedBytes, PAGE_HEADER_LONG_BYTES, WalWalk } from "./wal_walk.js";
 
 const FILE = "log.json";
 const READ_BYTES = 2 ** 20;
@@ -43,12 +44,21 @@ export interface Beginning {
   readonly history: History;
 }
 
+/** WAL has come, and the disk did not take it. */
+export class NotWritten extends Error {
+  constructor(cause: unknown) {
+    super(explain(cause), { cause });
+  }
+}
+
 export class WalLog {
   private readonly files: SegmentFiles;
   private walk: WalWalk;
   private rules: RulesKept;
   /** Behind the last whole record; null: none has come yet. */
   private end: Lsn | null = null;
+  /** Ahead of the file beside the WAL, if that could not be written. */
+  private begins: Lsn;
   /** Behind the last byte on disk. */
   private flushed: Lsn;
   /** Settles when the last change of the file beside the WAL is there, or has failed. */
@@ -62,27 +72,30 @@ export class WalLog {
   ) {
     this.files = new SegmentFiles(dir, kept.segment_bytes);
     this.rules = kept.rules;
-    this.flushed = BigInt(kept.from);
+    this.begins = BigInt(kept.from);
+    this.flushed = this.begins;
     this.walk = this.walkFrom(this.flushed, false);
   }
 
+  /** It begins on the timeline on which its first segment ends: a leader may have no file of those before. */
   static async begin(dir: string, user: OsUser, of: Beginning): Promise<WalLog> {
     await rm(dir, { recursive: true, force: true });
     await mkdir(dir, { mode: 0o700 });
+    const from = of.from - (of.from % BigInt(of.segmentBytes));
     const log = new WalLog(dir, user, {
       format: 1,
       system_identifier: of.systemIdentifier,
       segment_bytes: of.segmentBytes,
       server_version: of.serverVersion,
-      from: String(of.from - (of.from % BigInt(of.segmentBytes))),
-      ...written(of.history),
+      from: String(from),
+      ...written(historyAt(of.history, from + BigInt(of.segmentBytes) - 1n)),
       rules: NO_RULES,
     });
     await log.keep({});
     return log;
   }
 
-  /** Null: there is none. @throws if it cannot be read. */
+  /** Null: there is none. @throws if it cannot be read, or has less than it once had. */
   static async open(dir: string, user: OsUser): Promise<WalLog | null> {
     const text = await readFile(join(dir, FILE), "utf8").catch((error: NodeJS.ErrnoException) => {
       if (error.code === "ENOENT") return null;
@@ -107,7 +120,7 @@ export class WalLog {
   }
 
   get from(): Lsn {
-    return BigInt(this.kept.from);
+    return this.begins;
   }
 
   get rulesKept(): RulesKept {
@@ -153,20 +166,26 @@ export class WalLog {
     this.walk = this.walkFrom(lsn, false);
   }
 
-  /** Takes the bytes that follow. They are on disk when it returns, with what they say of the rules. */
+  /**
+   * Takes the bytes that follow. They are on disk when it returns, with what they say of the rules.
+   * @throws NotWritten if the disk does not take them.
+   */
   async append(timeline: Term, chunks: readonly Buffer[]): Promise<void> {
     const [from, before] = [this.flushed, this.rules];
     const writing = this.files.write(timeline, from, chunks);
     const isWal = chunks.every((chunk) => this.walk.push(chunk));
     try {
       await writing;
-      if (!isWal) throw new Error("what came is no WAL that this version can read");
       // Before the leader hears of these bytes: an election would miss rules that only the log has.
-      if (this.rules !== this.kept.rules) await this.keep({ rules: this.rules });
-    } catch (error) {
+      if (isWal && this.rules !== this.kept.rules) await this.keep({ rules: this.rules });
+    } catch (cause) {
       // The same bytes come again. Until then the rules are those of the position.
       this.rules = before;
-      throw error;
+      throw new NotWritten(cause);
+    }
+    if (!isWal) {
+      this.rules = before;
+      throw new Error("what came is no WAL that this version can read");
     }
     this.flushed = from + BigInt(chunks.reduce((sum, { length }) => sum + length, 0));
     this.end = this.walk.end ?? this.end;
@@ -174,22 +193,28 @@ export class WalLog {
 
   /** The leader's history goes on with another timeline from here. */
   async branch(history: History, begins: Lsn): Promise<void> {
-    await this.files.branch(history.ancestors.at(-1)?.timeline ?? history.timeline, history.timeline, begins);
-    this.rules = onNewTimeline(this.rules);
-    await this.keep({ ...written(history), rules: this.rules });
+    try {
+      await this.files.branch(history.ancestors.at(-1)?.timeline ?? history.timeline, history.timeline, begins);
+      await this.keep(written(history));
+    } catch (cause) {
+      throw new NotWritten(cause);
+    }
     this.beginAt(begins);
   }
 
   /** Up to the end of a segment at most. */
-  async read(timeline: Term, from: Lsn, bytes: number): Promise<Buffer> {
-    return this.files.read(timeline, from, bytes);
+  async read(from: Lsn, bytes: number): Promise<Buffer> {
+    return this.files.read(this.ownerOf(this.files.numberOf(from)), from, bytes);
   }
 
-  /** Removes the segments that lie before this one, of which no node needs anything. */
+  /** Removes the segments before the record that has this byte. The last whole record stays in any case: it is the position. */
   async forget(before: Lsn): Promise<void> {
-    const from = before - (before % BigInt(this.kept.segment_bytes));
     // Another log may stand in the place of one that was closed.
-    if (this.isClosed || from <= this.from || from > this.flushed) return;
+    if (this.isClosed || this.end === null) return;
+    const last = this.end - BigInt(this.kept.segment_bytes);
+    const from = await this.segmentOfRecord(before < last ? before : last);
+    if (from <= this.from) return;
+    this.begins = from;
     // The files first: on a full disk nothing can be written before. Until then `chain` leaves out what is gone.
     const all = await this.files.list();
     await this.files.remove(all.filter((segment) => this.files.startOf(segment) < from));
@@ -200,6 +225,15 @@ export class WalLog {
     this.isClosed = true;
     await this.keeping;
     await this.files.close();
+  }
+
+  /** A record may fill many segments, and is of no use without its beginning. */
+  private async segmentOfRecord(lsn: Lsn): Promise<Lsn> {
+    const segment = BigInt(this.kept.segment_bytes);
+    let start = lsn - (lsn % segment);
+    for (let at = lsn; start > this.from; at = start - 1n, start -= segment)
+      if (start + BigInt(continuedBytes(await this.read(start, PAGE_HEADER_LONG_BYTES))) <= at) break;
+    return start;
   }
 
   private walkFrom(from: Lsn, checked: boolean): WalWalk {
@@ -218,25 +252,30 @@ export class WalLog {
    * more is written at once.
    */
   private async findEnd(): Promise<void> {
-    await this.files.removeSpare();
+    await this.files.afterStart();
     const chain = this.chain(await this.files.list());
     const [oldest] = chain;
-    if (oldest !== undefined) this.kept = { ...this.kept, from: String(this.files.startOf(oldest)) };
-    for (let first = Math.max(0, chain.length - 3); first >= 0; first--) {
-      const begin = chain[first];
+    if (oldest !== undefined) this.begins = this.files.startOf(oldest);
+    for (let last = 3; ; last *= 2) {
+      const read = chain.slice(-last);
+      const [begin] = read;
       if (begin === undefined) break;
       // What an earlier try has read may lie behind the end that this one finds.
       this.rules = this.kept.rules;
       this.walk = this.walkFrom(this.files.startOf(begin), true);
-      for (const segment of chain.slice(first)) {
-        if (!(await this.readThrough(segment))) break;
+      for (const segment of read) {
+        // Each is complete before the next one is made.
+        if (!(await this.readThrough(segment)) && segment !== read.at(-1))
+          throw new Error(`its WAL is damaged in the segment that begins at ${formatLsn(this.files.startOf(segment))}`);
       }
       this.end = this.walk.end;
       // One record may fill several segments. Its end counts only with its beginning, or if the leader has heard of both.
-      if (this.end !== null && this.walk.unseenBytes < this.kept.segment_bytes) break;
+      if (last >= chain.length || (this.end !== null && this.walk.unseenBytes < this.kept.segment_bytes)) break;
     }
+    // With less than it has acknowledged, its vote would let a node lead that lacks commits.
+    if (this.end === null || this.end < BigInt(this.kept.rules.at)) throw new Error("files with its WAL are gone");
     // What they say now is written with the next WAL: a full disk must not keep this node from voting.
-    this.beginAt(this.end ?? this.from);
+    this.beginAt(this.end);
   }
 
   /** @returns false if it holds no WAL from somewhere on. */
@@ -252,15 +291,15 @@ export class WalLog {
    * that were removed. So the newest ones count, up to the first gap before them: each of these was there before the next.
    */
   private chain(all: readonly Segment[]): readonly Segment[] {
-    const { ancestors, timeline } = this.history;
-    const ownerOf = ({ number }: Pick<Segment, "number">) => {
-      const end = this.files.startOf({ number: number + 1n });
-      return ancestors.find((ancestor) => end <= ancestor.end)?.timeline ?? timeline;
-    };
     const begin = this.files.numberOf(this.from);
-    const owned = all.filter((segment) => segment.number >= begin && segment.timeline === ownerOf(segment));
+    const owned = all.filter((segment) => segment.number >= begin && segment.timeline === this.ownerOf(segment.number));
     const gap = owned.findLastIndex(({ number }, index) => index > 0 && owned[index - 1]?.number !== number - 1n);
     return owned.slice(Math.max(gap, 0));
+  }
+
+  /** The timeline on which a segment ends. Its file has the beginning too, on whichever timelines that was written. */
+  private ownerOf(number: bigint): Term {
+    return historyAt(this.history, this.files.startOf({ number: number + 1n }) - 1n).timeline;
   }
 
   /** One after the other: WAL comes while old WAL goes, and neither must undo what the other has changed. */
@@ -273,6 +312,15 @@ export class WalLog {
     this.keeping = turn.catch(() => undefined);
     return turn;
   }
+}
+
+/** The history up to the timeline on which this byte was written. */
+function historyAt(history: History, at: Lsn): History {
+  const index = history.ancestors.findIndex(({ end }) => at < end);
+  const ancestor = history.ancestors[index];
+  return ancestor === undefined
+    ? history
+    : { timeline: ancestor.timeline, ancestors: history.ancestors.slice(0, index) };
 }
 
 function written({ timeline, ancestors }: History): Pick<Kept, "timeline" | "ancestors"> {

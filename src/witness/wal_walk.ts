@@ -7,7 +7,7 @@ import { crc32c } from "../postgres/data_directory/crc32c.js";
 import { PAGE_BYTES, RECORD_HEADER_BYTES } from "../postgres/data_directory/wal_records.js";
 
 const PAGE_HEADER_BYTES = 24;
-const PAGE_HEADER_LONG_BYTES = 40;
+export const PAGE_HEADER_LONG_BYTES = 40;
 const PAGE_CONTINUES = 0x0001;
 /** A primary crashed within a record, and goes on behind it. */
 const PAGE_OVERWRITES = 0x0008;
@@ -15,8 +15,10 @@ const CRC_AT = 20;
 const RMGR_XLOG = 0;
 const RMGR_XACT = 1;
 const RMGR_MESSAGE = 21;
+const INFO_SHUTDOWN = 0x00;
 const INFO_SWITCH = 0x40;
 const INFO_RESTORE_POINT = 0x70;
+const INFO_END_OF_RECOVERY = 0x90;
 const INFO_MASK = 0xf0;
 const XACT_MASK = 0x70;
 const XACT_COMMIT = 0x00;
@@ -27,7 +29,7 @@ const KEPT_BYTES_MAX = 4 * 1024 * 1024;
 /** A record that may concern the rules. */
 export type Told =
   | { readonly kind: "restore_point" | "message"; readonly xid: number; readonly end: Lsn; readonly body: Buffer }
-  | { readonly kind: "commit" | "abort"; readonly xid: number; readonly end: Lsn };
+  | { readonly kind: "commit" | "abort" | "timeline_begins"; readonly xid: number; readonly end: Lsn };
 
 export interface WalkOptions {
   /** Where a record begins, or the first byte of a segment, also in the middle of a record. */
@@ -47,10 +49,13 @@ export class WalWalk {
   private step: Step = "length";
   /** What goes on behind the page header. */
   private resume: Step = "length";
-  private pageHead = Buffer.alloc(0);
+  /** Headers may come in parts. The same memory takes each of them: a commit waits for this walk. */
+  private readonly pageHead = Buffer.alloc(PAGE_HEADER_LONG_BYTES);
+  private pageHeadBytes = 0;
+  private readonly head = Buffer.alloc(RECORD_HEADER_BYTES);
+  private headBytes = 0;
   /** What is left of the page header, of the bytes to skip, or of the record. */
   private left = 0;
-  private head = Buffer.alloc(0);
   /** Whether a record was left, into whose middle the walk began. */
   private isInside = false;
   private length = 0;
@@ -59,14 +64,18 @@ export class WalWalk {
   private crc = 0;
   /** The end of a record that began before the walk: nothing says whether these bytes are right. */
   unseenBytes = 0;
-  /** Behind the last whole record; null: none has come yet. */
-  end: Lsn | null = null;
+  private endsAt: number | null = null;
 
   constructor(private readonly options: WalkOptions) {
     const { from, segmentBytes } = options;
     this.base = from - (from % BigInt(segmentBytes));
     this.at = Number(from - this.base);
     this.isInside = this.at === 0;
+  }
+
+  /** Behind the last whole record; null: none has come yet. */
+  get end(): Lsn | null {
+    return this.endsAt === null ? null : this.base + BigInt(this.endsAt);
   }
 
   /** Takes the bytes that follow those before. @returns false once they are no WAL any more. */
@@ -81,8 +90,14 @@ export class WalWalk {
     if (this.step !== "page" && this.step !== "switch" && inPage === 0) this.beginPage();
     const there = bytes.length - from;
     switch (this.step) {
-      case "page":
-        return this.collect(bytes, from, this.pageHeaderBytes(), () => this.onPage());
+      case "page": {
+        const whole = this.pageHeaderBytes();
+        const taken = Math.min(there, whole - this.pageHeadBytes);
+        this.pageHeadBytes += copy(bytes, from, taken, this.pageHead, this.pageHeadBytes);
+        this.at += taken;
+        if (this.pageHeadBytes === whole) this.onPage();
+        return taken;
+      }
       case "switch": {
         const { segmentBytes } = this.options;
         const taken = Math.min(there, segmentBytes - (this.at % segmentBytes));
@@ -97,8 +112,13 @@ export class WalWalk {
         if (this.left === 0) this.step = "length";
         return taken;
       }
-      case "length":
-        return this.collect(bytes, from, 4, () => this.onLength());
+      case "length": {
+        const taken = Math.min(there, 4 - this.headBytes);
+        this.headBytes += copy(bytes, from, taken, this.head, this.headBytes);
+        this.at += taken;
+        if (this.headBytes === 4) this.onLength();
+        return taken;
+      }
       default:
         return this.takeRecord(bytes, from, Math.min(there, this.left, PAGE_BYTES - inPage));
     }
@@ -107,30 +127,17 @@ export class WalWalk {
   private beginPage(): void {
     this.resume = this.step;
     this.step = "page";
-    this.pageHead = Buffer.alloc(0);
+    this.pageHeadBytes = 0;
   }
 
   private pageHeaderBytes(): number {
-    const pageAt = this.at - this.pageHead.length;
+    const pageAt = this.at - this.pageHeadBytes;
     return pageAt % this.options.segmentBytes === 0 ? PAGE_HEADER_LONG_BYTES : PAGE_HEADER_BYTES;
-  }
-
-  /** Gathers a header that may come in parts. */
-  private collect(bytes: Buffer, from: number, whole: number, done: () => void): number {
-    const isPage = this.step === "page";
-    const before = isPage ? this.pageHead : this.head;
-    const taken = Math.min(bytes.length - from, whole - before.length);
-    const now = Buffer.concat([before, bytes.subarray(from, from + taken)]);
-    if (isPage) this.pageHead = now;
-    else this.head = now;
-    this.at += taken;
-    if (now.length === whole) done();
-    return taken;
   }
 
   private onPage(): void {
     const page = this.pageHead;
-    const address = this.base + BigInt(this.at - page.length);
+    const address = this.base + BigInt(this.at - this.pageHeadBytes);
     if (page.readUInt16LE(0) === 0 || page.readBigUInt64LE(8) !== address) {
       this.step = "broken";
       return;
@@ -146,7 +153,7 @@ export class WalWalk {
     } else if (this.step === "record" && (!continues || (info & PAGE_OVERWRITES) !== 0 || remaining !== this.left)) {
       // The rest of this record never comes.
       this.step = "length";
-      this.head = Buffer.alloc(0);
+      this.headBytes = 0;
     } else if (this.step === "skip" && !continues) this.step = "length";
     else if (this.step === "length" && continues) this.step = "broken";
     this.isInside = false;
@@ -155,27 +162,29 @@ export class WalWalk {
   private onLength(): void {
     const length = this.head.readUInt32LE(0);
     if (length < RECORD_HEADER_BYTES) {
-      this.step = "broken";
+      // The walk may have begun within a switch record, which is a header alone. Zeros fill the rest of its segment.
+      const isSwitch = this.endsAt === null && this.unseenBytes > 0 && this.unseenBytes < RECORD_HEADER_BYTES;
+      this.step = length === 0 && isSwitch && this.at < PAGE_BYTES ? "switch" : "broken";
+      this.headBytes = 0;
       return;
     }
     this.length = length;
     this.left = length - 4;
     this.step = "record";
-    this.body = [];
     this.crc = 0;
   }
 
   private takeRecord(bytes: Buffer, from: number, taken: number): number {
-    let part = bytes.subarray(from, from + taken);
+    const ofHead = Math.min(taken, RECORD_HEADER_BYTES - this.headBytes);
     this.at += taken;
     this.left -= taken;
-    if (this.head.length < RECORD_HEADER_BYTES) {
-      const rest = RECORD_HEADER_BYTES - this.head.length;
-      this.head = Buffer.concat([this.head, part.subarray(0, rest)]);
-      part = part.subarray(rest);
-      this.isKept = this.head.length === RECORD_HEADER_BYTES && this.length <= KEPT_BYTES_MAX && this.isOfUse();
+    if (ofHead > 0) {
+      this.headBytes += copy(bytes, from, ofHead, this.head, this.headBytes);
+      this.isKept = this.headBytes === RECORD_HEADER_BYTES && this.length <= KEPT_BYTES_MAX && this.isOfUse();
+      if (this.isKept) this.body = [];
     }
-    if (part.length > 0) {
+    if (taken > ofHead && (this.options.checked || this.isKept)) {
+      const part = bytes.subarray(from + ofHead, from + taken);
       if (this.options.checked) this.crc = crc32c(part, this.crc);
       // The memory of the socket is used again.
       if (this.isKept) this.body.push(Buffer.from(part));
@@ -193,7 +202,7 @@ export class WalWalk {
 
   private onRecord(): void {
     const { head } = this;
-    this.head = Buffer.alloc(0);
+    this.headBytes = 0;
     if (this.options.checked && crc32c(head.subarray(0, CRC_AT), this.crc) !== head.readUInt32LE(CRC_AT)) {
       this.step = "broken";
       return;
@@ -202,10 +211,11 @@ export class WalWalk {
     const isSwitch = rmgr === RMGR_XLOG && (info & INFO_MASK) === INFO_SWITCH;
     const { segmentBytes } = this.options;
     const end = isSwitch ? Math.ceil(this.at / segmentBytes) * segmentBytes : aligned(this.at);
-    this.end = this.base + BigInt(end);
+    this.endsAt = end;
     this.left = end - this.at;
     this.step = this.left === 0 ? "length" : isSwitch ? "switch" : "skip";
-    this.tell(head.readUInt32LE(4), info, rmgr, this.end);
+    if (this.isKept || rmgr === RMGR_XACT || rmgr === RMGR_XLOG)
+      this.tell(head.readUInt32LE(4), info, rmgr, this.base + BigInt(end));
   }
 
   private tell(xid: number, info: number, rmgr: number, end: Lsn): void {
@@ -219,8 +229,23 @@ export class WalWalk {
       const what = info & XACT_MASK;
       if (what === XACT_COMMIT) told({ kind: "commit", xid, end });
       else if (what === XACT_ABORT) told({ kind: "abort", xid, end });
-    }
+    } else if ((info & INFO_MASK) === INFO_END_OF_RECOVERY || (info & INFO_MASK) === INFO_SHUTDOWN)
+      told({ kind: "timeline_begins", xid, end });
   }
+}
+
+/** How far into a segment the record reaches that began before it, by the header of its first page. */
+export function continuedBytes(page: Buffer): number {
+  if ((page.readUInt16LE(2) & PAGE_CONTINUES) === 0) return 0;
+  const bytes = PAGE_HEADER_LONG_BYTES + aligned(page.readUInt32LE(16));
+  const morePages = Math.ceil(Math.max(0, bytes - PAGE_BYTES) / (PAGE_BYTES - PAGE_HEADER_BYTES));
+  return bytes + morePages * PAGE_HEADER_BYTES;
+}
+
+/** For a few bytes a loop is quicker than `Buffer.copy`. @returns how many they were. */
+function copy(source: Buffer, from: number, bytes: number, target: Buffer, to: number): number {
+  for (let i = 0; i < bytes; i++) target[to + i] = source[from + i] as number;
+  return bytes;
 }
 
 const DATA_SHORT = 255;

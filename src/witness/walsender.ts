@@ -44,7 +44,8 @@ export class Walsender {
     const { host, port } = this.options;
     await new Promise<void>((go, fail) => {
       this.server.once("error", fail);
-      this.server.listen(port, host, () => {
+      // Without a host it takes IPv4 where the machine has no IPv6.
+      this.server.listen(host === "::" ? { port } : { host, port }, () => {
         this.server.off("error", fail);
         go();
       });
@@ -166,7 +167,7 @@ class Connection {
     if (!isKnown || from < log.from)
       return this.refuse("58P01", `requested WAL ${formatLsn(from)} of timeline ${timeline} has already been removed`);
     this.socket.write(frame("W", Buffer.from([0, 0, 0])));
-    await this.sendUpTo(log, timeline, from, end);
+    await this.sendUpTo(log, from, end);
     if (ancestor < 0) return this.stay(end);
     const next = history.ancestors[ancestor + 1]?.timeline ?? history.timeline;
     this.onCopyDone = () => {
@@ -178,10 +179,10 @@ class Connection {
     this.socket.write(frame("c"));
   }
 
-  private async sendUpTo(log: WalLog, timeline: Term, from: Lsn, end: Lsn): Promise<void> {
+  private async sendUpTo(log: WalLog, from: Lsn, end: Lsn): Promise<void> {
     for (let at = from; at < end && !this.socket.destroyed; ) {
       const wanted = end - at < CHUNK_BYTES ? Number(end - at) : CHUNK_BYTES;
-      const bytes = await log.read(timeline, at, wanted);
+      const bytes = await log.read(at, wanted);
       if (bytes.length === 0) throw new Error(`there is no WAL at ${formatLsn(at)}`);
       if (!this.socket.write(frame("d", Buffer.concat([walHeader(at, end), bytes])))) await drained(this.socket);
       at += BigInt(bytes.length);
@@ -231,7 +232,11 @@ function keepalive(end: Lsn): Buffer {
 
 function drained(socket: Socket): Promise<void> {
   return new Promise((go) => {
-    socket.once("drain", go);
-    socket.once("close", go);
+    const goOn = () => {
+      socket.off("drain", goOn).off("close", goOn);
+      go();
+    };
+    if (socket.destroyed) go();
+    else socket.on("drain", goOn).on("close", goOn);
   });
 }

@@ -59,6 +59,7 @@ export class Witness implements PostgresPort {
     // A crash in the middle of a swap.
     if (!existsSync(now) && existsSync(old) && existsSync(next)) await this.putInPlace();
     this.log = await WalLog.open(now, this.options.user);
+    await this.removeNext();
     await this.walsender.start();
     return { present: this.log !== null, previousDataKept: existsSync(old) };
   }
@@ -195,7 +196,7 @@ export class Witness implements PostgresPort {
       report({ kind: "cloned", op, position, systemIdentifier });
     } catch (error) {
       if (this.beginning !== beginning) return;
-      this.beginning = null;
+      this.cancelClone();
       const data = this.log === null ? "absent" : "present";
       report({ kind: "failed", op, reason: `a new log: ${explain(error)}`, data });
     }
@@ -210,7 +211,17 @@ export class Witness implements PostgresPort {
       (log) => log.close(),
       () => undefined,
     );
-    this.ending = Promise.allSettled([this.ending, gone]);
+    this.ending = Promise.allSettled([this.ending, gone])
+      // A swap that is under way has the new log in its hands.
+      .then(() => this.queue.idle)
+      .then(() => this.removeNext())
+      .catch((error: unknown) => this.options.warn("a new log of the witness that is of no use is not removed", error));
+  }
+
+  /** It would take the room of the present log for good. In the middle of a swap it is the only one. */
+  private async removeNext(): Promise<void> {
+    const { now, next, old } = this.places;
+    if (existsSync(now) || !existsSync(old)) await rm(next, { recursive: true, force: true });
   }
 
   private async swap(op: OpId): Promise<PostgresReport> {
@@ -267,6 +278,7 @@ export class Witness implements PostgresPort {
         postmasterPid: null,
         streaming: receiver?.streaming === true,
         receiverBusy: false,
+        ...(receiver?.cannotWrite === true ? { cannotWrite: true } : {}),
         syncStandbyNames: null,
         senders: [],
         rulesets: this.rulesSeen(log),
@@ -275,7 +287,8 @@ export class Witness implements PostgresPort {
     });
     this.queue.push(async () => {
       // Another log may be in place by then.
-      if (this.log !== null) await this.retention.look(this.log, this.receiver !== null);
+      const grows = this.receiver?.streaming === true || this.receiver?.cannotWrite === true;
+      if (this.log !== null) await this.retention.look(this.log, grows);
     });
   }
 }

@@ -8,7 +8,7 @@ import { order } from "./cluster/cohort_order.js";
 import { quorate } from "./cluster/command.js";
 import { adoptPlain, plainWithStandbys } from "./cluster/plain.js";
 import { loadOn, ownCluster, sharedCluster } from "./cluster/scenarios.js";
-import { waitForValue } from "./cluster/waiting.js";
+import { waitFor, waitForValue } from "./cluster/waiting.js";
 
 /** `QUORATE_TEST_ROUNDS=30` plays more of them. */
 const ROUNDS = Number(process.env.QUORATE_TEST_ROUNDS ?? 1);
@@ -28,6 +28,31 @@ describe("two nodes with data and a witness", () => {
     const archive = ["-o", join(home.dir, "report.tar.gz"), "--json"];
     const { stdout, stderr } = await quorate(["report", "-c", home.config, ...archive, ...logs]);
     expect(reportShape.parse(JSON.parse(stdout)).missing, stderr).toEqual([]);
+  });
+
+  test("let a commit with remote_apply wait for the node that can show it", async ({ expect }) => {
+    const cluster = shared();
+    const leader = await cluster.leader();
+    const follower = cluster.others(leader).find((id) => id !== WITNESS) ?? "";
+    await cluster.askPostgres(follower, "select pg_wal_replay_pause()");
+    const isPaused = async () =>
+      (await cluster.askPostgres(follower, "select pg_get_wal_replay_pause_state()")) === "paused";
+    await waitFor("the replay to pause", HEAL_MS, isPaused);
+    let hasReturned = false;
+    const commit = "select set_config('synchronous_commit', 'remote_apply', true), lo_create(4711)";
+    const committed = cluster.askPostgres(leader, commit).then(() => {
+      hasReturned = true;
+    });
+    const waitsAllTheSame = `
+      select exists (select from pg_stat_activity where wait_event = 'SyncRep')
+         and (select count(*) from pg_stat_replication where flush_lsn = pg_current_wal_flush_lsn()) = 2`;
+    const isDecided = async () => hasReturned || (await cluster.askPostgres(leader, waitsAllTheSame)) === "true";
+    await waitFor("both to have the commit", HEAL_MS, isDecided);
+    const early = hasReturned;
+    await cluster.askPostgres(follower, "select pg_wal_replay_resume()");
+    await committed;
+    expect(early).toBe(false);
+    expect(await cluster.askPostgres(follower, "select count(*) from pg_largeobject_metadata")).toBe("1");
   });
 
   test(

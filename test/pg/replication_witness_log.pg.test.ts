@@ -4,9 +4,13 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import type { Lsn } from "../../src/core/log/lsn.js";
 import { parseLsn } from "../../src/core/log/lsn.js";
 import type { Ruleset } from "../../src/core/ruleset/ruleset.js";
+import { OneAtATime } from "../../src/postgres/os/one_at_a_time.js";
 import type { OsUser } from "../../src/postgres/os/os_user.js";
+import type { LeaderView } from "../../src/postgres/replication/observe.js";
 import { foundCluster, type RulesetRow, writeRuleset } from "../../src/postgres/rulesets/ruleset_table.js";
 import { tellRules } from "../../src/postgres/rulesets/wal_message.js";
+import type { SqlRunner } from "../../src/postgres/session/runner.js";
+import { NewWitnessLogs } from "../../src/postgres/watch/new_witness_logs.js";
 import { recordsOf } from "../../src/witness/rules_heard.js";
 import { WalLog } from "../../src/witness/wal_log.js";
 import { Rng } from "../sim/world/prng.js";
@@ -139,6 +143,58 @@ describe.each(INSTALLATIONS)("the log of a witness: $title", (installation) => {
     await session.query("select pg_logical_emit_message(false, 'quorate', '[]'); create table public.done (i int)");
     const { log } = await received(new Rng(1, "forged"), await flushed());
     expect(recordsOf(log.rulesKept).map(({ ruleset }) => ruleset)).toEqual([RULESET]);
+    await log.close();
+  });
+
+  async function bytesOf(from: Lsn, to: Lsn): Promise<Buffer> {
+    const { log } = await received(new Rng(1, "bytes"), to);
+    const bytes = await log.read(from, Number(to - from));
+    await log.close();
+    return bytes;
+  }
+
+  it("hears of rules whose commit comes after a timeline that never got a record", async () => {
+    const { session } = leader;
+    await session.query("begin");
+    await tellRules(session, [FIRST, SECOND]);
+    await session.query("select pg_switch_wal()");
+    const forks = await flushed();
+    await session.query("commit");
+    const end = await flushed();
+    const { log } = await received(new Rng(1, "fork"), forks);
+    await log.branch({ timeline: 3n, ancestors: [{ timeline: 2n, end: forks }] }, forks);
+    expect(await log.resume()).toEqual({ timeline: 2n, lsn: forks });
+    await log.append(2n, [await bytesOf(forks, end)]);
+    expect(recordsOf(log.rulesKept).map(({ number }) => number.subterm)).toEqual([0, 1]);
+    await log.close();
+  });
+
+  it("is not told the rules of a moment ago, when another witness begins while they change", async () => {
+    const queue = new OneAtATime<() => Promise<void>>((run) => run());
+    const inTurn = (run: () => Promise<void>) =>
+      new Promise<void>((go, fail) => queue.push(() => run().then(go, fail)));
+    let written: Promise<void> | null = null;
+    const looking: SqlRunner = {
+      async query(...asked) {
+        // The change comes between the reading and the telling.
+        if (written === null && asked[0].includes("pg_logical_emit_message")) {
+          let hasBegun = false;
+          written = inTurn(async () => {
+            hasBegun = true;
+            await writeRuleset(leader.session, SECOND, [FIRST]);
+          });
+          if (hasBegun) await written;
+        }
+        return leader.session.query(...asked);
+      },
+    };
+    const walsenders = [
+      { applicationName: "n4-witness-clone@2", backendPid: 1 },
+    ] as unknown as LeaderView["walsenders"];
+    await new NewWitnessLogs(inTurn, (text) => expect.unreachable(text)).look(looking, { walsenders });
+    await written;
+    const { log } = await received(new Rng(1, "race"), await flushed());
+    expect(recordsOf(log.rulesKept).map(({ number }) => number.subterm)).toEqual([0, 1]);
     await log.close();
   });
 

@@ -15,9 +15,7 @@ export class NoopRecords {
   next(bytes: number): Buffer {
     const pages: Buffer[] = [];
     for (let done = 0; done < bytes; done += PAGE) {
-      const page = Buffer.alloc(PAGE);
-      page.writeUInt16LE(PAGE_MAGIC, 0);
-      page.writeBigUInt64LE(this.at, 8);
+      const page = pageAt(this.at, 0);
       const from = this.at % BigInt(this.segmentBytes) === 0n ? 40 : 24;
       record(PAGE - from).copy(page, from);
       pages.push(page);
@@ -25,6 +23,31 @@ export class NoopRecords {
     }
     return Buffer.concat(pages);
   }
+}
+
+/** One record that fills so many whole pages from here on. */
+export function longRecord(at: Lsn, pages: number, segmentBytes: number): Buffer {
+  const addresses = Array.from({ length: pages }, (_, page) => at + BigInt(page * PAGE));
+  const headerAt = (address: Lsn) => (address % BigInt(segmentBytes) === 0n ? 40 : 24);
+  const whole = record(addresses.reduce((sum, address) => sum + PAGE - headerAt(address), 0));
+  let done = 0;
+  return Buffer.concat(
+    addresses.map((address) => {
+      const page = pageAt(address, done === 0 ? 0 : whole.length - done);
+      done += whole.copy(page, headerAt(address), done);
+      return page;
+    }),
+  );
+}
+
+/** @param continued the bytes that are left of a record which began before it. */
+export function pageAt(address: Lsn, continued: number): Buffer {
+  const page = Buffer.alloc(PAGE);
+  page.writeUInt16LE(PAGE_MAGIC, 0);
+  page.writeUInt16LE(continued === 0 ? 0 : 1, 2);
+  page.writeBigUInt64LE(address, 8);
+  page.writeUInt32LE(continued, 16);
+  return page;
 }
 
 function record(bytes: number): Buffer {

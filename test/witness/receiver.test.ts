@@ -54,6 +54,7 @@ async function receiverOf(port: number): Promise<Receiver> {
     password: () => "secret",
     placeOf: () => ({ host: "127.0.0.1", port, known: null }),
     lowestCopy: () => null,
+    streamingCopies: () => [],
     keepBytes: 0,
     holdRoom: () => Promise.resolve(),
     report: () => undefined,

@@ -1,12 +1,12 @@
-import { readdir, rm } from "node:fs/promises";
+import { readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import type { Lsn } from "../../src/core/log/lsn.js";
 import type { OsUser } from "../../src/postgres/os/os_user.js";
-import { Retention } from "../../src/witness/retention.js";
+import { Retention, type RetentionOptions } from "../../src/witness/retention.js";
 import { WalLog } from "../../src/witness/wal_log.js";
 import { tempDir } from "../temp_dir.js";
-import { NoopRecords } from "./noop_records.js";
+import { longRecord, NoopRecords, pageAt } from "./noop_records.js";
 
 const SEGMENT = 2 ** 20;
 const AS_OURSELVES: OsUser = { name: "tester", uid: 0, gid: 0, drop: false };
@@ -27,7 +27,104 @@ async function logOf(segments: number): Promise<{ readonly log: WalLog; readonly
 
 const inSegments = (lsn: Lsn) => Number(lsn / BigInt(SEGMENT));
 
+const segments = (count: number) => BigInt(count * SEGMENT);
+const filesOf = async ({ dir }: WalLog) =>
+  (await readdir(dir))
+    .filter((name) => /^[0-9A-F]{24}$/.test(name))
+    .sort()
+    .map((name) => join(dir, name));
+
+/** One look at a log on a disk without room. @returns the segment with which it begins then. */
+async function shortened(log: WalLog, grows: boolean, more: Partial<RetentionOptions>): Promise<number> {
+  await new Retention({
+    free: () => Promise.resolve(0),
+    lowestCopy: () => log.from,
+    streamingCopies: () => [],
+    keepBytes: SEGMENT,
+    dir: log.dir,
+    report: () => undefined,
+    holdRoom: () => Promise.resolve(),
+    troubles: () => undefined,
+    warn: (text, cause) => expect.unreachable(`${text}: ${String(cause)}`),
+    ...more,
+  }).look(log, grows);
+  return inSegments(log.from);
+}
+
+describe("a witness on a full disk", () => {
+  it("gives up nothing while no leader sends WAL: it may be the only one that has these commits", async () => {
+    const { log } = await logOf(12);
+    expect(await shortened(log, false, {})).toBe(1);
+    expect(await shortened(log, true, {})).toBe(9);
+    await log.close();
+  });
+
+  it("gives up nothing that a node lacks which gets WAL, unless it cannot help that one any more", async () => {
+    const { log } = await logOf(12);
+    expect(await shortened(log, true, { streamingCopies: () => [segments(7), segments(13)] })).toBe(3);
+    expect(await shortened(log, true, { streamingCopies: () => [segments(2), segments(13)] })).toBe(9);
+    await log.close();
+  });
+});
+
+describe("a record that fills many segments", () => {
+  /** It begins in segment 3, and ends with segment 12. */
+  async function logWith(pagesCome: number): Promise<WalLog> {
+    const { log, wal } = await logOf(2);
+    await log.append(2n, [wal.next(SEGMENT / 2)]);
+    const pages = (9.5 * SEGMENT) / 8192;
+    await log.append(2n, [longRecord(log.flushedTo, pages, SEGMENT).subarray(0, pagesCome * pages * 8192)]);
+    return log;
+  }
+
+  it.each([
+    ["while it comes", 0.875, 3.5],
+    ["as the last one", 1, 13],
+  ])("keeps its beginning %s, so the log has its position after a start", async (_, part, end) => {
+    const log = await logWith(part);
+    await shortened(log, true, { lowestCopy: () => log.flushedTo });
+    await log.forget(log.flushedTo);
+    await log.close();
+    const again = await WalLog.open(log.dir, AS_OURSELVES);
+    expect(again?.position).toEqual({ timeline: 2n, lsn: segments(end) });
+    await again?.close();
+  });
+
+  it("keeps its beginning for a node that has only a part of it", async () => {
+    const log = await logWith(1);
+    await log.append(2n, [new NoopRecords(segments(13), SEGMENT).next(8 * SEGMENT)]);
+    const free = () => Promise.resolve(2 ** 40);
+    expect(await shortened(log, true, { free, lowestCopy: () => segments(12) })).toBe(3);
+    expect(await shortened(log, true, { free, lowestCopy: () => segments(17) })).toBe(13);
+    await log.close();
+  });
+});
+
 describe("the log of a witness", () => {
+  it("is refused if its files were removed, since it would vote with less than it has acknowledged", async () => {
+    const { log } = await logOf(2);
+    await log.close();
+    for (const file of await filesOf(log)) await rm(file);
+    await expect(WalLog.open(log.dir, AS_OURSELVES)).rejects.toThrow("files with its WAL are gone");
+  });
+
+  it("is refused if it is damaged where no crash can have torn it", async () => {
+    const { log } = await logOf(4);
+    await log.close();
+    await writeFile((await filesOf(log)).at(-2) ?? "", Buffer.alloc(SEGMENT));
+    await expect(WalLog.open(log.dir, AS_OURSELVES)).rejects.toThrow("damaged in the segment that begins at 0/300000");
+  });
+
+  it("may begin within a switch record", async () => {
+    const { log } = await logOf(0);
+    await log.append(2n, [pageAt(segments(1), 8), Buffer.alloc(SEGMENT - 8192)]);
+    await log.append(2n, [new NoopRecords(segments(2), SEGMENT).next(SEGMENT)]);
+    await log.close();
+    const again = await WalLog.open(log.dir, AS_OURSELVES);
+    expect(again?.position).toEqual({ timeline: 2n, lsn: segments(3) });
+    await again?.close();
+  });
+
   it("keeps both changes when old WAL goes while its history changes", async () => {
     const { log } = await logOf(4);
     const begins = log.flushedTo;
@@ -78,6 +175,7 @@ describe("the log of a witness", () => {
       new Retention({
         free: () => Promise.resolve(freeSegments * SEGMENT),
         lowestCopy: () => BigInt(SEGMENT),
+        streamingCopies: () => [],
         keepBytes: 2 ** 32,
         dir: log.dir,
         report: () => undefined,

@@ -1,5 +1,6 @@
 import { EventEmitter, once } from "node:events";
-import { readFile, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import type { PostgresReport } from "../../src/core/messages/postgres.js";
@@ -8,6 +9,7 @@ import type { OsUser } from "../../src/postgres/os/os_user.js";
 import { WalLog } from "../../src/witness/wal_log.js";
 import { Witness } from "../../src/witness/witness.js";
 import { tempDir } from "../temp_dir.js";
+import { NoopRecords } from "./noop_records.js";
 
 const AS_OURSELVES: OsUser = { name: "tester", uid: 0, gid: 0, drop: false };
 
@@ -20,7 +22,10 @@ it("goes on when a later version wrote the rules in its log, and does not vote b
     from: 2n ** 20n,
     history: { timeline: 2n, ancestors: [] },
   });
+  await log.append(2n, [new NoopRecords(2n ** 20n, 2 ** 20).next(8192)]);
   await log.close();
+  // A new log that a crash has left.
+  await mkdir(`${dir}.new`);
   const kept = JSON.parse(await readFile(join(dir, "log.json"), "utf8"));
   kept.rules.text = JSON.stringify([{ term: "2", unheard_of: true }]);
   await writeFile(join(dir, "log.json"), JSON.stringify(kept));
@@ -38,6 +43,7 @@ it("goes on when a later version wrote the rules in its log, and does not vote b
     password: () => "secret",
     placeOf: () => null,
     lowestCopy: () => null,
+    streamingCopies: () => [],
     keepBytes: 2 ** 32,
     holdRoom: () => Promise.resolve(),
     report: (report) => {
@@ -48,6 +54,7 @@ it("goes on when a later version wrote the rules in its log, and does not vote b
     warn: (text) => warnings.push(text),
   });
   await witness.inspect();
+  expect(existsSync(`${dir}.new`)).toBe(false);
   const failed = once(heard, "failed");
   witness.perform(1, { kind: "observe", everyMs: 60_000, as: "follower", closely: false });
   witness.perform(2, { kind: "revoke", syncStandbyNames: null, followers: [] });

@@ -97,6 +97,12 @@ export function noteStream(ctx: StepContext, streaming: boolean): void {
   });
 }
 
+/** The leader has the WAL that this witness needs. A new log would not fit either, and may begin later than the present one. */
+export function noteServed(ctx: StepContext): void {
+  const { receiver } = ctx.postgres;
+  if (receiver !== null) ctx.setPostgres({ receiver: { ...receiver, dialledMs: ctx.nowMs } });
+}
+
 /** For `quorate status` alone: no decision uses it. */
 function onProgress(ctx: StepContext, { percent, progress }: Extract<KeeperReport, { percent: unknown }>): void {
   const { rejoin } = ctx.volatile;

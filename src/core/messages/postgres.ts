@@ -230,6 +230,8 @@ export interface Observation {
   readonly rulesets: readonly RulesetRecord[] | null;
   /** Of a witness: where its log begins. */
   readonly walFrom?: Lsn;
+  /** Of a witness: its leader sends WAL, and its disk does not take it. */
+  readonly cannotWrite?: true;
 }
 
 export interface SenderSeen {

@@ -193,11 +193,22 @@ function explain(
       `bring ${sets} back (its sidecar must run, and be reachable)`,
     );
   }
+  if (newest.every(({ walFrom }) => walFrom !== undefined)) return onWitnessesAlone(idsOf(newest));
   return blocked(
     "needs_catch_up",
     `the newest log is on ${newest.map((a) => a.id).join(", ")}, which may not lead, and no other node that answered could take it from there and lead`,
     newest.map((a) => a.id),
     "bring the other nodes back, so that one with this log can lead",
+  );
+}
+
+function onWitnessesAlone(witnesses: readonly NodeId[]): Decision {
+  const who = witnesses.join(" and ");
+  return blocked(
+    "needs_catch_up",
+    `the newest log is on ${who}, and a witness keeps its end alone: no node that answered could go on from its own data with that`,
+    witnesses,
+    `bring the other nodes back, so that one with this log can lead. If their data is lost for good, restore a backup; or stop ${who}, and name all of them to quorate give-up, which loses the commits that the remaining nodes lack`,
   );
 }
 

@@ -4,7 +4,7 @@ import { COHORT_MAX_EARLIER } from "../../limits.js";
 import { lookUp } from "../../look_up.js";
 import type { OrderRefusal } from "../../messages/operators.js";
 import { copiesAlone } from "../../ruleset/policy.js";
-import type { Member, Ruleset } from "../../ruleset/ruleset.js";
+import { type Member, memberOf, type Ruleset } from "../../ruleset/ruleset.js";
 import type { StepContext } from "../../state/step_context.js";
 
 export function faultOfVersions(ctx: StepContext, current: Ruleset, target: Ruleset): OrderRefusal | null {
@@ -15,7 +15,10 @@ export function faultOfVersions(ctx: StepContext, current: Ruleset, target: Rule
 function faultOfWitnesses({ volatile, self }: StepContext, current: Ruleset, target: Ruleset): OrderRefusal | null {
   if (!target.cohort.some(({ witness }) => witness === true)) return null;
   const isOld = ({ id }: Member) => id !== self && lookUp(volatile.peers, id)?.status?.knowsWitnesses !== true;
-  const members = current.cohort.some(({ witness }) => witness === true) ? [] : [...current.cohort, ...target.cohort];
+  // Those that are members beside a witness have been asked before, and may be away now.
+  const members = current.cohort.some(({ witness }) => witness === true)
+    ? target.cohort.filter(({ id }) => memberOf(current, id) === undefined)
+    : [...current.cohort, ...target.cohort];
   const old = [...new Set(members.filter(isOld).map(({ id }) => id))].sort();
   if (old.length < 1) return null;
   return {

@@ -1,0 +1,138 @@
+import { appendFile, readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { parseLsn } from "../../src/core/log/lsn.js";
+import { connect, hangUp } from "../../src/demo/client.js";
+import { HOST, lastIsWitness } from "../../src/demo/plan.js";
+import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
+import { order } from "./cluster/cohort_order.js";
+import { quorate } from "./cluster/command.js";
+import { loadOn, ownCluster } from "./cluster/scenarios.js";
+import { mayMountDisks, SmallDisk } from "./cluster/small_disk.js";
+
+const WITNESS = "n3";
+const KEEP_WAL_MB = 256;
+
+const followerOf = (cluster: TestCluster, leader: string) => cluster.others(leader).find((id) => id !== WITNESS) ?? "";
+const untilTrouble = (cluster: TestCluster, code: string) =>
+  cluster.untilStatus(`the trouble ${code}`, ({ nodes }) => JSON.stringify(nodes).includes(code));
+
+/** Three nodes, of which the witness has a disk of its own. */
+async function withSmallDisk(context: Parameters<typeof ownCluster>[0]) {
+  const made = await TestCluster.create(3, {}, lastIsWitness);
+  await appendFile(made.home.config, `rejoin: { keep_wal: ${KEEP_WAL_MB}MB }\n`);
+  const disk = new SmallDisk(made.node(WITNESS).dataDir, 2_000);
+  const cluster = await ownCluster(context, made);
+  onTestFinished(async () => {
+    await cluster.killNode(WITNESS);
+    disk.unmount();
+  });
+  cluster.startAll();
+  const { leader } = await cluster.healed();
+  return { cluster, disk, leader, follower: followerOf(cluster, leader) };
+}
+
+test.skipIf(!mayMountDisks())(
+  "a witness keeps more than keep_wal for a node that is away, and gives up none of it once the leader is lost",
+  async (context) => {
+    const { cluster, disk, leader, follower } = await withSmallDisk(context);
+    const load = await loadOn(cluster);
+    await cluster.killNode(follower);
+    for (let mb = 0; mb < 1.5 * KEEP_WAL_MB; mb += 16) {
+      await cluster.askPostgres(leader, "select pg_switch_wal()");
+      await load.goesOn();
+    }
+    await cluster.killNode(leader);
+    await rm(cluster.node(leader).dataDir, { recursive: true });
+    // Others fill the disk while it alone has these commits.
+    disk.shrink(100);
+    await untilTrouble(cluster, "witness_room");
+    cluster.start(follower);
+    const { blocked } = await cluster.untilStatus(
+      "an election",
+      (now) => now.leader === follower || now.blocked?.code === "needs_catch_up",
+    );
+    expect(blocked?.code).not.toBe("needs_catch_up");
+    disk.grow();
+    expect(await cluster.untilLed([leader])).toBe(follower);
+    cluster.start(leader);
+    await load.settle();
+  },
+);
+
+test.skipIf(!mayMountDisks())(
+  "a witness whose disk stays full says so, and goes on with the same log once there is room",
+  async (context) => {
+    const { cluster, disk, leader } = await withSmallDisk(context);
+    const load = await loadOn(cluster);
+    disk.shrink(0);
+    for (let i = 0; i < 2; i++) {
+      await cluster.askPostgres(leader, "select pg_switch_wal()");
+      await load.goesOn();
+    }
+    await untilTrouble(cluster, "witness_disk");
+    await load.goesOn();
+    disk.grow();
+    await load.settle();
+    expect(cluster.marks(WITNESS, "cloning")).toHaveLength(1);
+  },
+);
+
+test.for(["1MB", "64MB"])(
+  "WAL of all kinds, in segments of %s, comes from a witness as the leader wrote it",
+  async (walSegment, context) => {
+    const made = await TestCluster.create(3, { walSegment }, lastIsWitness);
+    await made.configure({ wal_compression: "on", max_prepared_transactions: "5" });
+    const cluster = await ownCluster(context, made);
+    cluster.startAll();
+    const { leader } = await cluster.healed();
+    const follower = followerOf(cluster, leader);
+    await cluster.killNode(follower);
+    const client = await connect({ host: HOST, port: cluster.node(leader).pgPort }, HEAL_MS);
+    for (const statement of [
+      "create table t as select i, md5(i::text) as text from generate_series(1, 200000) i",
+      "checkpoint",
+      "update t set text = reverse(text) where i % 7 = 0",
+      "begin; insert into t values (0, 'prepared'); prepare transaction 'first'",
+      "select pg_switch_wal()",
+      "commit prepared 'first'",
+      "begin; insert into t values (-1, 'stays prepared'); prepare transaction 'second'",
+      // One record that is longer than all that a witness reads again after a start.
+      "select pg_logical_emit_message(true, 'large', repeat('x', 70 * 1024 * 1024))",
+    ])
+      await client.query(statement);
+    hangUp(client);
+    const all =
+      "select md5(string_agg(i || text, '' order by i)) || (select string_agg(gid, '') from pg_prepared_xacts) from t";
+    const [written, end] = [
+      await cluster.askPostgres(leader, all),
+      await cluster.askPostgres(leader, "select pg_current_wal_flush_lsn()"),
+    ];
+    await cluster.untilStatus("the witness to have all", ({ nodes }) =>
+      nodes.some(({ id, flush_lsn }) => id === WITNESS && parseLsn(flush_lsn ?? "0/0") >= parseLsn(end ?? "")),
+    );
+    await cluster.killNodes([leader, WITNESS]);
+    await rm(cluster.node(leader).dataDir, { recursive: true });
+    for (const id of [WITNESS, follower, leader]) cluster.start(id);
+    expect(await cluster.leader()).toBe(follower);
+    expect(await cluster.askPostgres(follower, all)).toBe(written);
+    expect(await readFile(join(cluster.home.logs, `${WITNESS}.log`), "utf8")).not.toContain("MaxListeners");
+  },
+);
+
+test("a witness joins a quiet cluster that archives, and has had several leaders within one segment", async (context) => {
+  const made = await TestCluster.create(2);
+  await made.configure({ archive_command: "true" });
+  const cluster = await ownCluster(context, made);
+  cluster.startAll();
+  for (let i = 0; i < 4; i++) {
+    await cluster.healed();
+    const { code, stderr } = await quorate(["switchover", "-c", cluster.home.config]);
+    expect(code, stderr).toBe(0);
+  }
+  await cluster.healed();
+  cluster.start(await cluster.grow(WITNESS, { witness: true }));
+  await cluster.untilStatus("the witness to be heard", ({ nodes }) => nodes.some(({ id }) => id === WITNESS));
+  expect(await order(cluster, "join", WITNESS)).toMatchObject({ code: 0, ok: true });
+  expect(cluster.marks(WITNESS, "clone_failed")).toEqual([]);
+});
