@@ -76,6 +76,7 @@ export class PostgresTable {
   hasCorruptPages = false;
   /** Where the log of a witness begins that does not hold the whole of it. */
   private walFrom: Lsn | null = null;
+  cannotWrite = false;
   rewindsNothing = false;
   /** The timeline of its last checkpoint (docs/postgres.md#trap-8). */
   checkpointed: Term = 1n;
@@ -188,6 +189,7 @@ export class PostgresTable {
       rulesets,
       syncStandbyNames: this.foreignNames,
       senders: [...senders, ...this.strangers],
+      ...(this.cannotWrite && this.receiver !== null ? { cannotWrite: true } : {}),
       ...this.beginning,
     };
   }

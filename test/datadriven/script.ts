@@ -15,6 +15,7 @@ import { RULESETS_DROPPED } from "./postgres_table.js";
 import { moveTo, sayOnlyCopy, switchOnOld } from "./second_copy.js";
 import { simulate } from "./simulate.js";
 import { lookAgain, writeBefore } from "./unadopted.js";
+import { keptText } from "./witness.js";
 import { World } from "./world.js";
 
 /**
@@ -70,6 +71,8 @@ import { World } from "./world.js";
  *   adopt N CALL [dry] [unlogged] [clones] [deadline MS]   an operator adopts the Postgres of N
  *   restart-postgres N CALL [force] [pending] [deadline MS]   an operator asks N to restart its Postgres
  *   short-log N                                a witness keeps no more than the end of its log from now on
+ *   keeps N                                    for which nodes a witness keeps WAL
+ *   cannot-write N on|off                      the disk of a witness takes no WAL
  *   free N MB                                  so much room is left on the disks of N; below 32 it lacks room
  *   cannot-follow N A B                        N finds that the Postgres of A and B does not let it in
  *   setting N NAME FROM TO                     a setting of N needs a restart; without NAME none does
@@ -177,6 +180,8 @@ export class Script {
         postgres.append(postgres.primary, { write: RULESETS_DROPPED });
         return this.world.settle();
       }
+      case "keeps":
+        return this.world.say(keptText(first()));
       case "settle":
         return this.world.settle();
       case "advance":
@@ -293,6 +298,9 @@ export class Script {
         return;
       case "short-log":
         first().postgres.shortenLog();
+        return;
+      case "cannot-write":
+        first().postgres.cannotWrite = args[1] === "on";
         return;
       case "corrupt-pages":
         first().postgres.hasCorruptPages = true;

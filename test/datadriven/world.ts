@@ -309,6 +309,7 @@ export class World {
       leader?.serves(id, this.durableOf(machine).incarnation) === true &&
       this.connected(leader.id, id) &&
       !postgres.asksInVain(leader) &&
+      !postgres.cannotWrite &&
       !this.holds.has(`wal ${leader.id}->${id}`);
     for (const other of this.machines.values())
       if (other.postgres !== leader || !flows) other.postgres.senders.delete(id);
@@ -350,6 +351,8 @@ export class World {
       leading?.change?.stage,
       ...order,
       ...seen,
+      // A witness says so again and again.
+      postgres.cannotWrite ? this.clock.nowMs : 0,
     ].join();
     if (key === machine.lastSeen) return false;
     machine.lastSeen = key;

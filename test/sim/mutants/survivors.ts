@@ -1,7 +1,5 @@
 /** Mutants that no test notices, with the reason: another guard does the same. And why the guard is kept. */
 export const SURVIVORS: Readonly<Record<string, string>> = {
-  "witness-joins-as-any-node":
-    "redundant but for a node that had data, was wiped, and comes back under its name as a witness. The facts that a witness tells of itself say already that it does not lead. Kept, because the rules would let it lead in that case.",
   "candidate-that-cannot-enforce":
     "redundant. A recruitment that carries a candidate satisfies each ruleset, and then all followers together do: so there is a setting. Kept, because a candidate without one would be promoted in vain.",
   "lost-data-promoted":

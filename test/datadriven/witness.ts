@@ -1,0 +1,12 @@
+import { formatLsn } from "../../src/core/log/lsn.js";
+import { lowestCopy, streamingCopies } from "../../src/core/view/lowest_copy.js";
+import type { Machine } from "./machine.js";
+
+/** What the core tells the log of a witness, which removes old WAL by it. */
+export function keptText({ id, loop }: Machine): string {
+  if (loop === null) throw new Error(`${id} does not run`);
+  const lowest = lowestCopy(loop.state);
+  const streaming = [...new Set(streamingCopies(loop.state).map(formatLsn))];
+  const kept = lowest === null ? "all WAL" : `WAL from ${formatLsn(lowest)} on`;
+  return `${id} keeps ${kept}; on a full disk, ${streaming.length === 0 ? "for no follower" : `from ${streaming.join(" and ")} on`}`;
+}
