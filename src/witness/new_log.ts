@@ -9,12 +9,11 @@ import { hasCode } from "../postgres/os/error_code.js";
 import { slotName } from "../postgres/replication/slots.js";
 import { clientOf, rowOf } from "./leader_client.js";
 import type { WitnessOptions } from "./options.js";
-import { stream } from "./stream.js";
+import { stream, WAL_REMOVED } from "./stream.js";
 import { NotWritten, WalLog } from "./wal_log.js";
 
 /** An earlier version of the leader never tells the rules. */
 const RULES_WITHIN_MS = 30_000;
-const WAL_REMOVED = "58P01";
 
 export interface NewLogOptions {
   readonly witness: WitnessOptions;

@@ -4,11 +4,12 @@ import { type Lsn, maxLsn } from "../core/log/lsn.js";
 import type { Term } from "../core/log/position.js";
 import { followerName } from "../core/quorum/sync_standby_names.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
+import { hasCode } from "../postgres/os/error_code.js";
 import { explain } from "../postgres/os/explain.js";
 import { slotName } from "../postgres/replication/slots.js";
 import { clientOf, rowOf } from "./leader_client.js";
 import type { WitnessOptions } from "./options.js";
-import { stream } from "./stream.js";
+import { stream, WAL_REMOVED } from "./stream.js";
 import { NotWritten, type WalLog } from "./wal_log.js";
 
 const AGAIN_MS = 100;
@@ -17,6 +18,8 @@ export class Receiver {
   private readonly ending = new AbortController();
   private readonly over: Promise<void>;
   private isServed = false;
+  /** A leader begins the stream, and only then finds that it has removed the WAL. So the next one counts once WAL has come. */
+  private isRemoved = false;
   /** Where the log stood when its disk took no more; null: the last connection did not end for that. */
   private stuckAt: Lsn | null = null;
 
@@ -65,6 +68,7 @@ export class Receiver {
       );
       this.isServed = false;
       if (signal.aborted) return;
+      this.isRemoved = hasCode(failed, WAL_REMOVED);
       this.tell(failed instanceof NotWritten ? failed : null);
       const trouble = failed === null ? "" : explain(failed);
       if (trouble !== told && trouble !== "")
@@ -88,9 +92,10 @@ export class Receiver {
         slot: slotName({ id, incarnation }),
         signal: this.ending.signal,
         began: () => {
-          this.isServed = true;
+          this.isServed = !this.isRemoved;
         },
         moved: () => {
+          this.isServed = true;
           if (this.stuckAt !== null && log.flushedTo > this.stuckAt) this.tell(null);
         },
       });

@@ -62,16 +62,17 @@ export class SegmentFiles {
     await this.close();
     // Of an earlier try, which got no whole record.
     await this.remove((await this.list()).filter(({ timeline }) => timeline === to).reverse());
-    const bytes = await this.read(from, start, Number(begins - start));
     // An empty file as well: a candidate asks for whole segments.
     await this.forWriting({ timeline: to, number });
-    if (bytes.length > 0) await this.write(to, start, [bytes]);
+    const part = Buffer.allocUnsafeSlow(ZEROS.length);
+    for (let at = start; at < begins; at += BigInt(part.length))
+      await this.write(to, at, [await this.read(from, at, part.subarray(0, Number(begins - at)))]);
   }
 
-  /** What a file has from here on, up to its end. */
-  async read(timeline: Term, lsn: Lsn, bytes: number): Promise<Buffer> {
+  /** @returns the part of `into` that has what the file has from here on, up to its end. */
+  async read(timeline: Term, lsn: Lsn, into: Buffer): Promise<Buffer> {
     const offset = Number(lsn % BigInt(this.segmentBytes));
-    const wanted = Buffer.alloc(Math.min(bytes, this.segmentBytes - offset));
+    const wanted = into.subarray(0, this.segmentBytes - offset);
     if (wanted.length === 0) return wanted;
     const handle = await open(this.path({ timeline, number: this.numberOf(lsn) }), "r");
     try {

@@ -4,6 +4,7 @@ import { formatLsn, type Lsn, parseLsn } from "../core/log/lsn.js";
 import type { Term } from "../core/log/position.js";
 import { parseHistoryFile } from "../postgres/data_directory/history_file.js";
 import { CopyBothQuery } from "./copy_both.js";
+import { passed } from "./socket_memory.js";
 import type { WalLog } from "./wal_log.js";
 
 /** A walsender counts no report that comes before it has caught up, and ends a connection that says nothing. */
@@ -11,7 +12,12 @@ const REPORT_EVERY_MS = 200;
 /** As `wal_receiver_timeout` of a standby: a connection may be gone although nothing says so. */
 const SILENT_REPORTS_MAX = 25;
 /** The leader waits while so much is not on disk yet. */
-const AHEAD_BYTES_MAX = 8 * 2 ** 20;
+const AHEAD_BYTES_MAX = 2 ** 20;
+/** What may still come after that: a message of 128 kB, and one read of the socket. */
+const LATE_BYTES = 2 ** 18;
+
+/** The SQLSTATE of a leader that has the WAL no more. */
+export const WAL_REMOVED = "58P01";
 
 export interface StreamOptions {
   readonly client: Client;
@@ -98,7 +104,9 @@ interface Heard {
 
 /** Brings to disk, by one flush, all that came while the last one was under way. */
 class Writer {
-  private waiting: Buffer[] = [];
+  /** One fills while the other is written. */
+  private filling = Buffer.allocUnsafeSlow(AHEAD_BYTES_MAX + LATE_BYTES);
+  private other = Buffer.allocUnsafeSlow(AHEAD_BYTES_MAX + LATE_BYTES);
   waitingBytes = 0;
   private next: Lsn;
   private working: Promise<void> | null = null;
@@ -124,8 +132,10 @@ class Writer {
       return;
     }
     this.next += BigInt(bytes.length);
-    this.waiting.push(Buffer.from(bytes));
-    this.waitingBytes += bytes.length;
+    const all = this.waitingBytes + bytes.length;
+    if (all > this.filling.length) this.filling = Buffer.concat([this.filling], 2 * all);
+    bytes.copy(this.filling, this.waitingBytes);
+    this.waitingBytes = all;
     this.working ??= new Promise<void>((go) => setImmediate(go)).then(() => this.work());
   }
 
@@ -137,11 +147,16 @@ class Writer {
 
   private async work(): Promise<void> {
     try {
-      while (this.waiting.length > 0 && this.error === null) {
-        const chunks = this.taken();
-        await this.log.append(this.timeline, chunks);
+      while (this.waitingBytes > 0 && this.error === null) {
+        const bytes = this.filling.subarray(0, this.waitingBytes);
+        [this.filling, this.other, this.waitingBytes] = [this.other, this.filling, 0];
+        this.heard.caughtUp();
+        // No more than a segment at once: after a crash, the witness looks no further back for what it has not reported.
+        const { segmentBytes } = this.log;
+        for (let at = 0; at < bytes.length; at += segmentBytes)
+          await this.log.append(this.timeline, [bytes.subarray(at, at + segmentBytes)]);
         this.written();
-        if (this.waitingBytes < AHEAD_BYTES_MAX / 2) this.heard.caughtUp();
+        passed(bytes.length);
       }
     } catch (error) {
       this.fail(error);
@@ -150,23 +165,9 @@ class Writer {
     }
   }
 
-  /** No more than a segment: after a crash, the witness looks no further back for what it has not reported. */
-  private taken(): readonly Buffer[] {
-    const chunks: Buffer[] = [];
-    let bytes = 0;
-    for (const chunk of this.waiting) {
-      if (bytes > 0 && bytes + chunk.length > this.log.segmentBytes) break;
-      chunks.push(chunk);
-      bytes += chunk.length;
-    }
-    this.waiting = this.waiting.slice(chunks.length);
-    this.waitingBytes -= bytes;
-    return chunks;
-  }
-
   private fail(error: unknown): void {
     this.error = error;
-    this.waiting = [];
+    this.waitingBytes = 0;
     this.heard.failed();
   }
 }

@@ -204,7 +204,7 @@ export class WalLog {
 
   /** Up to the end of a segment at most. */
   async read(from: Lsn, bytes: number): Promise<Buffer> {
-    return this.files.read(this.ownerOf(this.files.numberOf(from)), from, bytes);
+    return this.files.read(this.ownerOf(this.files.numberOf(from)), from, Buffer.allocUnsafe(bytes));
   }
 
   /** Removes the segments before the record that has this byte. The last whole record stays in any case: it is the position. */
@@ -256,6 +256,7 @@ export class WalLog {
     const chain = this.chain(await this.files.list());
     const [oldest] = chain;
     if (oldest !== undefined) this.begins = this.files.startOf(oldest);
+    const part = Buffer.allocUnsafeSlow(READ_BYTES);
     for (let last = 3; ; last *= 2) {
       const read = chain.slice(-last);
       const [begin] = read;
@@ -265,7 +266,7 @@ export class WalLog {
       this.walk = this.walkFrom(this.files.startOf(begin), true);
       for (const segment of read) {
         // Each is complete before the next one is made.
-        if (!(await this.readThrough(segment)) && segment !== read.at(-1))
+        if (!(await this.readThrough(segment, part)) && segment !== read.at(-1))
           throw new Error(`its WAL is damaged in the segment that begins at ${formatLsn(this.files.startOf(segment))}`);
       }
       this.end = this.walk.end;
@@ -279,10 +280,10 @@ export class WalLog {
   }
 
   /** @returns false if it holds no WAL from somewhere on. */
-  private async readThrough(segment: Segment): Promise<boolean> {
+  private async readThrough(segment: Segment, part: Buffer): Promise<boolean> {
     const start = this.files.startOf(segment);
     for (let at = 0; at < this.kept.segment_bytes; at += READ_BYTES)
-      if (!this.walk.push(await this.files.read(segment.timeline, start + BigInt(at), READ_BYTES))) return false;
+      if (!this.walk.push(await this.files.read(segment.timeline, start + BigInt(at), part))) return false;
     return true;
   }
 

@@ -8,6 +8,7 @@ import type { Term } from "../core/log/position.js";
 import { formatHistoryFile, historyFileName } from "../postgres/data_directory/history_file.js";
 import { dataRow, description, done, Frames, failure, frame, table } from "./frames.js";
 import { ScramServer } from "./scram_server.js";
+import { passed } from "./socket_memory.js";
 import type { WalLog } from "./wal_log.js";
 
 const SSL_REQUEST = 80877103;
@@ -186,6 +187,7 @@ class Connection {
       if (bytes.length === 0) throw new Error(`there is no WAL at ${formatLsn(at)}`);
       if (!this.socket.write(frame("d", Buffer.concat([walHeader(at, end), bytes])))) await drained(this.socket);
       at += BigInt(bytes.length);
+      passed(bytes.length);
     }
   }
 

@@ -3,7 +3,7 @@ import { createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { OsUser } from "../../src/postgres/os/os_user.js";
-import { Frames, frame, table } from "../../src/witness/frames.js";
+import { Frames, failure, frame, table } from "../../src/witness/frames.js";
 import { Receiver } from "../../src/witness/receiver.js";
 import { WalLog } from "../../src/witness/wal_log.js";
 import { tempDir } from "../temp_dir.js";
@@ -24,7 +24,7 @@ async function leader(answers: Readonly<Record<string, Buffer>>) {
         server.emit("asked");
         const answer = answers[word];
         if (answer !== undefined) socket.write(answer);
-      }
+      } else if (letter === "d") server.emit("reported");
     });
     socket.on("error", () => undefined);
   });
@@ -63,6 +63,21 @@ async function receiverOf(port: number): Promise<Receiver> {
   };
   return new Receiver(options, log, "n1", 2n);
 }
+
+it("does not stream from a leader that has removed its WAL, although each stream begins", async () => {
+  const answers = {
+    IDENTIFY_SYSTEM: table(["systemid"], ["1"], "IDENTIFY_SYSTEM"),
+    START_REPLICATION: Buffer.concat([frame("W", Buffer.alloc(3)), failure("58P01", "removed")]),
+  };
+  const { port, server, asked } = await leader(answers);
+  const receiver = await receiverOf(port);
+  while (asked.length < 3) await once(server, "asked");
+  answers.START_REPLICATION = frame("W", Buffer.alloc(3));
+  while (asked.length < 4) await once(server, "asked");
+  await once(server, "reported");
+  expect(receiver.streaming).toBe(false);
+  await receiver.end();
+});
 
 describe("a witness whose leader is frozen", () => {
   it("stands still for an election although the leader answers nothing", async () => {
