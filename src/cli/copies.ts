@@ -4,7 +4,9 @@ import { hasPostgres } from "../core/status/cluster_state.js";
 import type { StatusJson } from "./schemas.js";
 
 /** Null: the cluster has no witness. */
-export function copiesText({ nodes }: StatusJson): string | null {
+export function copiesText(status: StatusJson): string | null {
+  // A node that was removed, or has not joined yet, gets no writes.
+  const nodes = status.nodes.filter(({ member, streaming }) => member !== false || streaming === true);
   const witnesses = nodes.filter((node) => !hasPostgres(node)).map(({ id }) => id);
   if (witnesses.length === 0) return null;
   const running = nodes.filter((node) => hasPostgres(node) && node.reachable && node.postgres === "running");

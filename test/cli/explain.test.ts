@@ -119,7 +119,7 @@ describe("the explanation", () => {
     const n3 = { role: "witness", wal_from: "0/1000000" } as const;
     const copies = (n2 = {}) => explained(answersOf(statusOf({}, { n2, n3 }))).copies;
     expect(copies()).toBe("2, on n1 and n2; on n3 the end of the WAL alone");
-    for (const n2 of [{ reachable: false }, { postgres: "cloning" }])
+    for (const n2 of [{ reachable: false }, { postgres: "cloning" }, { member: false, streaming: false }])
       expect(copies(n2)).toMatch(/^only 1 that runs, on n1;/);
     expect(copies({ member: true, flush_lsn: "0/FFFFF8" })).toMatch(/alone, which is not enough for n2 to take over$/);
     expect(explained(answersOf(statusOf())).copies).toBeUndefined();

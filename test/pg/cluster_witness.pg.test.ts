@@ -76,9 +76,10 @@ describe("two nodes with data and a witness", () => {
           await cluster.killNode(WITNESS);
           cluster.start(WITNESS);
         }
+        const before = cluster.marks(follower, "caught_up").length;
         cluster.start(follower);
         expect(await cluster.untilLed([leader])).toBe(follower);
-        const taken = cluster.marks(follower, "caught_up").at(-1);
+        const taken = cluster.marks(follower, "caught_up")[before];
         expect(taken?.data).toMatchObject({ source: WITNESS });
         await load.goesOn();
         cluster.start(leader);
