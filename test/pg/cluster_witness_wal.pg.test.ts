@@ -1,5 +1,6 @@
 import { appendFile, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { parseLsn } from "../../src/core/log/lsn.js";
 import { connect, hangUp } from "../../src/demo/client.js";
@@ -12,6 +13,7 @@ import { mayMountDisks, SmallDisk } from "./cluster/small_disk.js";
 
 const WITNESS = "n3";
 const KEEP_WAL_MB = 256;
+const KILLS = 20;
 
 const followerOf = (cluster: TestCluster, leader: string) => cluster.others(leader).find((id) => id !== WITNESS) ?? "";
 const untilTrouble = (cluster: TestCluster, code: string) =>
@@ -119,6 +121,29 @@ test.for(["1MB", "64MB"])(
     expect(await readFile(join(cluster.home.logs, `${WITNESS}.log`), "utf8")).not.toContain("MaxListeners");
   },
 );
+
+test("a witness that is killed again and again while it makes segments has every acknowledged row", async (context) => {
+  const cluster = await ownCluster(context, await TestCluster.founded({ walSegment: "1MB" }, lastIsWitness));
+  const load = await loadOn(cluster);
+  const leader = await cluster.leader();
+  const follower = followerOf(cluster, leader);
+  const large = "select pg_logical_emit_message(false, 'large', repeat('x', (random() * 5e6)::int)), pg_switch_wal()";
+  for (let kills = 0; kills < KILLS; kills++) {
+    const written = cluster.askPostgres(leader, large);
+    await delay(Math.random() * 100);
+    await cluster.killNode(WITNESS);
+    await written;
+    cluster.start(WITNESS);
+    await cluster.healed();
+  }
+  await cluster.killNode(follower);
+  await load.goesOn();
+  await cluster.killNodes([leader, WITNESS]);
+  await rm(cluster.node(leader).dataDir, { recursive: true });
+  for (const id of cluster.ids) cluster.start(id);
+  await load.settle();
+  expect(cluster.marks(WITNESS, "cloning")).toHaveLength(1);
+});
 
 test("a witness joins a quiet cluster that archives, and has had several leaders within one segment", async (context) => {
   const made = await TestCluster.create(2);

@@ -11,8 +11,9 @@ import { foundCluster, type RulesetRow, writeRuleset } from "../../src/postgres/
 import { tellRules } from "../../src/postgres/rulesets/wal_message.js";
 import type { SqlRunner } from "../../src/postgres/session/runner.js";
 import { NewWitnessLogs } from "../../src/postgres/watch/new_witness_logs.js";
-import { recordsOf } from "../../src/witness/rules_heard.js";
+import { hearing, type RulesKept, recordsOf } from "../../src/witness/rules_heard.js";
 import { WalLog } from "../../src/witness/wal_log.js";
+import { type Told, WalWalk } from "../../src/witness/wal_walk.js";
 import { Rng } from "../sim/world/prng.js";
 import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
 import type { Node } from "./replication_node.js";
@@ -167,6 +168,18 @@ describe.each(INSTALLATIONS)("the log of a witness: $title", (installation) => {
     await log.append(2n, [await bytesOf(forks, end)]);
     expect(recordsOf(log.rulesKept).map(({ number }) => number.subterm)).toEqual([0, 1]);
     await log.close();
+  });
+
+  it("forgets transactions under way with the first record of the next timeline, whose numbers come again one day", async () => {
+    const history = await readFile(join(leader.dataDir, "pg_wal", "00000002.history"), "utf8");
+    const begins = parseLsn(history.trim().split("\t")[1] ?? "");
+    const from = begins - (begins % BigInt(SEGMENT));
+    let rules: RulesKept = { text: "", at: String(begins), begun: [{ xid: 4_000_000, text: "[]" }] };
+    const told = (record: Told) => {
+      rules = hearing(rules, record);
+    };
+    new WalWalk({ from, segmentBytes: SEGMENT, checked: true, told }).push(await bytesOf(from, await flushed()));
+    expect(rules.begun).toEqual([]);
   });
 
   it("is not told the rules of a moment ago, when another witness begins while they change", async () => {

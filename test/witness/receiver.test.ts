@@ -65,7 +65,7 @@ async function receiverOf(port: number): Promise<Receiver> {
 }
 
 it("does not stream from a leader that has removed its WAL, although each stream begins", async () => {
-  const answers = {
+  const answers: Record<string, Buffer> = {
     IDENTIFY_SYSTEM: table(["systemid"], ["1"], "IDENTIFY_SYSTEM"),
     START_REPLICATION: Buffer.concat([frame("W", Buffer.alloc(3)), failure("58P01", "removed")]),
   };
