@@ -51,7 +51,7 @@ const CLUSTERS = [
  * refusals, which are unit tests too; slots of users, and many writes at once;
  * adoptions of a restored directory and from Patroni, and the way back to a plain Postgres; the consumers of a feed, which nothing
  * else depends on; a rewind, which the tests of one node have; name servers that are away, full disks, nodes with a tenth of a
- * core, and released versions beside them.
+ * core, and released versions beside them; a witness under gigabytes of WAL.
  */
 const TAKES_LONG = [
   ...["cascade", "founding", "clone", "bootstrap", "host", "join", "meddling", "names", "restore", "roles"],
@@ -59,7 +59,7 @@ const TAKES_LONG = [
   ...["resolver", "room", "slow", "reach", "released", "archive", "rewind"],
   ...["letters", "renamed", "socket", "tablespace", "move_faults"],
   ...["reload_all", "heavy_writes", "slots", "adopt_refused", "give_up", "commands_of_root"],
-  ...["move_pooler", "move_old_leader", "move_managed", "founding_refused", "zones"],
+  ...["move_pooler", "move_old_leader", "move_managed", "founding_refused", "zones", "witness_wal"],
 ].map((name) => `test/pg/cluster_${name}.pg.test.ts`);
 /** It moves from the distribution's version to that of the clusters, so the second one says more. */
 const MOVE = "test/pg/cluster_move.pg.test.ts";
