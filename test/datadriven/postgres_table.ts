@@ -161,6 +161,10 @@ export class PostgresTable {
     return prefix;
   }
 
+  takeNext(source: PostgresTable): void {
+    this.log = source.log.slice(0, this.log.length + 1);
+  }
+
   shortenLog(): void {
     this.walFrom = this.position.lsn;
   }

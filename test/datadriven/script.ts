@@ -77,6 +77,7 @@ import { World } from "./world.js";
  *   cannot-follow N A B                        N finds that the Postgres of A and B does not let it in
  *   setting N NAME FROM TO                     a setting of N needs a restart; without NAME none does
  *   earlier-version N...                       before the start: their sidecars take the names and rules of the first versions
+ *   takes N A                                  the held catch-up of N gets one more record from A
  *   busy N on|off                              its Postgres takes no WAL, since it is busy with its disk (`hold lag` as well)
  *   new-password N                             other passwords are in force on N than before
  *   cohort N CALL +n4 -n3 [wait MS]            an operator asks N to add and remove members
@@ -348,6 +349,9 @@ export class Script {
         first().loop?.deliver({ kind: "postgres", report: { kind: "reach_seen", unreached: args.slice(1) } });
         return world.settle();
       }
+      case "takes":
+        first().postgres.takeNext(world.machine(args[1] ?? "").postgres);
+        return world.settle();
       case "busy":
         first().postgres.receiverBusy = args[1] === "on";
         return;

@@ -155,13 +155,15 @@ function noteBlocked(ctx: StepContext, blocked: Blocked, reason: Suspicion): voi
 /**
  * Whether another coordinator is at work: two at once would only outbid each other. After two `detect`, or longer with
  * `patience`, this node no longer waits for it: the other one may see less of the cluster. It waits on while the other one
- * awaits its own answer.
+ * awaits its own answer, and while the other one's catch-up gets further.
  */
 function someoneElects(ctx: StepContext): boolean {
   const state = ctx.state();
   const seen = highestTerm(ctx);
-  // No coordinator could do without an answer that takes long: this Postgres still replays, or one that is adopted stops.
-  const isAwaited = (ctx.volatile.pending?.calls.length ?? 0) > 0 || ctx.durable.adopting != null;
+  // No coordinator could do without an answer that takes long: this Postgres still replays or catches up, or one that is
+  // adopted stops.
+  const { pending, catchUp } = ctx.volatile;
+  const isAwaited = (pending?.calls.length ?? 0) > 0 || catchUp !== null || ctx.durable.adopting != null;
   const patienceMs = isAwaited ? Number.POSITIVE_INFINITY : 2 * ctx.config.timings.detectMs * patience(state);
   return membersHeard(state).some(
     ([, peer]) =>

@@ -51,7 +51,7 @@ export function rememberCluster(ctx: StepContext, status: NodeStatus): void {
 /** Stores the status of a peer, and the last promise that the peer ever showed. */
 export function hearPeer(ctx: StepContext, id: NodeId, status: NodeStatus): void {
   const known = lookUp(ctx.volatile.peers, id) ?? neverHeard(ctx, id);
-  const isNews = known.status?.electing !== status.electing;
+  const isNews = known.status?.electing !== status.electing || catchesUp(known.status, status);
   const isReal = known.seen !== null && known.seen.term <= TERM_REAL_MAX;
   const seen = isReal && known.seen?.incarnation === status.incarnation ? known.seen : null;
   const forgot = seen !== null && isForgotten(status, seen);
@@ -78,6 +78,11 @@ export function hearPeer(ctx: StepContext, id: NodeId, status: NodeStatus): void
     forgotPromise: forgot,
   };
   if (!sameFields(known, heard)) ctx.set({ peers: withEntry(ctx.volatile.peers, id, heard) });
+}
+
+/** A node that has promised the term that it tries for takes WAL from no leader: its log grows only while it catches up. */
+function catchesUp(was: NodeStatus, is: NodeStatus): boolean {
+  return is.electing === is.promise && was.replayLsn !== null && is.replayLsn !== null && is.replayLsn > was.replayLsn;
 }
 
 /** Whether a status only renews a lease, which `exchangeLease` takes from the message itself. */

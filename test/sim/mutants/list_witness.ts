@@ -3,6 +3,22 @@ import type { Mutant } from "./mutant.js";
 /** Guards of witnesses, which have the end of the log and no data. */
 export const WITNESS_MUTANTS: readonly Mutant[] = [
   {
+    name: "witness-outbids-a-catch-up",
+    file: "src/core/detector/peers.ts",
+    find: " || catchesUp(known.status, status);",
+    replace: ";",
+    why: "A catch-up that gets further is not ended by another election (docs/protocol.md#choose)",
+    script: "witness_long_catch_up.txt",
+  },
+  {
+    name: "witness-outbid-by-its-candidate",
+    file: "src/core/coordinator/coordinator.ts",
+    find: " || catchUp !== null || ",
+    replace: " || ",
+    why: "A candidate does not outbid the coordinator for which it catches up (docs/protocol.md#choose)",
+    script: "witness_long_catch_up.txt",
+  },
+  {
     name: "witness-beside-an-earlier-version",
     file: "src/core/leader/change/versions.ts",
     find: "  if (old.length < 1) return null;\n",
