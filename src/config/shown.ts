@@ -34,8 +34,12 @@ const SETTINGS = new Set(
 const PLAIN_VALUE = /^[\w.%+, -]{0,100}$/;
 
 function settings(value: unknown): unknown {
-  if (typeof value !== "object" || value === null) return null;
-  const shown = Object.entries(value).map(([name, set]) => {
+  return typeof value !== "object" || value === null ? null : shownSettings({ ...value });
+}
+
+/** Of `postgres.settings`: all names, and the values that cannot be secret. */
+export function shownSettings<T>(all: Readonly<Record<string, T>>): Record<string, T | string> {
+  const shown = Object.entries(all).map(([name, set]) => {
     const isPlain = SETTINGS.has(name.toLowerCase()) && PLAIN_VALUE.test(String(set));
     return [name, isPlain ? set : WITHHELD];
   });

@@ -41,7 +41,7 @@ export function isHealthy(path: string, query: URLSearchParams, view: View): boo
   if (is("liveness")) return true;
   if (is("readiness")) return isReady(query, view);
   const tagged = () => hasTags(query, own);
-  const replica = () => servesReads(own) && tagged() && isCloseEnough(query, view);
+  const replica = () => servesReads(own) && !keepsReadersAway(own) && tagged() && isCloseEnough(query, view);
   if (is("replica")) return replica();
   if (is("read-only-sync", "read-only-quorum")) return (servesWrites(own) && tagged()) || (replica() && isListed(view));
   if (is("read-only")) return (servesWrites(own) && tagged()) || replica();
@@ -87,6 +87,11 @@ export function bytesOf(text: string): number | null {
   return digits === undefined || factor === undefined
     ? null
     : Math.min(Number(digits) * factor, Number.MAX_SAFE_INTEGER);
+}
+
+/** Patroni's tag `noloadbalance`, as a label, with the words that Patroni takes for true. A leader does not heed it. */
+function keepsReadersAway({ status }: Own): boolean {
+  return /^(true|yes|on|1)$/i.test(lookUp(status.facts.labels, "noloadbalance") ?? "");
 }
 
 /** For `?tag_zone=a`: whether this node has the label `zone: a`. */

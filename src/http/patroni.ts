@@ -1,6 +1,6 @@
 /**
- * The bodies of `/patroni`, `/cluster` and `/history`, in the form of Patroni's REST API: tools that read Patroni's can read
- * ours. Facts that Patroni does not have are under the key `quorate`.
+ * The bodies of `/patroni`, `/cluster`, `/config` and `/history`, in the form of Patroni's REST API: tools that read Patroni's can
+ * read ours. Facts that Patroni does not have are under the key `quorate`.
  * https://patroni.readthedocs.io/en/latest/rest_api.html
  */
 import type { Snapshot } from "../agent/snapshot.js";
@@ -30,6 +30,8 @@ export interface PatroniOptions {
   readonly startedUnixSeconds: () => number | null;
   /** The URL of a node's own HTTP endpoint; null if it serves none. */
   readonly apiUrlOf: (id: NodeId) => string | null;
+  /** `postgres.settings` of this node, as far as a stranger may read them. */
+  readonly shownSettings: () => Readonly<Record<string, string>>;
 }
 
 /** The beginning of a term, from the table `quorate.leadership_history`. */
@@ -170,6 +172,27 @@ function lagOf(node: Row, end: string | null): object {
     lsn: node.replay_lsn ?? "unknown",
     lag: behind(node.replay_lsn),
   };
+}
+
+/**
+ * `/config`; null while no rules are known. Monitoring compares a hash of this text, so it has nothing that an election
+ * changes, and the order of the file does not show.
+ */
+export function configBody(view: View, { shownSettings }: PatroniOptions): object | null {
+  const { ruleset, paused } = view.cluster();
+  if (ruleset === null) return null;
+  const members = ruleset.members.map((member) => ({ ...member, labels: byName(member.labels) }));
+  return {
+    synchronous_mode: "quorum",
+    synchronous_mode_strict: true,
+    ...(paused ? { pause: true } : {}),
+    postgresql: { parameters: byName(shownSettings()) },
+    quorate: { policy: ruleset.policy, members: members.sort((a, b) => (a.id < b.id ? -1 : 1)) },
+  };
+}
+
+function byName(values: Readonly<Record<string, string>>): Record<string, string> {
+  return Object.fromEntries(Object.entries(values).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 /** `/history`: for each change of leader the timeline that ended, its end in bytes, the reason, the time and the new leader. */

@@ -51,6 +51,7 @@ function setOwn(gauge: SetGauge, view: View): void {
   const lsn = (value: bigint | null) => (value === null ? 0 : Number(value));
   gauge("postgres_running", "1 if Postgres is running", Number(runs));
   gauge("primary", "1 if this node is the leader", Number(leads));
+  gauge("master", "patroni_primary, as dashboards for Patroni before 4.0 ask for it", Number(leads));
   gauge("standby_leader", "Quorate has no standby clusters", 0);
   gauge("replica", "1 if this node is a replica", Number(own.standby && own.alive));
   gauge("sync_standby", "Quorate's standbys are quorum standbys", 0);

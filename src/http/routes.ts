@@ -5,6 +5,7 @@ import type { Answer, Request } from "./messages.js";
 import { PAGE_HEADERS, type Page, pageOf } from "./page.js";
 import {
   clusterBody,
+  configBody,
   historyBody,
   memberBody,
   PATRONI_VERSION,
@@ -38,7 +39,7 @@ export async function answer({ method, url, accept }: Request, options: RouteOpt
   const kept = (name: KeptName) =>
     options.kept.get(name, async () => render(name, await options.source.look(), options));
   if (first === "metrics") return kept(query.get("compat") === "patroni" ? "metrics_patroni" : "metrics");
-  if (first === "ui" || first === "cluster" || first === "history") return kept(first);
+  if (first === "ui" || first === "cluster" || first === "config" || first === "history") return kept(first);
   // A browser at `/` gets the page, but with the code of the health check: a probe may send a browser's `Accept`.
   const page = path === "/" && wantsPage(accept) ? await kept("ui") : null;
   const look = await options.source.look();
@@ -50,7 +51,7 @@ export async function answer({ method, url, accept }: Request, options: RouteOpt
   return json(status, first === "patroni" || method === "GET" ? memberBody(view, options) : {});
 }
 
-type KeptName = "ui" | "metrics" | "metrics_patroni" | "cluster" | "history";
+type KeptName = "ui" | "metrics" | "metrics_patroni" | "cluster" | "config" | "history";
 
 async function render(name: KeptName, look: Look, options: RouteOptions): Promise<Answer> {
   if (name === "ui")
@@ -59,6 +60,10 @@ async function render(name: KeptName, look: Look, options: RouteOptions): Promis
     return { status: OK, ...(await options.metrics(look, name === "metrics" ? null : "patroni")) };
   if (look.kind === "stuck") return stuck(name, look.reason, options);
   if (name === "cluster") return json(OK, clusterBody(look.view, options));
+  if (name === "config") {
+    const body = configBody(look.view, options);
+    return body === null ? json(UNAVAILABLE, { error: "this node knows no rules yet" }) : json(OK, body);
+  }
   return json(OK, historyBody(look.view.own.history, await options.termsBegun()));
 }
 

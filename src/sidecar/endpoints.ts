@@ -7,6 +7,7 @@ import { snapshot } from "../agent/snapshot.js";
 import type { Callback } from "../callbacks/callback.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
+import { shownSettings } from "../config/shown.js";
 import { type LeadershipLog, leaderships } from "../core/status/leaderships.js";
 import { gaugesText } from "../http/gauges.js";
 import { KeptAnswers } from "../http/kept_answers.js";
@@ -135,6 +136,7 @@ export class Endpoints {
       version,
       startedUnixSeconds: () => postgres.times.startedUnixSeconds(),
       apiUrlOf: (id) => apiUrl(config.nodes.find((n) => n.id === id)),
+      shownSettings: () => shownSettings(node.postgres.settings),
       termsBegun: () =>
         postgres.leadershipLog().then(
           (log) => leaderships(log, null),

@@ -44,6 +44,16 @@ describe("health endpoints", () => {
     expect(endpoints(view)).toBe(expected);
   });
 
+  test("the label noloadbalance keeps readers from a follower, and nobody from a leader", () => {
+    const labelled = ({ own }: View, noloadbalance: string) => ({
+      status: { ...own.status, facts: { ...own.status.facts, labels: { noloadbalance } } },
+    });
+    for (const yes of ["true", "True", "yes", "on", "1"])
+      expect(endpoints(follower(labelled(follower(), yes)))).toBe("/health /liveness /readiness");
+    expect(endpoints(follower(labelled(follower(), "false")))).toBe(endpoints(follower()));
+    expect(endpoints(leader(labelled(leader(), "true")))).toBe(endpoints(leader()));
+  });
+
   test("are found by words in the path, as in Patroni", () => {
     expect(ok("/replica/", follower())).toBe(true);
     expect(ok("/pg/primary", leader())).toBe(true);

@@ -5,7 +5,7 @@ import { Turns } from "../../src/http/turns.js";
 import type { View } from "../../src/http/view.js";
 import { follower, leader, NOTHING_SEEN } from "./fake_view.js";
 
-const KEPT = ["/metrics", "/metrics?compat=patroni", "/ui", "/cluster", "/history"];
+const KEPT = ["/metrics", "/metrics?compat=patroni", "/ui", "/cluster", "/config", "/history"];
 const LIVE = ["/", "/primary", "/replica", "/leader", "/health", "/readiness", "/patroni"];
 
 /** A node whose looks and queries are counted, and whose clock stands still until a test turns it. */
@@ -17,6 +17,7 @@ function counted() {
     version: "0.1.0",
     startedUnixSeconds: () => null,
     apiUrlOf: () => null,
+    shownSettings: () => ({}),
     source: {
       look: () => {
         node.looks += 1;

@@ -124,6 +124,7 @@ describe("gauges", () => {
     expect(text).toContain('patroni_primary{scope="shop",name="n1"} 1');
     expect(valuesOf(text)).toMatchObject({
       patroni_version: 40_104,
+      patroni_master: 1,
       patroni_postgres_running: 1,
       patroni_replica: 0,
       patroni_xlog_location: 0x3000400,
@@ -152,7 +153,7 @@ describe("gauges", () => {
     const names = async (times: typeof FACTS.times | null) =>
       Object.keys(valuesOf(await patroniText(leader(), { ...FACTS, times }))).sort();
     const all = await names(FACTS.times);
-    expect(all).toEqual(PATRONI_NAMES.map((name) => `patroni_${name}`).sort());
+    expect(all).toEqual([...PATRONI_NAMES, "master"].map((name) => `patroni_${name}`).sort());
     const silent = await names(null);
     const missing = ["postmaster_start_time", "xlog_paused", "xlog_replayed_timestamp"].map(
       (name) => `patroni_${name}`,

@@ -20,6 +20,7 @@ function get(url: string, view: View | Look, accept?: string) {
     kept: new KeptAnswers({ turns: new Turns(), nowMs: () => 0 }),
     startedUnixSeconds: () => null,
     apiUrlOf: () => null,
+    shownSettings: () => ({}),
     termsBegun: () => Promise.resolve([]),
     metrics: () => Promise.resolve({ type: "text/plain", body: "" }),
   };

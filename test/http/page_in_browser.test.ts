@@ -40,6 +40,7 @@ test.skipIf(BROWSER === undefined)(
       }),
       startedUnixSeconds: () => null,
       apiUrlOf: () => null,
+      shownSettings: () => ({}),
       termsBegun: async () => [],
       metrics: async () => ({ type: "text/plain", body: "" }),
     };

@@ -18,6 +18,7 @@ function options(view: View | Look): RouteOptions {
     kept: new KeptAnswers({ turns: new Turns(), nowMs: () => 0 }),
     startedUnixSeconds: () => 1_704_103_200.000_007,
     apiUrlOf: (id) => (id === "n3" ? null : `http://${id}:8008/patroni`),
+    shownSettings: () => ({}),
     lately: () => NOTHING_SEEN,
     termsBegun: () => Promise.resolve(BEGUN),
     metrics: (seen, compat) => Promise.resolve({ type: "text/plain", body: `${seen.kind} ${compat}` }),
@@ -99,6 +100,25 @@ describe("the answers", () => {
     const witness = follower({ standby: false, status: { ...own.status, witness: { from: 0x1000000n } } });
     const { status, json } = await get("/health", witness);
     expect([status, json]).toEqual([200, expect.objectContaining({ state: "unknown", role: "uninitialized" })]);
+  });
+
+  test("/config changes with the rules, the settings and a pause, and not with the leader or the order of a file", async () => {
+    const { ruleset } = CLUSTER;
+    if (ruleset === null) throw new Error("the cluster of this test has rules");
+    const text = async (view: View, settings: Record<string, string> = { work_mem: "7MB", jit: "off" }) =>
+      (await answer({ method: "GET", url: "/config" }, { ...options(view), shownSettings: () => settings })).body;
+    const first = await text(leader());
+    expect(JSON.parse(first)).toMatchObject({
+      postgresql: { parameters: { work_mem: "7MB" } },
+      quorate: { policy: "majority", members: [{ id: "n1" }, { id: "n2" }, { id: "n3" }] },
+    });
+    const elected: typeof ruleset = { ...ruleset, number: [4, 0], members: [...ruleset.members].reverse() };
+    const later = follower({}, { leader: "n3", term: 4, ruleset: elected });
+    expect(await text(later, { jit: "off", work_mem: "7MB" })).toBe(first);
+    expect(await text(leader(), { work_mem: "8MB", jit: "off" })).not.toBe(first);
+    expect(await text(leader({}, { paused: true }))).not.toBe(first);
+    expect(await text(leader({}, { ruleset: { ...ruleset, members: ruleset.members.slice(1) } }))).not.toBe(first);
+    expect((await get("/config", leader({}, { ruleset: null }))).status).toBe(503);
   });
 
   test("/cluster names no witness, since tools connect to each member", async () => {
