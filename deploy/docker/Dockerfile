@@ -35,6 +35,8 @@ RUN printf 'path-exclude=%s\n' '/usr/lib/*/libLLVM*' '/usr/lib/llvm*' '/usr/lib/
 RUN install -d -o postgres -g postgres /var/lib/quorate /etc/quorate/tls
 COPY --from=package /program /usr/local
 USER postgres
+# `quorate report` writes into the current folder.
+WORKDIR /var/lib/postgresql
 VOLUME /var/lib/quorate
 EXPOSE 5432 7432 8008
 # A process of Node for each look would cost more than the sidecar.

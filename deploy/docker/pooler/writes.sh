@@ -1,5 +1,6 @@
 #!/bin/sh
 # One client that writes five rows a second through PgBouncer. Each line is an acknowledged row, with the node that took it.
+# It begins with the number of rows: the sequence skips numbers at a failover, which would look like a loss.
 export PGHOST=127.0.0.1 PGPORT=6432 PGUSER=postgres PGPASSWORD="$(cat /etc/quorate/tls/superuser.password)"
 until psql -qc 'create table if not exists writes (n bigserial, at timestamptz default clock_timestamp())' 2>/dev/null; do
   echo 'no leader yet'
@@ -7,5 +8,5 @@ until psql -qc 'create table if not exists writes (n bigserial, at timestamptz d
 done
 exec psql -qAt -F '   ' <<'SQL'
 insert into writes default values
-returning n, to_char(at, 'HH24:MI:SS.MS'), split_part(current_setting('data_directory'), '/', 6) \watch 0.2
+returning (select count(*) + 1 from writes), to_char(at, 'HH24:MI:SS.MS'), split_part(current_setting('data_directory'), '/', 6) \watch 0.2
 SQL
