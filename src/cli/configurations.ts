@@ -8,62 +8,70 @@ export type Difference = {
   readonly in_force: string | null;
 };
 
-/** Other keys that one side lacks are those of another version. */
-const CHOSEN_NAMES = /(?:^nodes\.[^.]+|\.(?:settings|labels)\.[^.]+)$/;
+/** A list, since the names of nodes, settings and labels may have dots. */
+type Keys = readonly string[];
+
+interface Found extends Omit<Difference, "path"> {
+  readonly keys: Keys;
+}
 
 /** @param values both as `ClusterConfig` has them, without the file's name. */
 export function differencesOf(file: unknown, inForce: unknown): Difference[] {
-  const [here, there] = [flat(byId(file)), flat(byId(inForce))];
-  const paths = [...new Set([...here.keys(), ...there.keys()])].sort();
-  const found = paths.flatMap((path): Difference[] => {
-    const difference = { path, file: here.get(path) ?? null, in_force: there.get(path) ?? null };
-    if (difference.file === difference.in_force) return [];
-    const isWhole = difference.file !== null && difference.in_force !== null;
-    return isWhole || CHOSEN_NAMES.test(path) ? [difference] : [];
-  });
-  return ofAllNodes(withoutParts(found, here, there), here, there);
+  const [here, there] = [byId(file), byId(inForce)];
+  const found = foundIn(here, there, []);
+  const shared = nodesOf(here).filter((id) => nodesOf(there).includes(id));
+  return [...found.filter(isWholeNode), ...ofAllNodes(found, shared.length)].map(({ keys, ...values }) => ({
+    path: keys.join("."),
+    ...values,
+  }));
 }
 
-const NODE = /^nodes\.([^.]+)/;
+const isWholeNode = ({ keys }: Pick<Found, "keys">) => keys.length === 2 && keys[0] === "nodes";
 
-function nodesOf(side: Flat): ReadonlySet<string> {
-  return new Set([...side.keys()].flatMap((path) => NODE.exec(path)?.[1] ?? []));
+function foundIn(here: unknown, there: unknown, keys: Keys): Found[] {
+  // A policy may be a word here and a map there.
+  if (isObject(here) && isObject(there) && keys[0] !== "policy") {
+    const [mine, theirs] = [new Map(Object.entries(here)), new Map(Object.entries(there))];
+    // Of keys that no user has chosen, one side lacks those of another version.
+    const isChosen = keys.length === 1 ? keys[0] === "nodes" : keys.length > 2 && CHOSEN_BELOW.has(keys.at(-1) ?? "");
+    return [...new Set([...mine.keys(), ...theirs.keys()])]
+      .sort()
+      .filter((key) => isChosen || (mine.has(key) && theirs.has(key)))
+      .flatMap((key) => foundIn(mine.get(key), theirs.get(key), [...keys, key]));
+  }
+  // A node that one side lacks is one difference, and not one for each of its values.
+  const text = (value: unknown) =>
+    value === undefined ? null : isWholeNode({ keys }) ? "named" : JSON.stringify(value);
+  const [file, in_force] = [text(here), text(there)];
+  return file === in_force ? [] : [{ keys, file, in_force }];
 }
+
+const CHOSEN_BELOW: ReadonlySet<string> = new Set(["settings", "labels"]);
 
 /** What the top of a file says holds for every node, and is one difference. */
-function ofAllNodes(found: readonly Difference[], here: Flat, there: Flat): Difference[] {
-  const both = [...nodesOf(here)].filter((id) => nodesOf(there).has(id));
-  const same = new Map<string, Difference[]>();
-  for (const one of found) {
-    const key = JSON.stringify([one.path.replace(NODE, ""), one.file, one.in_force]);
+function ofAllNodes(found: readonly Found[], nodes: number): Found[] {
+  const same = new Map<string, Found[]>();
+  for (const one of found.filter((each) => !isWholeNode(each))) {
+    const key = JSON.stringify([
+      one.keys[0] === "nodes" ? { below: one.keys.slice(2) } : one.keys,
+      one.file,
+      one.in_force,
+    ]);
     same.set(key, [...(same.get(key) ?? []), one]);
   }
   return [...same.values()].flatMap((alike) => {
     const [first] = alike;
-    const isOfAll = both.length > 1 && alike.length === both.length && first !== undefined && NODE.test(first.path);
-    return isOfAll ? [{ ...first, path: first.path.replace(NODE, "").slice(1) }] : alike;
+    const isOfAll = nodes > 1 && alike.length === nodes && first !== undefined;
+    return isOfAll ? [{ ...first, keys: first.keys.slice(2) }] : alike;
   });
 }
 
-/** A node that one side lacks is one difference, and not one for each of its values. */
-function withoutParts(found: readonly Difference[], here: Flat, there: Flat): Difference[] {
-  const [mine, theirs] = [nodesOf(here), nodesOf(there)];
-  const lacking = [...new Set([...mine, ...theirs])].filter((id) => mine.has(id) !== theirs.has(id)).sort();
-  const isOfOne = ({ path }: Difference) => lacking.some((id) => path.startsWith(`nodes.${id}.`));
-  return [
-    ...lacking.map((id) => ({
-      path: `nodes.${id}`,
-      file: mine.has(id) ? "named" : null,
-      in_force: theirs.has(id) ? "named" : null,
-    })),
-    ...found.filter((difference) => !isOfOne(difference)),
-  ];
-}
-
-type Flat = ReadonlyMap<string, string>;
-
 function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+function nodesOf(values: unknown): readonly string[] {
+  return isObject(values) && isObject(values.nodes) ? Object.keys(values.nodes) : [];
 }
 
 /** Nodes are told apart by their names, and not by their places in a list. */
@@ -71,11 +79,4 @@ function byId(values: unknown): unknown {
   if (!isObject(values) || !Array.isArray(values.nodes)) return values;
   const nodes = values.nodes.filter(isObject).map(({ id, ...node }) => [String(id), node] as const);
   return { ...values, nodes: Object.fromEntries(nodes) };
-}
-
-/** A policy may be a word here and a map there. */
-function flat(value: unknown, path = ""): Flat {
-  if (!isObject(value) || path === "policy") return new Map([[path, JSON.stringify(value)]]);
-  const below = (key: string) => (path === "" ? key : `${path}.${key}`);
-  return new Map(Object.entries(value).flatMap(([key, part]) => [...flat(part, below(key))]));
 }

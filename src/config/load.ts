@@ -18,6 +18,8 @@ import { checkCertificates } from "./tls_checks.js";
 
 export interface LoadOptions {
   readonly file: string;
+  /** Relative paths in the result are those that a copy of the file would mean at this place. */
+  readonly placedAt?: string;
   readonly env: Readonly<Record<string, string | undefined>>;
   /**
    * Whether to read passwords and certificates. A command that only asks the sidecars may lack the rights. A sidecar that was
@@ -83,7 +85,7 @@ async function readConfig(source: ConfigSource, options: LoadOptions): Promise<L
   const missing = await missingPrograms(input, options.hosts ?? []);
   return {
     kind: "loaded",
-    config: resolveCluster(source.file, shaped.file, judged.policy, read?.passwords ?? new Map()),
+    config: resolveCluster(options.placedAt ?? source.file, shaped.file, judged.policy, read?.passwords ?? new Map()),
     warnings: sortProblems([
       ...written.warnings,
       ...findWarnings(input),

@@ -261,12 +261,14 @@ function hostAlone(value: unknown): unknown {
   return (typeof value === "string" && value !== "") || Array.isArray(value) ? { host: value } : value;
 }
 
+export const CLUSTER_NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/;
+
 export const fileSchema = z.strictObject(
   {
     ...perNode,
     cluster: z
       .string({ error: not("a cluster name", "write a text") })
-      .regex(/^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/, {
+      .regex(CLUSTER_NAME, {
         error: not("a cluster name", "begin with a letter or a digit, then use those, `_`, `.` and `-`, at most 63"),
       })
       .optional(),

@@ -1,5 +1,7 @@
 import { hostname } from "node:os";
 import { Document } from "yaml";
+import { isLoopback } from "../config/hosts.js";
+import { CLUSTER_NAME } from "../config/schema.js";
 import { type CarryPlan, isConnection, planFor } from "../postgres/adoption/plan.js";
 import { redactText } from "../telemetry/redact.js";
 import { leaveRootForOwner } from "./root/command.js";
@@ -13,14 +15,18 @@ export async function planAdoption(target: string): Promise<string> {
   return configFor(await planFor(target), hostname());
 }
 
-export function configFor(plan: CarryPlan, host: string): string {
-  const { version, cluster, dataDir, port, settings, left, hba, standbys, notes } = plan;
-  const hosts = [host, ...standbys];
+export function configFor(plan: CarryPlan, thisHost: string): string {
+  const { version, host, dataDir, port, settings, left, hba, standbys, notes } = plan;
+  // Debian calls one `15/main`.
+  const cluster = CLUSTER_NAME.test(plan.cluster) ? plan.cluster : null;
+  const hosts = [host === null || isLoopback(host) ? thisHost : host, ...standbys];
   const nodes = Object.fromEntries(hosts.map((address, i) => [`n${i + 1}`, { host: address }]));
   const document = new Document({
     cluster: cluster ?? "main",
     nodes,
     policy: "majority",
+    // Without it `quorate tls init` refuses the file, as all commands do.
+    tls: { ca: "tls/ca.crt", cert: "tls/tls.crt", key: "tls/tls.key" },
     postgres: { port, data_dir: dataDir, settings, hba },
   });
   document.commentBefore = [

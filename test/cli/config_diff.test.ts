@@ -52,3 +52,22 @@ test("names what each sidecar runs with, and how the file gets there; it changes
     /^n1 runs with this file\nn2 runs with other values.*:\n {2}postgres\.settings\.work_mem: "4MB", and "8MB" in the file\n/,
   );
 });
+
+test("the same text in another folder is no difference, nor is a password in it; a setting of an extension is one", async () => {
+  const ports = await freePorts(1);
+  const write = async (more = "") => {
+    const file = join(await tempDir(), "quorate.yaml");
+    const settings = `{ archive_command: "send %p password=sesame"${more} }`;
+    const node = `{ host: 127.0.0.1, port: ${ports[0]}, postgres: { data_dir: pgdata, settings: ${settings} } }`;
+    const others = "n2: { host: 127.0.0.2, port: 1 }, n3: { host: 127.0.0.3, port: 1 }";
+    await writeFile(file, `cluster: shop\nnodes: { n1: ${node}, ${others} }\npolicy: majority\n`);
+    return file;
+  };
+  await sidecars({ n1: await write() }, ports);
+  const differs = async (file: string) =>
+    configDiffShape.parse(JSON.parse((await diff("-c", file, "--json")).stdout)).nodes[0];
+  expect(await differs(await write())).toMatchObject({ reason: null, differs: [] });
+  expect((await differs(await write(", auto_explain.log_analyze: on")))?.differs).toEqual([
+    { path: "nodes.n1.postgres.settings.auto_explain.log_analyze", file: '"on"', in_force: null },
+  ]);
+});

@@ -32,3 +32,13 @@ test("a value that differs on every node is one difference", () => {
     { path: "postgres.settings.work_mem", file: '"8MB"', in_force: '"4MB"' },
   ]);
 });
+
+test("names with dots are compared as all others: of nodes, settings and labels", () => {
+  const of = (labels: object, more: readonly object[] = []) => ({
+    nodes: [{ id: "db.a", labels }, { id: "db.b" }, ...more],
+  });
+  expect(differencesOf(of({ "topology.zone": "a" }, [{ id: "db.c" }]), of({}))).toEqual([
+    { path: "nodes.db.c", file: "named", in_force: null },
+    { path: "nodes.db.a.labels.topology.zone", file: '"a"', in_force: null },
+  ]);
+});

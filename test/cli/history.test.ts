@@ -52,7 +52,9 @@ describe("the history for people", () => {
   });
 
   test("an adoption is called one", () => {
-    const lines = renderHistory(history([term(2, "n1", { founding: true, adopted: true, cause: "by ada" })]));
+    const lines = renderHistory(
+      history([term(2, "n1", { founding: true, adopted: true, cause: "failover by an operator: by ada" })]),
+    );
     expect(lines).toMatch(/ adopted: by ada$/);
   });
 

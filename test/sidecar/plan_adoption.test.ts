@@ -14,6 +14,7 @@ const FACTS = {
   ident: "# MAPNAME SYSTEM-USERNAME PG-USERNAME\n",
   hba: "# a comment\nlocal all postgres peer\n\nhost all all 10.0.0.0/8 md5\n",
   standbys: ["10.0.0.2", "10.0.0.3"],
+  standby_slots: ["db2", "db3"],
   logical_slots: ["cdc"],
   local_users: ["cron"],
   idle_slots: ["old_standby"],
@@ -50,8 +51,10 @@ test("the configuration for a Postgres of Debian carries what it can, and says w
   expect(text).not.toContain("sesame");
   expect(text).toContain("cron is connected by the local socket");
   expect(text).toContain("Replication slot old_standby stays and holds WAL");
+  expect(text).toContain("select pg_drop_replication_slot('db2'), pg_drop_replication_slot('db3');");
+  expect(text).toMatch(/^cluster: main$/m);
   const file = join(await tempDir(), "quorate.yaml");
-  await writeFile(file, `${text}insecure: true\n`);
+  await writeFile(file, text);
   const loaded = await loadConfig({ file, env: {}, secrets: "skip", node: undefined });
   if (loaded.kind === "refused") throw new Error(JSON.stringify(loaded.problems));
   expect(loaded.config.nodes).toHaveLength(3);
@@ -72,4 +75,17 @@ test("a manager's name of the cluster is kept, and a file that says who is who h
   expect([plan.cluster, plan.settings.ident_file]).toEqual(["shop", IDENT]);
   expect(configFor(plan, "10.0.0.1")).toMatch(/^cluster: shop$/m);
   expect(plan.notes).toContain(`Copy ${IDENT} to the same path on every host: it says who may log in as whom.`);
+});
+
+test("the name that Debian gives a cluster of Patroni is kept, although it begins with a digit", () => {
+  const plan = planOf(FACTS, [{ name: "cluster_name", value: "15-main" }]);
+  expect(configFor(plan, "10.0.0.1")).toMatch(/^cluster: 15-main$/m);
+});
+
+test.each([
+  ["10.0.0.1", "10.0.0.1"],
+  ["localhost", "laptop"],
+  [null, "laptop"],
+])("the first node is where the Postgres is, also if that is asked from elsewhere: %s", (host, first) => {
+  expect(configFor({ ...planOf(FACTS, []), host }, "laptop")).toContain(`  n1:\n    host: ${first}\n`);
 });

@@ -1,10 +1,10 @@
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
 import { shellWord } from "../../core/shell_word.js";
 import { requireMaterial } from "../certificates.js";
-import { differencesOf } from "../configurations.js";
+import type { Compared } from "../compare_file.js";
 import type { CliContext } from "../context.js";
 import { EXIT } from "../exit_codes.js";
 import type { ConfigDiffJson } from "../insight_schemas.js";
@@ -31,7 +31,9 @@ export function addConfigDiff(config: Command, context: CliContext): void {
       const options = self.opts<CommonOptions>();
       const file = await requireConfig(context, { config: options.config, secrets: "skip" });
       const tls = await requireMaterial(context, file, options.node);
-      const nodes = await Promise.all(file.nodes.map((node) => compare(file, node, tls)));
+      // `config check` loads this file too, and asks no sidecar for its configuration.
+      const { compareFile } = await import("../compare_file.js");
+      const nodes = await Promise.all(file.nodes.map((node) => compareFile(context, file, node, tls)));
       const next = nodes.flatMap((node) => stepFor(context, file, node) ?? []);
       const ok = nodes.every(({ reason, differs }) => reason === null && differs.length === 0);
       const json: ConfigDiffJson = { schema: "quorate.config_diff/1", ok, file: file.file, nodes, next };
@@ -43,33 +45,20 @@ export function addConfigDiff(config: Command, context: CliContext): void {
   );
 }
 
-type Compared = ConfigDiffJson["nodes"][number];
-
-async function compare(
-  config: ClusterConfig,
-  node: NodeConfig,
-  tls: Awaited<ReturnType<typeof requireMaterial>>,
-): Promise<Compared> {
-  const { file: _, cluster, ...values } = config;
-  const silent = { node: node.id, file: null, read_at: null, changed_since: null, differs: [] };
-  // `config check` loads this file too, and asks no sidecar for its configuration.
-  const { configurationOf } = await import("../configuration_of.js");
-  const reply = await configurationOf(config, node, tls);
-  if (!reply.ok) return { ...silent, reason: reply.reason };
-  const { file, read_at, changed_since, values: inForce } = reply.told;
-  const own = JSON.parse(JSON.stringify({ cluster, ...values }));
-  return { node: node.id, file, read_at, changed_since, differs: differencesOf(own, inForce), reason: null };
-}
-
 /** No sidecar writes its own configuration: a person does, and sees what it changes. */
 function stepFor({ hosts }: CliContext, { file, nodes }: ClusterConfig, { node, file: theirs, differs }: Compared) {
   const host = nodes.find(({ id }) => id === node)?.host;
   if (differs.length === 0 || host === undefined || theirs === null) return null;
   const [own, other] = [shellWord(resolve(file)), shellWord(theirs)];
   const reload = `sudo quorate reload -c ${other} --node ${node}`;
-  if (!isOnThisHost(host, hosts)) return `scp ${own} ${host}:${other} && ssh -t ${host} ${shellWord(reload)}`;
-  return own === other ? reload : `sudo cp ${own} ${other} && ${reload}`;
+  if (isOnThisHost(host, hosts)) return own === other ? reload : `sudo cp ${own} ${other} && ${reload}`;
+  // Who needs sudo cannot write there by scp. `cp` keeps the owner and the mode of the file that is there.
+  const put = `sudo cp ${UNDER_WAY} ${other} && rm ${UNDER_WAY} && ${reload}`;
+  return `scp ${own} ${host.includes(":") ? shellWord(`[${host}]`) : host}:${UNDER_WAY} && ssh -t ${host} ${shellWord(put)}`;
 }
+
+/** In the home folder. Under its own name, commands that are typed there would read it. */
+const UNDER_WAY = "quorate.yaml.new";
 
 function textOf({ ok, file, nodes, next }: ConfigDiffJson): string {
   if (ok) return `${nodes.map(({ node }) => node).join(", ")} run with ${file}`;

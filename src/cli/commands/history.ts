@@ -106,7 +106,7 @@ export function renderHistory({ terms }: HistoryJson): string {
       ...[phases?.detect_ms, phases?.recruit_ms, phases?.promote_ms].map(cell),
       phases === null && !led.established ? "?" : cell(phases?.establish_ms),
       led.recruited === null ? "-" : led.recruited.join(","),
-      `${led.adopted === true ? "adopted: " : led.founding === true ? "founded: " : ""}${led.cause}`,
+      whyOf(led),
     ];
     const changes = led.changes.map(({ number, state, at, cause }) => {
       const what = `rules ${number.join(".")} ${state}: ${cause}`;
@@ -115,6 +115,12 @@ export function renderHistory({ terms }: HistoryJson): string {
     return [row, ...changes];
   });
   return renderTable(HEAD, rows);
+}
+
+function whyOf({ adopted, founding, cause }: HistoryJson["terms"][number]): string {
+  // To the core an adoption is a failover that an operator has ordered.
+  if (adopted === true) return `adopted: ${cause.replace(/^failover by an operator: /, "")}`;
+  return founding === true ? `founded: ${cause}` : cause;
 }
 
 function cell(value: number | null | undefined): string {

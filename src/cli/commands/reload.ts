@@ -5,6 +5,7 @@ import { whyNotReload } from "../../core/status/reload_refusal.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { type Answer, ask, best } from "../answers.js";
 import { requireMaterial } from "../certificates.js";
+import { compareFile } from "../compare_file.js";
 import { type CliContext, CommandFailed } from "../context.js";
 import { EXIT } from "../exit_codes.js";
 import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../options.js";
@@ -85,9 +86,10 @@ export function registerReload(whyStartsAnew: (node: NodeConfig) => Promise<stri
 async function reloadEach(context: CliContext, { config: file, node, force, output }: ReloadOptions): Promise<void> {
   if (node !== undefined) throw new CommandFailed(EXIT.usage, `--all and ${node}: name one node, or all`);
   const config = await requireConfig(context, { config: file, secrets: "skip" });
+  const tls = await requireMaterial(context, config, undefined);
   const json = await reloadAll({
     config,
-    tls: await requireMaterial(context, config, undefined),
+    tls,
     force: force === true,
     cause: causeOf(context, NO_REASON),
     tell: (line) => writeLines(context.stderr, line),
@@ -96,6 +98,24 @@ async function reloadEach(context: CliContext, { config: file, node, force, outp
   context.exitWith(json.ok ? EXIT.done : isRefused ? EXIT.refused : EXIT.failed);
   if (output === "json") writeJson(context.stdout, json);
   else writeLines(context.stdout, reloadedText(json));
+  const reloaded = config.nodes.filter(({ id }) => json.nodes.some((one) => one.node === id && one.ok));
+  await warnOfOtherFiles(context, config, reloaded, tls);
+}
+
+/** People who come from `patronictl edit-config` change one file, and take it for that of the cluster. */
+async function warnOfOtherFiles(
+  context: CliContext,
+  config: ClusterConfig,
+  nodes: readonly NodeConfig[],
+  tls: TlsMaterial | null,
+): Promise<void> {
+  const compared = await Promise.all(nodes.map((node) => compareFile(context, config, node, tls)));
+  const others = compared.filter(({ differs }) => differs.length > 0).map(({ node }) => node);
+  if (others.length === 0) return;
+  writeLines(
+    context.stderr,
+    `${config.file} of this machine differs from the file of ${others.join(", ")}, and no node gets a file by itself; next: quorate config diff prints the commands that copy it (warning)`,
+  );
 }
 
 /** Postgres itself has the word on its settings. A command of root is Postgres' user afterwards. */

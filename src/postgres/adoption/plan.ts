@@ -15,8 +15,10 @@ import { lookAtFiles } from "./plan_stopped.js";
 
 export interface CarryPlan {
   readonly version: string;
-  /** The name that Postgres or its manager had for it; null: none that a configuration may have. */
-  readonly cluster: string | null;
+  /** The name that Postgres or its manager had for it, which may be none that a configuration takes. */
+  readonly cluster: string;
+  /** Where a connection has reached it; null: it was looked at on this host. */
+  readonly host: string | null;
   readonly dataDir: string;
   readonly port: number;
   readonly settings: Readonly<Record<string, string>>;
@@ -29,7 +31,6 @@ export interface CarryPlan {
 }
 
 const CONNECT_MS = 5_000;
-const CLUSTER_NAME = /^[A-Za-z][A-Za-z0-9_.-]{0,62}$/;
 /** The plan says them elsewhere, or they mean nothing once the sidecar starts Postgres. */
 const SAID_ELSEWHERE: ReadonlySet<string> = new Set([
   ...["data_directory", "config_file", "hba_file", "external_pid_file", "port", "cluster_name"],
@@ -70,7 +71,7 @@ export async function planFor(target: string): Promise<CarryPlan> {
     const [facts] = (await client.query<PlanFactsRow>(PLAN_FACTS)).rows;
     const { rows } = await client.query<PlanSettingRow>(PLAN_SETTINGS);
     if (facts === undefined) throw new Error("it did not answer");
-    return planOf(facts, rows);
+    return { ...planOf(facts, rows), host: client.host.startsWith("/") ? null : client.host };
   } catch (cause) {
     throw new Error(
       `cannot look at ${isConnection(target) ? `${client.host}:${client.port}` : target}: ${whyNot(cause)}`,
@@ -116,6 +117,7 @@ export function planOf(facts: PlanFactsRow, rows: readonly PlanSettingRow[]): Ca
     ...facts.local_users.map(
       (user) => `${user} is connected by the local socket, which only the sidecar has from now on: use TCP.`,
     ),
+    ...slotsNote(facts.standby_slots),
     ...facts.idle_slots.map(
       (slot) => `Replication slot ${slot} stays and holds WAL, and no program reads from it now: drop it if none will.`,
     ),
@@ -123,10 +125,16 @@ export function planOf(facts: PlanFactsRow, rows: readonly PlanSettingRow[]): Ca
   // The only local socket is the sidecar's.
   const hba = facts.hba.split("\n").filter((line) => /^\s*host/.test(line));
   const { version, data_directory: dataDir, port, standbys } = facts;
-  const named = rows.find(({ name }) => name === "cluster_name")?.value ?? "";
-  // Debian calls one `15/main`.
-  const cluster = CLUSTER_NAME.test(named) ? named : null;
-  return { version, cluster, dataDir, port, settings, left, standbys, notes, hba: hba.map((line) => line.trim()) };
+  const cluster = rows.find(({ name }) => name === "cluster_name")?.value ?? "";
+  const lines = hba.map((line) => line.trim());
+  return { version, cluster, host: null, dataDir, port, settings, left, standbys, notes, hba: lines };
+}
+
+/** A follower gets a slot of the sidecar's. Its old one looks like that of a backup, so no program may drop it unasked. */
+function slotsNote(slots: readonly string[]): readonly string[] {
+  if (slots.length === 0) return [];
+  const drops = slots.map((slot) => `pg_drop_replication_slot('${slot}')`).join(", ");
+  return [`The slots of its standbys stay and hold WAL. After the adoption, on the leader: select ${drops};`];
 }
 
 function whyNot(cause: unknown): string {

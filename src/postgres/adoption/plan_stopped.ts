@@ -55,6 +55,7 @@ export async function lookAtFiles(target: string): Promise<FilesTell> {
       if (hasCode(error, "ENOENT")) return "";
       throw error;
     }),
+    standby_slots: [],
     idle_slots: [],
     logical_slots: (await hasLogicalSlot(dataDir)) ? ["a logical slot"] : [],
   };
