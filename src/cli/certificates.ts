@@ -6,6 +6,7 @@ import { readMaterial } from "../tls/material.js";
 import { type CliContext, CommandFailed } from "./context.js";
 import { EXIT } from "./exit_codes.js";
 import { installedInstead } from "./find_config.js";
+import { nodeNamed } from "./options.js";
 
 /**
  * The certificate that a command shows to the sidecars: a node's on this host, or an administrator's where the
@@ -34,6 +35,15 @@ export async function requireMaterial(
   const installed = installedInstead(config.file);
   if (installed !== null) refusal += `\n${config.file} was read. This host also has ${installed}: add -c ${installed}`;
   throw new CommandFailed(EXIT.configuration, `${refusal}\n${needs}`);
+}
+
+/** The same for `--node`, before anything is done. Who names a node that is not there may have meant the order for it. */
+export async function requireMaterialOf(
+  context: CliContext,
+  config: ClusterConfig,
+  flag: string | undefined,
+): Promise<TlsMaterial | null> {
+  return requireMaterial(context, config, flag === undefined ? undefined : nodeNamed(config, flag).id);
 }
 
 /** The files to try, each once: those of the named node first, then of this host's nodes, then of the others. */

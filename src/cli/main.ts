@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { Command, CommanderError } from "commander";
 import { redactText } from "../telemetry/redact.js";
 import { registerNotYet } from "./commands/not_yet.js";
@@ -78,7 +79,10 @@ export async function runCli(
 /** Below a message about a wrong command line: the right one, ready to be typed. */
 async function sayMeant(argv: readonly string[], program: Command, context: CliContext): Promise<void> {
   const [{ meantBy }, { loadConfig }] = await Promise.all([import("./meant.js"), import("../config/load.js")]);
-  const file = findConfig(context.env)?.file;
+  const at = argv.findIndex((word) => word === "-c" || word === "--config");
+  const named = at === -1 ? undefined : argv[at + 1];
+  // Behind `psql`, it may be a statement.
+  const file = named !== undefined && existsSync(named) ? named : findConfig(context.env)?.file;
   const read = file === undefined ? null : await loadConfig({ file, env: context.env, secrets: "skip" });
   const config = read?.kind === "loaded" ? read.config : null;
   const names = { cluster: config?.cluster ?? null, nodes: config?.nodes.map(({ id }) => id) ?? [] };

@@ -30,6 +30,8 @@ const PHRASES: readonly (readonly [string, string])[] = [
   ["enable maintenance|drain|cordon", "maintenance NODE"],
   ["disable maintenance|uncordon", "maintenance NODE --end"],
   ["config show|config get|show-config|show settings", "config check --details"],
+  ["diff|config-diff", "config diff"],
+  ["tls-init|tls create|tls generate", "tls init"],
   ["config validate|config test|validate|lint", "config check"],
   ["config edit|config set|edit-config|apply|daemon-reload|try-restart", "reload --all"],
   ["query|exec|connect|sql|\\l|\\conninfo|\\d", "psql"],
@@ -43,8 +45,29 @@ const PHRASES: readonly (readonly [string, string])[] = [
 /** How others name the node that is to lead, and the one that leads now. */
 const TO = new Set(["candidate", "target", "new-leader", "new-primary", "master-candidate"]);
 const FROM = new Set(["master", "leader", "primary", "from", "current-leader"]);
-const TAKES_NODE = new Set(["restart", "reinit", "remove", "join", "maintenance"]);
+/** Options of others, as they are called here. */
+const RENAMED = new Map([
+  ["format", "output"],
+  ["f", "output"],
+  ["scheduled", "at"],
+  ["config-file", "config"],
+]);
+/** With patronictl, --force asks no question: here it ends transactions. Each command here waits. */
+const LEFT_OUT = new Set(["force", "wait"]);
+const TAKES_NODE = new Set(["restart", "reload", "reinit", "remove", "join", "maintenance", "leave", "give-up"]);
+const NODE_BY_OPTION = new Set(["run", "password", "history"]);
 const HANDS_OVER = new Set(["switchover", "failover"]);
+/** Only these change nothing, so only these are named without a word that is not understood: that may be `--dryrun`. */
+const ONLY_LOOKS = new Set([
+  ...["status", "watch", "history", "explain", "uri", "version"],
+  ...["config check", "config check --details", "config diff"],
+]);
+/** Options that people write as words. */
+const WORD_FOR = new Map([
+  ["all", "all"],
+  ["pending", "pending"],
+  ...["end", "off", "stop", "disable"].map((word) => [word, "end"] as const),
+]);
 
 /** Null if nothing better is known than what was typed. */
 export function meantBy(argv: readonly string[], names: KnownNames, program: Command): string | null {
@@ -54,28 +77,47 @@ export function meantBy(argv: readonly string[], names: KnownNames, program: Com
   if (found === null) return null;
   const { command, rest } = found;
   if (rest.includes("help")) return `quorate ${command} --help`;
+  if (command === "psql") return meantOfPsql(words, names);
   const below = visible(program).find((each) => each.name() === command)?.commands ?? [];
   if (below.length > 0 && /^\w/.test(rest[0] ?? "")) return meantBelow(command, rest, below);
   const known = optionsOf(command.replace(/ (NODE|--).*/, "")) ?? new Map<string, boolean>();
-  const { options, plain, to, watches } = sorted(rest, known);
-  if (command === "psql") return `quorate psql${statementIn(rest)}`;
-  if (command === "status" && watches) return "quorate watch";
-  const nodes = plain.filter((word) => word !== names.cluster).map((word) => nodeOf(word, names));
-  const named = names.nodes.length === 0 ? nodes.slice(-1) : nodes.filter((word) => names.nodes.includes(word));
-  const more = options.map((word) => nodeOf(word, names));
-  const say = (...parts: readonly string[]) =>
-    ["quorate", ...parts, ...more.map(shellWord)].filter((word) => word !== "").join(" ");
-  if (command.includes("NODE")) return say(command.replace("NODE", named[0] ?? "NODE"));
+  const typed = sorted(command === "adopt" ? withPlan(rest) : rest, known, names);
+  if (command === "status" && typed.watches) return "quorate watch";
+  if (typed.strange && !ONLY_LOOKS.has(command)) return null;
+  const options = typed.options.map(shellWord);
+  const lines = linesOf(command, typed, known.has("all"));
+  return lines?.map((line) => ["quorate", line, ...options].join(" ")).join(" && ") ?? null;
+}
+
+/** The commands with their nodes, without options; null if a node that was named would have no place in them. */
+function linesOf(command: string, { nodes, to, options, ofCluster }: Typed, hasAll: boolean): readonly string[] | null {
+  const named = nodes.map(shellWord);
+  const last = named.at(-1);
+  if (command.includes("NODE")) return [command.replace("NODE", named[0] ?? "NODE")];
   if (HANDS_OVER.has(command)) {
-    const next = to === null ? named.at(-1) : nodeOf(to, names);
-    return say(command, next === undefined || more.includes("--to") ? "" : `--to ${next}`);
+    const next = to === null ? last : shellWord(to);
+    return [next === undefined || options.includes("--to") ? command : `${command} --to ${next}`];
   }
-  if (!TAKES_NODE.has(command)) return say(command);
+  if (last === undefined) {
+    if (!TAKES_NODE.has(command)) return [command];
+    // Without a node, the command would mean the one of this host. patronictl means all of them.
+    if (ofCluster && !options.includes("--all")) return hasAll ? [`${command} --all`] : null;
+    // Its --node names a certificate.
+    return command === "remove" ? null : [command];
+  }
+  if (hasAll && TAKES_NODE.has(command)) return named.map((node) => `${command} ${node}`);
+  if (command === "give-up") return [[command, ...named].join(" ")];
   // What takes a node or its data away is named for one node alone.
-  const each = command === "restart" ? named : named.slice(-1);
-  // Without the name of a node that is not there, the command would mean the one of this host.
-  if (each.length === 0) return plain.length === 0 ? say(command) : null;
-  return each.map((node) => say(command, node)).join(" && ");
+  if (TAKES_NODE.has(command)) return [`${command} ${last}`];
+  if (NODE_BY_OPTION.has(command)) return [`${command} --node ${last}`];
+  return ONLY_LOOKS.has(command) ? [command] : null;
+}
+
+/** `adopt DIRECTORY` and `adopt plan DIRECTORY`: only --plan takes one. */
+function withPlan(rest: readonly string[]): readonly string[] {
+  const [first = "", ...more] = rest;
+  if (first === "plan") return ["--plan", ...more];
+  return first.startsWith("/") ? ["--plan", ...rest] : rest;
 }
 
 /** The line with its second word mended. `move end` is never guessed: the way back would be gone. */
@@ -90,10 +132,14 @@ function meantBelow(
 }
 
 /** With psql, -c begins a statement; here it names the configuration, as long as it stands before `--`. */
-function statementIn(rest: readonly string[]): string {
-  const at = rest.findIndex((word) => word === "-c" || word === "--command");
-  const statement = at === -1 ? "" : (rest[at + 1] ?? "");
-  return /\s/.test(statement) ? ` -- -c ${shellWord(statement)}` : "";
+function meantOfPsql(words: readonly string[], names: KnownNames): string | null {
+  const at = words.findIndex((word) => word === "-c" || word === "--command");
+  const statement = at === -1 ? "" : (words[at + 1] ?? "");
+  // Without its node, a statement that was meant for a follower would run on the leader.
+  const node = words.map((word) => nodeOf(word.replace(/^--node=/, ""), names)).find((id) => names.nodes.includes(id));
+  if (node === undefined && words.some((word) => word.startsWith("--node"))) return null;
+  const where = node === undefined ? "" : ` --node ${node}`;
+  return `quorate psql${where}${/\s/.test(statement) ? ` -- -c ${shellWord(statement)}` : ""}`;
 }
 
 function commandIn(words: readonly string[], optionsOf: KnownOptions) {
@@ -108,28 +154,61 @@ function commandIn(words: readonly string[], optionsOf: KnownOptions) {
   return optionsOf(first) === null ? null : { command: first, rest: words.slice(1) };
 }
 
-function sorted(rest: readonly string[], known: ReadonlyMap<string, boolean>) {
-  const [options, plain]: [string[], string[]] = [[], []];
-  let to: string | null = null;
-  let watches = false;
-  for (let i = 0; i < rest.length; i++) {
-    const word = rest[i] ?? "";
-    if (!word.startsWith("-")) {
-      plain.push(word);
-      continue;
-    }
-    const [name = "", written] = word.replace(/^-+/, "").split("=");
-    const value = () => written ?? rest[++i] ?? "";
-    const long = name.toLowerCase();
-    // With patronictl this asks no question. Here it ends transactions.
-    if (long === "force") continue;
-    if (long === "w" || long === "watch") watches = true;
-    else if (TO.has(long)) to = value();
-    else if (FROM.has(long)) value();
-    else if (known.has(long))
-      options.push(`${long.length === 1 ? "-" : "--"}${long}`, ...(known.get(long) ? [value()] : []));
+/** The words behind a command. */
+interface Typed {
+  /** As they are called here, with their values. */
+  readonly options: string[];
+  readonly nodes: string[];
+  to: string | null;
+  watches: boolean;
+  /** The name of the cluster is among them. */
+  ofCluster: boolean;
+  /** One of them is not understood. */
+  strange: boolean;
+}
+
+type Known = ReadonlyMap<string, boolean>;
+
+function sorted(rest: readonly string[], known: Known, names: KnownNames): Typed {
+  const typed: Typed = { options: [], nodes: [], to: null, watches: false, ofCluster: false, strange: false };
+  const words = [...rest];
+  for (let word = words.shift(); word !== undefined; word = words.shift()) {
+    if (word.startsWith("-")) takeOption(typed, word, () => words.shift(), known, names);
+    else takeWord(typed, word, known, names);
   }
-  return { options, plain, to, watches };
+  return typed;
+}
+
+function takeWord(typed: Typed, word: string, known: Known, names: KnownNames): void {
+  const [node, option] = [nodeOf(word, names), WORD_FOR.get(word) ?? ""];
+  if (names.nodes.includes(node)) typed.nodes.push(node);
+  else if (word === names.cluster) typed.ofCluster = true;
+  else if (known.has(option)) typed.options.push(`--${option}`);
+  else typed.strange = true;
+}
+
+function takeOption(typed: Typed, word: string, next: () => string | undefined, known: Known, names: KnownNames): void {
+  const [, name = "", written] = /^-+([^=]*)(?:=(.*))?$/s.exec(word) ?? [];
+  const long = name.toLowerCase();
+  const value = () => {
+    const given = written ?? next();
+    if (given === undefined) typed.strange = true;
+    return nodeOf(given ?? "", names);
+  };
+  const own = optionFor(long, known);
+  if (own !== undefined)
+    typed.options.push(`${own.length === 1 ? "-" : "--"}${own}`, ...(known.get(own) ? [value()] : []));
+  else if (long === "w" || long === "watch") typed.watches = true;
+  else if (TO.has(long)) typed.to = value();
+  else if (FROM.has(long)) value();
+  else if (!LEFT_OUT.has(long)) typed.strange = true;
+}
+
+function optionFor(long: string, known: Known): string | undefined {
+  const longs = [...known.keys()].filter((name) => name.length > 1);
+  const isOfOthers = [TO, FROM, LEFT_OUT].some((words) => words.has(long));
+  const near = isOfOthers || long.length === 1 ? undefined : nearestWord(long, longs);
+  return [long, RENAMED.get(long), near].find((name) => name !== undefined && name !== "force" && known.has(name));
 }
 
 function nodeOf(word: string, { nodes }: KnownNames): string {

@@ -3,6 +3,8 @@ import type { ClusterConfig } from "../config/cluster_config.js";
 import { faultOfRules } from "../core/quorum/fault_of_rules.js";
 import { outlookText, rulesShown } from "../core/status/outlook.js";
 import type { CohortJson } from "./cohort_schema.js";
+import { CommandFailed } from "./context.js";
+import { EXIT } from "./exit_codes.js";
 import type { StatusJson } from "./schemas.js";
 
 /** A name that is in no file, and that no node has heard of, is a mistake: to wait for it would keep other orders away. */
@@ -15,6 +17,18 @@ export function unknownNode(config: ClusterConfig, status: StatusJson, id: strin
     missing: [id],
     next_step: `check the name; a new node is named in its own configuration file: start its sidecar first, or name ${id} in ${config.file}`,
   };
+}
+
+/** @throws with exit code 64 for the first name that is in no file, and that no node has heard of. */
+export function mustBeKnown(config: ClusterConfig, statuses: readonly StatusJson[], ids: readonly string[]): void {
+  const nodes = [...config.nodes, ...statuses.flatMap((status) => status.nodes)];
+  const known = [...new Set(nodes.map(({ id }) => id))].sort();
+  const unknown = ids.find((id) => !known.includes(id));
+  if (unknown === undefined) return;
+  throw new CommandFailed(
+    EXIT.usage,
+    `nothing was changed: ${unknown} is not in ${config.file}, and no node has heard of it; choose one of ${known.join(", ")}`,
+  );
 }
 
 /** What a person should know before the removal; nothing for a node that is no member. */

@@ -23,6 +23,8 @@ const LOOK_EVERY_MS = 300;
 export interface ReloadAsked {
   readonly config: ClusterConfig;
   readonly tls: TlsMaterial | null;
+  /** Null: all nodes. */
+  readonly only: string | null;
   readonly force: boolean;
   readonly cause: string;
   /** What this does now, for the person who waits. */
@@ -42,7 +44,8 @@ export async function reloadAll(asked: ReloadAsked): Promise<ReloadAllJson> {
   }
   const isLeader = ({ id }: NodeConfig) => id === status.leader;
   const nodes: Reloaded[] = [];
-  for (const node of [...config.nodes.filter((one) => !isLeader(one)), ...config.nodes.filter(isLeader)]) {
+  const named = config.nodes.filter(({ id }) => asked.only === null || id === asked.only);
+  for (const node of [...named.filter((one) => !isLeader(one)), ...named.filter(isLeader)]) {
     const silence = answers.find(({ id }) => id === node.id)?.reason ?? null;
     if (isLeader(node) && awayIn(status).length === 0) await othersStream(asked);
     if (silence === null) tell(`${node.id} reads its file and tries it`);

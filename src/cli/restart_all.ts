@@ -21,6 +21,8 @@ export interface AllAsked {
   readonly force: boolean;
   /** How long the others may take to stream again after each restart. */
   readonly settleMs: number;
+  /** What this waits for, for the person who waits. */
+  readonly tell: (line: string) => void;
   /** Null after a Ctrl-C. */
   readonly restart: (node: NodeConfig) => Promise<RestartJson | null>;
 }
@@ -46,7 +48,14 @@ export async function restartAll(asked: AllAsked): Promise<RestartAllJson> {
     const status = await settled(asked, restarted.size > 0);
     const left = leftIn(status, asked, restarted);
     const [next] = left;
-    if (next === undefined) return answer(true, []);
+    if (next === undefined) {
+      const unheard = status.nodes
+        .filter((node) => hasPostgres(node) && !node.reachable && !restarted.has(node.id))
+        .map(({ id }) => id);
+      if (unheard.length === 0) return answer(true, []);
+      const reason = `it is not known whether a setting waits there: no sidecar hears ${unheard.join(", ")}; next: quorate status`;
+      return answer(false, unheard, { reason });
+    }
     const refusal = asked.force ? null : whyNotNow(status, next);
     if (refusal !== null) return answer(false, left, { refusal });
     const node = asked.config.nodes.find(({ id }) => id === next);
@@ -60,9 +69,14 @@ export async function restartAll(asked: AllAsked): Promise<RestartAllJson> {
   }
 }
 
-/** The status as soon as all members stream, or after a while. */
-async function settled({ config, tls, settleMs }: AllAsked, mayWait: boolean): Promise<StatusJson> {
-  const untilMs = performance.now() + (mayWait ? settleMs : 0);
+/**
+ * The status as soon as all members stream, or after a while. Before the first restart it waits only for a Postgres that is
+ * starting, as after a Ctrl-C.
+ */
+async function settled({ config, tls, settleMs, tell }: AllAsked, afterRestart: boolean): Promise<StatusJson> {
+  const untilMs = performance.now() + settleMs;
+  let mayWait = afterRestart;
+  let told = false;
   for (;;) {
     const answers = await ask(config, tls);
     const status = best(answers);
@@ -71,7 +85,10 @@ async function settled({ config, tls, settleMs }: AllAsked, mayWait: boolean): P
       throw new CommandFailed(EXIT.nobodyAnswered, `no sidecar answered: ${reasons}`);
     }
     const isReady = status.leader !== null && status.established && awayIn(status).length === 0;
-    if (isReady || performance.now() >= untilMs) return status;
+    mayWait ||= status.nodes.some(({ postgres, reachable }) => reachable && postgres === "starting");
+    if (isReady || !mayWait || performance.now() >= untilMs) return status;
+    if (!told) tell(`waits up to ${Math.ceil(settleMs / 1000)} s until a node leads and all others stream`);
+    told = true;
     await sleep(LOOK_EVERY_MS);
   }
 }

@@ -83,6 +83,8 @@ const NODE: Allowed = {
   http: { host: "all", port: "all" },
   tls: { ca: "all", cert: "all", key: "all" },
   rejoin: { max_rate_kb_per_s: "all", at_once: "all", keep_wal_kb: "all" },
+  // Which events have a command, and none of the commands.
+  callbacks: {},
   timings: "all",
   log: { level: "all", postgres_kb: "all" },
 };

@@ -151,7 +151,9 @@ function waits(sights: readonly Sight[], { toMs: nowMs }: Span): readonly Outage
 
 function eventsOf({ at, term, leader, cause, founding, changes }: TermTold): readonly PastEvent[] {
   const kind = founding === true ? "founded" : / by an operator: /.test(cause) ? "order" : "failover";
-  const begun: PastEvent = { atMs: Date.parse(at), kind, says: `${leader} leads, term ${term}: ${cause}` };
+  // Only an adoption founds a cluster by an order. To the core that is a failover.
+  const why = founding === true ? cause.replace(/^failover by an operator: /, "adopted: ") : cause;
+  const begun: PastEvent = { atMs: Date.parse(at), kind, says: `${leader} leads, term ${term}: ${why}` };
   const decided = changes.filter(({ state }) => state === "decided");
   return [
     begun,

@@ -4,7 +4,7 @@ import { clusterState, hasPostgres, headline } from "../core/status/cluster_stat
 import { SIGHTS_KEPT_MS, type Sight } from "../core/status/lately.js";
 import { drawLag } from "../drawing/lag.js";
 import { drawLeaders, eventsTable, leadersLegend } from "../drawing/leaders.js";
-import { text } from "../drawing/markup.js";
+import { size, text } from "../drawing/markup.js";
 import { foundedMs, lastPart, pastOf, type TermTold } from "../drawing/past.js";
 import { drawPolicy } from "../drawing/policy.js";
 import type { Look } from "./view.js";
@@ -99,7 +99,7 @@ function adviceText({ blocked, paused, orders, nodes }: Snapshot): string {
 
 function rowOf(node: Snapshot["nodes"][number]): string {
   const behind = node.lag_bytes === null ? "" : `${node.lag_bytes} B`;
-  const free = node.free_bytes === null ? "" : `${Math.floor(node.free_bytes / 2 ** 20)} MB`;
+  const free = node.free_bytes === null ? "" : size(node.free_bytes);
   const heard = node.seen_age_ms === null ? "never" : node.seen_age_ms === 0 ? "" : `${node.seen_age_ms} ms ago`;
   const streams = node.role === "follower" && node.streaming ? ", streams" : "";
   const percent = node.rejoin?.percent;

@@ -154,7 +154,11 @@ async function finish(
 }
 
 function notHere(state: string): LeaveOutcome {
-  return no("not_here", `no sidecar has a state in ${state}`, "nothing is left to do: it is a plain Postgres");
+  return no(
+    "not_here",
+    `no sidecar has a state in ${state}`,
+    "give the command on the host of the node; if this is its host, nothing is left to do: it is a plain Postgres",
+  );
 }
 
 function no(code: string, reason: string, next_step: string): LeaveOutcome {

@@ -54,12 +54,14 @@ test("names what each sidecar runs with, and how the file gets there; it changes
 });
 
 test("the same text in another folder is no difference, nor is a password in it; a setting of an extension is one", async () => {
-  const ports = await freePorts(1);
+  const ports = await freePorts(3);
   const write = async (more = "") => {
     const file = join(await tempDir(), "quorate.yaml");
     const settings = `{ archive_command: "send %p password=sesame"${more} }`;
     const node = `{ host: 127.0.0.1, port: ${ports[0]}, postgres: { data_dir: pgdata, settings: ${settings} } }`;
-    const others = "n2: { host: 127.0.0.2, port: 1 }, n3: { host: 127.0.0.3, port: 1 }";
+    const others = [1, 2]
+      .map((i) => `n${i + 1}: { host: 127.0.0.1, port: ${ports[i]}, postgres: { port: ${50 + i} } }`)
+      .join(", ");
     await writeFile(file, `cluster: shop\nnodes: { n1: ${node}, ${others} }\npolicy: majority\n`);
     return file;
   };

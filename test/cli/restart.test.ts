@@ -108,6 +108,15 @@ describe("quorate restart --all", () => {
     expect(stderr).toContain("none restarted, n2, n1 left: n2 does not stream yet; next: look");
   });
 
+  test("does not say that no setting waits on a node that is not heard", async () => {
+    const silent = { id: "n3", reachable: false, postgres: null, streaming: false };
+    const { file } = await cluster(DONE, true, [silent]);
+    const { code, stderr } = await run("restart", "--all", "--pending", "--force", "--deadline", "1s", "-c", file);
+    expect(code).toBe(1);
+    expect(stderr).toContain("waits up to 1 s until");
+    expect(stderr).toContain("n2 restarted, n3 left: it is not known whether a setting waits there");
+  });
+
   test("Ctrl-C ends it, and a single node beside it is a mistake", async () => {
     const { file, orders } = await cluster(null);
     const { code, stdout } = await run("restart", "--all", "-c", file, "--json");

@@ -1,7 +1,10 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { registerAdopt } from "../../src/cli/commands/adopt.js";
+import { registerCancel } from "../../src/cli/commands/cancel.js";
 import { registerRemove } from "../../src/cli/commands/cohort.js";
+import { registerGiveUp } from "../../src/cli/commands/give_up.js";
 import { registerFailover, registerSwitchover } from "../../src/cli/commands/handover.js";
 import { registerHistory } from "../../src/cli/commands/history.js";
 import { registerMaintenance } from "../../src/cli/commands/maintenance.js";
@@ -13,12 +16,16 @@ import { registerReload } from "../../src/cli/commands/reload.js";
 import { registerRestart } from "../../src/cli/commands/restart.js";
 import { registerStatus } from "../../src/cli/commands/status.js";
 import { registerUri } from "../../src/cli/commands/uri.js";
+import { freePorts } from "../../src/demo/free_ports.js";
 import { moveParts } from "../../src/move/parts.js";
 import { tempDir } from "../temp_dir.js";
 import { cli } from "./cli_run.js";
 
 const UNUSED = () => Promise.reject(new Error("a wrong command line does nothing"));
 const COMMANDS = [
+  registerAdopt,
+  registerCancel,
+  registerGiveUp,
   registerStatus,
   registerHistory,
   registerSwitchover,
@@ -43,10 +50,11 @@ const COMMANDS = [
 
 async function typedAs(words: string) {
   const file = join(await tempDir(), "quorate.yaml");
-  await writeFile(
-    file,
-    "cluster: shop\nnodes: { n1: 10.0.0.1, n2: 10.0.0.2, n3: 10.0.0.3 }\npolicy: majority\ninsecure: true\n",
+  // Nothing listens there, should a wrong command line ever be carried out.
+  const nodes = (await freePorts(3)).map(
+    (port, i) => `n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }`,
   );
+  await writeFile(file, `cluster: shop\nnodes: { ${nodes.join(", ")} }\npolicy: majority\n`);
   return cli(words.split(" "), COMMANDS, { QUORATE_CONFIG: file });
 }
 
@@ -62,7 +70,11 @@ const TYPED: Readonly<Record<string, readonly (readonly [string, string])[]>> = 
     ["reinit shop n2", "reinit n2"],
     ["restart shop n2", "restart n2"],
     ["restart n2 shop", "restart n2"],
-    ["reload shop", "reload"],
+    ["reload shop", "reload --all"],
+    ["reload shop n2", "reload n2"],
+    ["restart shop --pending", "restart --all --pending"],
+    ["switchover --scheduled 03:00", "switchover --at 03:00"],
+    ["list -f json", "status --output json"],
     ["pause --wait", "pause"],
     ["resume --wait", "resume"],
     ["edit-config", "reload --all"],
@@ -123,6 +135,20 @@ const TYPED: Readonly<Record<string, readonly (readonly [string, string])[]>> = 
     ["restart -all", "restart --all"],
     ["restart N2", "restart n2"],
     ["-v", "version"],
+    ["restart all", "restart --all"],
+    ["restart --al --pending", "restart --all --pending"],
+    ["history n2", "history --node n2"],
+    ["diff", "config diff"],
+    ["sql n2", "psql --node n2"],
+  ],
+  "a word that makes it harmless, or the opposite": [
+    ["adopt --dryrun", "adopt --dry-run"],
+    ["adopt /var/lib/postgresql/15/main", "adopt --plan /var/lib/postgresql/15/main"],
+    ["adopt plan /var/lib/postgresql/15/main", "adopt --plan /var/lib/postgresql/15/main"],
+    ["reinit n2 --dry_run", "reinit n2 --dry-run"],
+    ["give-up n1 n2 --dryrun", "give-up n1 n2 --dry-run"],
+    ["maintenance n2 off", "maintenance n2 --end"],
+    ["maintenance end n2", "maintenance n2 --end"],
   ],
 };
 
@@ -135,10 +161,18 @@ test.each(rows)("%s: quorate %s", async (_, typed, meant) => {
   expect([code, stdout, stderr.trimEnd().split("\n").at(-1)]).toEqual([64, "", `type: quorate ${meant}`]);
 });
 
-test.each(["delete n2", "drop n2", "removee n2", "rm n2", "kill n1"])("quorate %s leads to no loss", async (typed) => {
-  const { code, stderr } = await typedAs(typed);
-  expect([code, stderr.includes("type:")]).toEqual([64, false]);
-});
+const NOT_UNDERSTOOD = [
+  ...["adopt --check", "adopt --plan", "reinit n2 --noop", "reinit shop", "remove n3 --dry-run", "remove --node n3"],
+  ...["failover --dry-run", "switchover --in 5m", "promote n9", "pause n2", "restart n2 later", "psql --node n9"],
+];
+
+test.each(["delete n2", "drop n2", "removee n2", "rm n2", "kill n1", ...NOT_UNDERSTOOD])(
+  "quorate %s leads to no loss",
+  async (typed) => {
+    const { code, stderr } = await typedAs(typed);
+    expect([code, stderr.includes("type:")]).toEqual([64, false]);
+  },
+);
 
 test.each(["restart", "reinit", "maintenance"])(
   "quorate %s of an unknown node does not lead to another one",
@@ -147,6 +181,14 @@ test.each(["restart", "reinit", "maintenance"])(
     expect(code).toBe(64);
     expect(stderr).toContain("has no node nosuch");
     expect(stderr).not.toContain("type: ");
+  },
+);
+
+test.each(["remove n3", "cancel", "config diff", "adopt --dry-run", "give-up n3", "reload", "maintenance n3"])(
+  "quorate %s asks no sidecar if --node names no node",
+  async (command) => {
+    const { code, stderr } = await typedAs(`${command} --node nosuch`);
+    expect([code, stderr]).toEqual([64, expect.stringContaining("has no node nosuch")]);
   },
 );
 

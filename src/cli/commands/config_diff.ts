@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
 import { shellWord } from "../../core/shell_word.js";
-import { requireMaterial } from "../certificates.js";
+import { requireMaterialOf } from "../certificates.js";
 import type { Compared } from "../compare_file.js";
 import type { CliContext } from "../context.js";
 import { EXIT } from "../exit_codes.js";
@@ -30,7 +30,7 @@ export function addConfigDiff(config: Command, context: CliContext): void {
     async (_: unknown, self: Command) => {
       const options = self.opts<CommonOptions>();
       const file = await requireConfig(context, { config: options.config, secrets: "skip" });
-      const tls = await requireMaterial(context, file, options.node);
+      const tls = await requireMaterialOf(context, file, options.node);
       // `config check` loads this file too, and asks no sidecar for its configuration.
       const { compareFile } = await import("../compare_file.js");
       const nodes = await Promise.all(file.nodes.map((node) => compareFile(context, file, node, tls)));

@@ -1,5 +1,7 @@
+import { existsSync } from "node:fs";
 import type { Command } from "commander";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { isOnThisHost } from "../../config/hosts.js";
 import { formatProblem } from "../../config/problems.js";
 import { whyNotReload } from "../../core/status/reload_refusal.js";
 import type { TlsMaterial } from "../../tls/material.js";
@@ -8,7 +10,7 @@ import { requireMaterial } from "../certificates.js";
 import { compareFile } from "../compare_file.js";
 import { type CliContext, CommandFailed } from "../context.js";
 import { EXIT } from "../exit_codes.js";
-import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../options.js";
+import { addCommonOptions, type CommonOptions, namedOnce, requireConfig, requireNode } from "../options.js";
 import { exitCodeOf, refusalJson, refusedText } from "../order_outcome.js";
 import type { Refusal, ReloadJson } from "../order_schemas.js";
 import { pendingOf, pendingText } from "../pending_settings.js";
@@ -23,6 +25,7 @@ import { causeOf, NO_REASON } from "../who_asks.js";
 const EXAMPLES = `
 Examples:
   sudo quorate reload                            after a change of /etc/quorate/quorate.yaml on this host
+  quorate reload n2                              from another machine: n2 reads its own file. It answers as --all does
   quorate reload --all                           every node reads its own file, one after the other
 
 It checks the file, lets Postgres try its settings, and restarts the sidecar. Postgres runs on, and no connection breaks. Then
@@ -60,36 +63,47 @@ export function registerReload(whyStartsAnew: (node: NodeConfig) => Promise<stri
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("reload")
-      .description("put the changed configuration of this host in force, while Postgres runs on")
+      .argument("[node]", "the node (default: the one of this host)")
+      .description("put the changed configuration of a node in force, while Postgres runs on")
       .option("--all", "every node, each with its own file")
       .option("--force", "even if Postgres starts anew on a leader, or another member is away")
       .option("--unit <name>", "the systemd unit of the sidecar", "quorate")
       .addHelpText("after", EXAMPLES);
-    addCommonOptions(command).action(async (_: unknown, self: Command) => {
-      const options = self.opts<ReloadOptions>();
-      if (options.all === true) return reloadEach(context, options);
-      const loaded = await requireConfig(
-        { ...context, stderr: { write: () => undefined } },
-        { config: options.config, secrets: "skip" },
-      );
-      const { id } = requireNode(context, loaded, options.node);
-      const config = await requireConfig(context, { config: options.config, secrets: "read", node: id });
-      const node = requireNode(context, config, id);
-      const tls = await requireMaterial(context, config, id);
-      const unit = new SidecarUnit(options.unit);
-      await mustBeTaken(context, config, node);
-      await reload({ context, options, config, node, tls, unit }, whyStartsAnew);
-    });
+    addCommonOptions(command, "the same as the argument").action(
+      async (argument: string | undefined, _, self: Command) => {
+        const options = self.opts<ReloadOptions>();
+        const named = namedOnce(argument, options.node);
+        if (options.all === true && named !== undefined)
+          throw new CommandFailed(EXIT.usage, `--all and ${named}: name one node, or all`);
+        if (options.all === true) return reloadEach(context, options, null);
+        const loaded = await requireConfig(
+          { ...context, stderr: { write: () => undefined } },
+          { config: options.config, secrets: "skip" },
+        );
+        const { id, host, data_dir: dataDir } = requireNode(context, loaded, named);
+        // Behind NAT or under an alias, only its folder shows that a node is here.
+        const isElsewhere = named !== undefined && !isOnThisHost(host, context.hosts) && !existsSync(dataDir);
+        if (isElsewhere) return reloadEach(context, options, id);
+        const config = await requireConfig(context, { config: options.config, secrets: "read", node: id });
+        const node = requireNode(context, config, id);
+        const tls = await requireMaterial(context, config, id);
+        const unit = new SidecarUnit(options.unit);
+        await mustBeTaken(context, config, node);
+        await reload({ context, options, config, node, tls, unit }, whyStartsAnew);
+      },
+    );
   };
 }
 
-async function reloadEach(context: CliContext, { config: file, node, force, output }: ReloadOptions): Promise<void> {
-  if (node !== undefined) throw new CommandFailed(EXIT.usage, `--all and ${node}: name one node, or all`);
+/** @param only null: all nodes. */
+async function reloadEach(context: CliContext, options: ReloadOptions, only: string | null): Promise<void> {
+  const { config: file, force, output } = options;
   const config = await requireConfig(context, { config: file, secrets: "skip" });
   const tls = await requireMaterial(context, config, undefined);
   const json = await reloadAll({
     config,
     tls,
+    only,
     force: force === true,
     cause: causeOf(context, NO_REASON),
     tell: (line) => writeLines(context.stderr, line),

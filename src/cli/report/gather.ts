@@ -42,7 +42,10 @@ export interface Wanted {
 
 export async function gather(context: CliContext, { config, node, logged, missing }: Wanted): Promise<Gathered> {
   const atMs = Date.now();
-  const here = (config?.nodes ?? []).filter(({ host }) => isOnThisHost(host, context.hosts));
+  const here = (config?.nodes ?? []).filter(
+    // In a container the name of the host is not that of the node.
+    ({ id, host }) => id === context.env.QUORATE_NODE || isOnThisHost(host, context.hosts),
+  );
   const [told, log, machine, passwords] = await Promise.all([
     config === null ? NOT_ASKED : askSidecars(context, config, node),
     config === null ? UNREAD : ownLog(logged, atMs),
