@@ -36,6 +36,7 @@ function routes(kept: KeptAnswers): RouteOptions {
     version: "0",
     startedUnixSeconds: () => null,
     apiUrlOf: () => null,
+    shownSettings: () => ({}),
     lately: () => ({ nowMs: Date.now(), sights: [], terms: [] }),
     termsBegun: () => Promise.resolve([]),
     source: { look: () => Promise.resolve({ kind: "seen", view: leader() }) },
