@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import type { TlsMaterial } from "../tls/material.js";
 import { giveOrder, ORDER_UNKNOWN, SIDECAR_ORDERS } from "../transport/order_client.js";
-import { ask, best } from "./answers.js";
+import { ask, askNode, best } from "./answers.js";
 import { configurationOf } from "./configuration_of.js";
 import { differencesOf } from "./configurations.js";
 import { CommandFailed } from "./context.js";
@@ -71,7 +71,8 @@ function nothing({ id }: NodeConfig): Reloaded {
 async function reloadOne({ config, tls, force, cause, tell }: ReloadAsked, node: NodeConfig): Promise<Reloaded> {
   const { id, host, port, data_dir: dataDir } = node;
   const before = await configurationOf(config, node, tls);
-  const pidBefore = await postmasterOf(config, node, tls);
+  const { status } = await askNode(config, node, tls);
+  const pidBefore = status?.nodes.find((one) => one.id === id)?.postmaster_pid ?? null;
   const to = { id, host, port, dataDir, cluster: config.cluster, deadlineMs: ANSWER_WITHIN_MS, tls };
   const reply = await giveOrder(to, SIDECAR_ORDERS.reload, { force, cause });
   if (!reply.ok) return { ...nothing(node), reason: reply.reason === ORDER_UNKNOWN ? older(node) : reply.reason };
@@ -80,7 +81,7 @@ async function reloadOne({ config, tls, force, cause, tell }: ReloadAsked, node:
   tell(`${id} takes the file, and its sidecar restarts; its Postgres runs on`);
   const { read_at, reload_failed, values } = before.told;
   let after = before.told;
-  const { row } = await servesAgain(config, node, tls, async () => {
+  const { row } = await servesAgain(config, node, tls, status, async () => {
     const now = await configurationOf(config, node, tls);
     if (now.ok) after = now.told;
     return after.read_at !== read_at || after.reload_failed?.at !== reload_failed?.at;
@@ -102,11 +103,6 @@ async function reloadOne({ config, tls, force, cause, tell }: ReloadAsked, node:
     refusal: null,
     reason: failed === null ? null : `its old configuration is in force again, since the new one failed: ${failed}`,
   };
-}
-
-async function postmasterOf(config: ClusterConfig, node: NodeConfig, tls: TlsMaterial | null) {
-  const [answer] = await ask({ ...config, nodes: [node] }, tls);
-  return answer?.status?.nodes.find(({ id }) => id === node.id)?.postmaster_pid ?? null;
 }
 
 function older({ id, host }: NodeConfig): string {

@@ -20,12 +20,14 @@ export interface ServesAgain {
 
 /**
  * Waits until the next sidecar of a node serves as the one before did, and has looked which settings wait.
+ * @param before the status of the one before.
  * @param isNext whether this status is of the next one.
  */
 export async function servesAgain(
   config: ClusterConfig,
   node: NodeConfig,
   tls: TlsMaterial | null,
+  before: StatusJson | null,
   isNext: (row: NodeJson) => boolean | Promise<boolean>,
 ): Promise<ServesAgain> {
   const startedMs = performance.now();
@@ -36,6 +38,8 @@ export async function servesAgain(
     const leads = status?.leader === node.id && status.established;
     const serves = row?.postgres === "running" && (leads || row.streaming === true);
     const leader = status?.leader ?? null;
+    // It has no Postgres of its own yet, as before an adoption, so there is nothing to wait for.
+    if (row !== undefined && before?.ruleset === null && (await isNext(row))) return { row, leader };
     if (row !== undefined && serves && (await isNext(row))) {
       servesSinceMs ??= performance.now();
       // No setting that waits, and none that was looked at yet, are the same in the status.

@@ -138,7 +138,8 @@ export function clusterBody(view: View, { cluster, apiUrlOf }: PatroniOptions): 
         ...(url === null ? {} : { api_url: url }),
         host: node.host,
         port: node.port,
-        ...(node.timeline === null ? {} : { timeline: node.timeline }),
+        // check_patroni fails on a replica without this key. No timeline has the number 0.
+        timeline: node.timeline ?? 0,
         ...(Object.keys(node.labels).length === 0 ? {} : { tags: node.labels }),
         ...pendingRestart(node.pending_restart ?? []),
         ...(node.id === seen.leader ? {} : lagOf(node, end)),

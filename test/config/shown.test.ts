@@ -27,7 +27,7 @@ test("a value is shown only if a list names it", () => {
     nodes: [
       {
         id: "n1",
-        callbacks: "(not shown)",
+        callbacks: { on_start: "(not shown)" },
         postgres: {
           superuser: { user: "postgres", password: "(not shown)" },
           settings: { work_mem: "8MB", "my.key": "(not shown)", max_connections: "(not shown)" },

@@ -166,6 +166,7 @@ describe("the answers", () => {
           state: "unknown",
           host: "10.0.0.3",
           port: 5432,
+          timeline: 0,
           receive_lsn: "unknown",
           receive_lag: "unknown",
           replay_lsn: "unknown",

@@ -2,9 +2,10 @@
  * Where a Postgres that is started in the usual way reads its configuration. Debian keeps it outside of the data, in
  * `/etc/postgresql/VERSION/NAME`.
  */
-import { readdir, readFile, realpath } from "node:fs/promises";
+import { readdir, realpath } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { hasCode } from "../os/error_code.js";
+import { partsOf, settingValue } from "../trial/parts.js";
 
 export interface UsualConfig {
   /** Holds `postgresql.conf`. */
@@ -25,7 +26,7 @@ export async function usualConfig(dataDir: string, root: string = debianRoot()):
   for (const version of await namesIn(root))
     for (const name of await namesIn(join(root, version))) {
       const folder = join(root, version, name);
-      const said = dataDirectoryIn(await textOf(join(folder, "postgresql.conf")));
+      const said = await dataDirectoryOf(folder);
       if (said !== null && (await realPath(said)) === wanted) return { folder, debian: `${version} ${name}` };
     }
   return { folder: dataDir, debian: null };
@@ -48,12 +49,17 @@ async function realPath(path: string): Promise<string> {
   return realpath(path).catch(() => path);
 }
 
-/** A file that is missing, or that this user may not read, tells of no Postgres. */
-async function textOf(path: string): Promise<string> {
-  return readFile(path, "utf8").catch((error: unknown) => {
-    if (hasCode(error, "ENOENT", "ENOTDIR", "EACCES")) return "";
+/**
+ * Also out of an included file: Patroni moves Debian's lines to `postgresql.base.conf`. A file that is missing, or that this
+ * user may not read, tells of no Postgres.
+ */
+async function dataDirectoryOf(folder: string): Promise<string | null> {
+  const parts = await partsOf(folder).catch((error: unknown) => {
+    if (hasCode(error, "ENOENT", "ENOTDIR", "EACCES")) return [];
     throw error;
   });
+  const said = parts.find(({ name }) => name === "data_directory");
+  return said === undefined ? null : settingValue(said);
 }
 
 async function namesIn(folder: string): Promise<string[]> {
