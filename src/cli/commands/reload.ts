@@ -156,7 +156,13 @@ async function reload(asked: Asked, whyStartsAnew: (node: NodeConfig) => Promise
   const nothing = { ok: false, pending: [], postgres_restarted: false, leader: null, took_ms: 0 };
   if (refusal !== null) return report(context, options, { ...head, ...nothing, refusal, reason: null });
   await unit.restart();
-  const after = await servesAgain(config, node, tls, answers.find(({ id }) => id === node.id)?.status ?? null, (row) => row.sidecar_pid !== before.sidecar_pid);
+  const after = await servesAgain(
+    config,
+    node,
+    tls,
+    answers.find(({ id }) => id === node.id)?.status ?? null,
+    (row) => row.sidecar_pid !== before.sidecar_pid,
+  );
   const { row } = after;
   report(context, options, {
     ...head,
