@@ -164,6 +164,8 @@ async function leaveDebian(context: TestContext, ofRoot: boolean): Promise<void>
   await debian.start();
   cluster.startAll();
   await adoptPlain(cluster);
+  // The command ends when the leader is established. Its Postgres reads the open door a moment later.
+  await waitForValue("n1 to let clients in", HEAL_MS, () => cluster.askPostgres("n1", "select 1").catch(() => null));
   expect(await cluster.askPostgres("n1", "create table kept as select 1 as n")).toBeNull();
   await pause(cluster);
   expect(await cluster.stopSidecar("n1", "SIGINT")).toBe("exit code 130");
