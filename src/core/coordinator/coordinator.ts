@@ -155,7 +155,7 @@ function noteBlocked(ctx: StepContext, blocked: Blocked, reason: Suspicion): voi
 /**
  * Whether another coordinator is at work: two at once would only outbid each other. After two `detect`, or longer with
  * `patience`, this node no longer waits for it: the other one may see less of the cluster. It waits on while the other one
- * awaits its own answer, and while the other one's catch-up gets further.
+ * awaits its own answer. A witness also does while the other one's catch-up gets further.
  */
 function someoneElects(ctx: StepContext): boolean {
   const state = ctx.state();

@@ -51,7 +51,8 @@ export function rememberCluster(ctx: StepContext, status: NodeStatus): void {
 /** Stores the status of a peer, and the last promise that the peer ever showed. */
 export function hearPeer(ctx: StepContext, id: NodeId, status: NodeStatus): void {
   const known = lookUp(ctx.volatile.peers, id) ?? neverHeard(ctx, id);
-  const isNews = known.status?.electing !== status.electing || catchesUp(known.status, status);
+  const isNews =
+    known.status?.electing !== status.electing || (ctx.config.witness === true && catchesUp(known.status, status));
   const isReal = known.seen !== null && known.seen.term <= TERM_REAL_MAX;
   const seen = isReal && known.seen?.incarnation === status.incarnation ? known.seen : null;
   const forgot = seen !== null && isForgotten(status, seen);
@@ -80,7 +81,10 @@ export function hearPeer(ctx: StepContext, id: NodeId, status: NodeStatus): void
   if (!sameFields(known, heard)) ctx.set({ peers: withEntry(ctx.volatile.peers, id, heard) });
 }
 
-/** A node that has promised the term that it tries for takes WAL from no leader: its log grows only while it catches up. */
+/**
+ * A node that has promised the term that it tries for takes WAL from no leader, so it soon has replayed all. An election by a
+ * witness would only begin the same catch-up anew.
+ */
 function catchesUp(was: NodeStatus, is: NodeStatus): boolean {
   return is.electing === is.promise && was.replayLsn !== null && is.replayLsn !== null && is.replayLsn > was.replayLsn;
 }

@@ -146,7 +146,7 @@ export interface Peer {
   readonly status: NodeStatus | null;
   readonly connected: boolean;
   readonly lost: string | null;
-  /** Since when the peer has been trying to win the term that it tries for now; anew each time that its catch-up gets further. */
+  /** Since when the peer has been trying to win the term that it tries for now. On a witness: anew as its catch-up gets further. */
   readonly electingSinceMs: number;
   /** The last promise that this incarnation showed, and the start of its sidecar that showed it. */
   readonly seen: (Seen & { readonly under: string }) | null;

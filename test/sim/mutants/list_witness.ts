@@ -5,7 +5,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
   {
     name: "witness-outbids-a-catch-up",
     file: "src/core/detector/peers.ts",
-    find: " || catchesUp(known.status, status);",
+    find: " || (ctx.config.witness === true && catchesUp(known.status, status));",
     replace: ";",
     why: "A catch-up that gets further is not ended by another election (docs/protocol.md#choose)",
     script: "witness_long_catch_up.txt",
