@@ -5,6 +5,18 @@ import { renderTable } from "./render.js";
 
 const BAR = 20;
 const DAY_S = 86_400;
+/** Of the log. Postgres applies that much in about a second. */
+const CLOSE_BYTES = 16 * 1024 ** 2;
+
+/** Databases whose changes the side that follows does not take at this moment. */
+export function standing({ databases }: Progress): readonly string[] {
+  return databases.filter(({ flows }) => !flows).map(({ name }) => name);
+}
+
+const behind = ({ databases }: Progress) => Math.max(0, ...databases.map(({ bytes_behind }) => bytes_behind ?? 0));
+
+export const isClose = (progress: Progress): boolean =>
+  standing(progress).length === 0 && behind(progress) < CLOSE_BYTES;
 
 export function checkedText({ databases, bytes, findings }: Checked): string {
   const stops = findings.filter(({ kind }) => kind === "stop").length;
@@ -39,6 +51,8 @@ function sum({ databases }: Progress) {
 
 /** One line of `--wait`. The estimate is of the pace since the command began. */
 export function waitLine(now: Progress, first: Progress | null, ms: number): string {
+  if (standing(now).length > 0) return `waits for the worker that takes the changes of ${standing(now).join(", ")}`;
+  if (now.phase !== "copying") return `all tables are copied, and changes are ${megabytes(behind(now))} behind`;
   const done = sum(now);
   const since = done.bytes_copied - (first === null ? 0 : sum(first).bytes_copied);
   const left = since > 0 ? `, ${leftText(((done.bytes - done.bytes_copied) / since) * ms)} left` : "";
@@ -63,13 +77,15 @@ export function progressText(progress: Progress | null): string {
   ].join("\n");
 }
 
-function headOf({ phase, since, broken, serves, databases }: Progress): string {
+function headOf(progress: Progress): string {
+  const { phase, since, broken, serves, databases } = progress;
   if (broken !== null && serves === "old") return "the old side serves, and the new one cannot take over";
   if (phase === "copying") return "the old side serves, and its rows are being copied";
   if (phase === "following" && databases.some(({ changed }) => changed.length > 0))
     return "the old side serves, and the new one lacks its last definitions";
+  if (phase === "following" && !isClose(progress)) return "the old side serves, and the new one lacks its last changes";
   if (phase === "following")
-    return "the old side serves, and the new one has everything: ready for quorate move switch";
+    return "the old side serves, and the new one is close behind: ready for quorate move switch";
   if (phase === "moved" && broken !== null) return `the new side serves since ${since}`;
   if (phase === "moved")
     return `the new side serves since ${since}; quorate move back returns, quorate move end forgets the old side`;
@@ -78,7 +94,14 @@ function headOf({ phase, since, broken, serves, databases }: Progress): string {
   return "no side serves: a command was interrupted; next: repeat quorate move switch, or quorate move back";
 }
 
-function notesOf({ databases, broken, serves }: Progress): readonly string[] {
+function notesOf(progress: Progress): readonly string[] {
+  const { databases, broken, serves } = progress;
+  const stands =
+    broken === null && standing(progress).length > 0
+      ? [
+          `no worker takes the changes of ${standing(progress).join(", ")}; next, if that lasts for over 5 s: the log of Postgres on the side that follows says why`,
+        ]
+      : [];
   const again = serves === "new" ? "quorate move end, since there is no way back" : "quorate move start --anew";
   const bring =
     serves === "new" ? "quorate move back says how to return with them" : "quorate move start brings them along";
@@ -86,7 +109,9 @@ function notesOf({ databases, broken, serves }: Progress): readonly string[] {
     changed.length === 0 ? [] : [`${name} has new or changed definitions: ${changed.join(", ")}; next: ${bring}`],
   );
   const failing = databases.some(({ errors }) => errors > 0)
-    ? ["errors: Postgres tries again every 5 s, and its log on the side that follows names them"]
+    ? [
+        "errors: Postgres tries again every 5 s, and its log on the side that follows names them. After a failover of the old side: quorate move start",
+      ]
     : [];
   const lasts = databases.flatMap(({ lasts_s }) => lasts_s ?? []);
   const shortest = Math.min(...lasts);
@@ -99,6 +124,7 @@ function notesOf({ databases, broken, serves }: Progress): readonly string[] {
   return [
     ...(broken === null ? [] : [`broken: ${broken}${broken.includes("; next: ") ? "" : `; next: ${again}`}`]),
     ...fresh,
+    ...stands,
     ...failing,
     ...days,
   ];
@@ -117,6 +143,11 @@ export function finishedText(what: "end" | "cancel", { databases, left }: Finish
   const said =
     what === "end"
       ? `the move is over. The old side keeps its last state of ${names}, and takes no writes`
-      : `the move is cancelled, and the old side is as before. The new side keeps a copy of ${names}: drop it there before the next start, or its tables if it is postgres`;
-  return left === null ? said : `${said}\nthe other side keeps what belonged to the move, since ${left}`;
+      : `the move is cancelled, and the old side is as before. The new side keeps a read-only copy of ${names}: drop it there before the next start`;
+  const home =
+    what === "cancel" && databases.includes("postgres")
+      ? ["in its database postgres: alter database postgres reset default_transaction_read_only, and drop the tables"]
+      : [];
+  const rest = left === null ? [] : [`the other side keeps what belonged to the move, since ${left}`];
+  return [said, ...home, ...rest].join("\n");
 }

@@ -64,6 +64,8 @@ export interface TurnAsked {
   readonly force: boolean;
   /** Goes back although definitions of the new side have changed. */
   readonly leaveDefinitions: boolean;
+  /** Once the other side serves: lets all nodes of the new side lead, or only one if it is to follow. */
+  readonly settleLeaders: () => Promise<void>;
   readonly binDirs: readonly string[];
   readonly say: (line: string) => void;
 }
@@ -90,6 +92,8 @@ export interface DatabaseProgress {
   readonly bytes_copied: number;
   /** Of the log, that the other side has not confirmed. Null: it has no place in it. */
   readonly bytes_behind: number | null;
+  /** Whether the other side takes changes at this moment. */
+  readonly flows: boolean;
   readonly errors: number;
   /** Definitions that were made or changed since the move began. */
   readonly changed: readonly string[];

@@ -14,6 +14,12 @@ import { movingDatabases } from "./tables.js";
 
 /** Each database needs one for good, and two while its tables are copied. */
 const SLOTS_FREE = 3;
+/** By others than a move. */
+const SLOTS_TAKEN = "select count(*)::text from pg_catalog.pg_replication_slots where slot_name !~ '^quorate_move_'";
+const SENDERS_TAKEN = `select count(*)::text from pg_catalog.pg_stat_replication where pid not in (
+  select active_pid from pg_catalog.pg_replication_slots where slot_name ~ '^quorate_move_' and active_pid is not null)`;
+const ROLE = `select rolsuper::text as is_super, (rolsuper or rolcreatedb)::text as makes_databases
+  from pg_catalog.pg_roles where rolname = current_user`;
 /** A definition names roles, which the trial does not make. */
 const OWNERLESS = ["--no-owner", "--no-privileges"];
 /** Policies and user mappings name them all the same. */
@@ -58,18 +64,35 @@ async function serverFindings(client: Client, databases: number): Promise<readon
   const level = await setting(client, "wal_level");
   if (level !== "logical")
     found.push(ofServer(`wal_level of the old side is ${level}`, "set it to logical, and restart Postgres"));
-  const used = Number(await one(client, "select count(*)::text from pg_catalog.pg_replication_slots"));
-  const free = Number(await setting(client, "max_replication_slots")) - used;
   const needed = databases - 1 + SLOTS_FREE;
-  if (free < needed)
+  for (const [things, name, taken] of [
+    ["replication slots", "max_replication_slots", SLOTS_TAKEN],
+    ["walsenders", "max_wal_senders", SENDERS_TAKEN],
+  ] as const) {
+    const used = Number(await one(client, taken));
+    const free = Number(await setting(client, name)) - used;
+    if (free < needed)
+      found.push(
+        ofServer(
+          `${free} ${things} of the old side are free, and the move needs ${needed}`,
+          `raise ${name} to ${used + needed} at least, and restart Postgres`,
+        ),
+      );
+  }
+  const [role] = await rowsOf(client, ROLE);
+  if (role?.makes_databases !== "true")
     found.push(
-      ofServer(
-        `${free} replication slots of the old side are free, and the move needs ${needed}`,
-        `raise max_replication_slots and max_wal_senders to ${used + needed} at least, and restart Postgres`,
-      ),
+      ofServer("this role may not make a database, and the move keeps its notes in one", "alter role ... createdb"),
     );
-  const superuser = "select rolsuper::text from pg_catalog.pg_roles where rolname = current_user";
-  if ((await one(client, superuser)) !== "true")
+  const workers = Number(await setting(client, "max_logical_replication_workers"));
+  if (role?.is_super === "true" && workers < databases)
+    found.push({
+      kind: "note",
+      database: null,
+      what: `max_logical_replication_workers of the old side is ${workers}, for ${databases} databases: after the switch some get no changes, and cannot go back`,
+      next: `raise it to ${databases} at least, max_worker_processes above that, and restart Postgres`,
+    });
+  if (role?.is_super !== "true")
     found.push({
       kind: "note",
       database: null,
@@ -108,14 +131,19 @@ async function newSideFindings(to: Side, databases: number): Promise<readonly Fi
           "write wal_level: logical into postgres.settings, then quorate reload --all and quorate restart --all --pending",
         ),
       );
-    for (const name of ["max_logical_replication_workers", "max_worker_processes", "max_replication_slots"]) {
-      const value = Number(await setting(client, name));
-      if (value < databases + 1)
+    // A worker for each database, and one for a first copy. Their launcher is a process too.
+    const needs = {
+      max_logical_replication_workers: databases + 1,
+      max_worker_processes: databases + 2,
+      max_replication_slots: databases + 1 + Number(await one(client, SLOTS_TAKEN)),
+      max_active_replication_origins: databases + 1,
+    };
+    for (const [name, needed] of Object.entries(needs)) {
+      // The last one is new in Postgres 18.
+      const value = await setting(client, name);
+      if (value !== "" && Number(value) < needed)
         found.push(
-          ofServer(
-            `${name} of the new side is ${value}, for ${databases} databases`,
-            `raise it to ${databases + 1} at least`,
-          ),
+          ofServer(`${name} of the new side is ${value}, for ${databases} databases`, `raise it to ${needed} at least`),
         );
     }
     return found;

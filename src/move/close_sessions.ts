@@ -8,12 +8,13 @@ const LOOK_EVERY_MS = 3;
 
 /**
  * Walsenders only read. An autovacuum worker has no user, and changes no row. Postgres hides the type of sessions of other roles from
- * one who is no superuser: these may write.
+ * one who is no superuser: these may write. The database `postgres` lets superusers in all the same, and who has come since is read-only.
  */
 const WRITERS = `
   select pid::text, usename, application_name
     from pg_catalog.pg_stat_activity
-   where datname = any($1) and pid <> all($2::int[]) and usesysid is not null and backend_type is distinct from 'walsender'`;
+   where datname = any($1) and pid <> all($2::int[]) and usesysid is not null and backend_type is distinct from 'walsender'
+     and (datname = 'postgres' and backend_start > $3) is not true`;
 
 /**
  * A session that is just beginning has looked at the door before it was shut, and stands in no list yet. It holds this lock until
@@ -32,9 +33,10 @@ export async function closeSessions(
   untilMs: number,
 ): Promise<void> {
   const about = [databases, own];
+  const since = await one(client, "select pg_catalog.clock_timestamp()::text");
   for (;;) {
     const beginning = await one(client, BEGINNING, about);
-    const writers = await rowsOf(client, WRITERS, about);
+    const writers = await rowsOf(client, WRITERS, [...about, since]);
     if (beginning === "0" && writers.length === 0) return;
     const refused: string[] = [];
     for (const { pid, usename, application_name: program } of writers) {

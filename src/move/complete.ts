@@ -13,8 +13,8 @@ import { movingDatabases, PUBLICATION, publishedTables, unpublished } from "./ta
 
 /** Applications may make databases at any time. */
 export async function mustBeAll(from: Side, databases: readonly Moving[]): Promise<void> {
-  const known = new Set(databases.map(({ name }) => name));
-  const others = (await movingDatabases(from)).filter(({ name }) => !known.has(name)).map(({ name }) => name);
+  const known = databases.map(({ name }) => name);
+  const others = (await movingDatabases(from, known)).map(({ name }) => name);
   if (others.length === 0) return;
   throw new MoveRefused(
     `${from.name} has databases that were made since the move began: ${others.join(", ")}`,

@@ -2,7 +2,7 @@
 import { type Client, escapeIdentifier } from "pg";
 import { intoDatabase } from "../feed/sessions.js";
 import type { Side } from "./api.js";
-import { withoutEventTriggers } from "./dump_entries.js";
+import { readOnlyFromBirth, withoutEventTriggers } from "./dump_entries.js";
 import { dump, findPrograms, type Login, load, type SqlError } from "./programs.js";
 import { MoveRefused } from "./refused.js";
 import { majorOf } from "./subscription.js";
@@ -69,9 +69,8 @@ export async function loadDefinitions(
 export async function bringDatabase(copying: Copying, name: string, convert: boolean): Promise<void> {
   const more = name === "postgres" ? ["--clean", "--if-exists"] : ["--create"];
   const script = await definitionsOf(copying.folder, copying.from, name, more);
-  const create = () => `CREATE DATABASE ${escapeIdentifier(name)} WITH TEMPLATE = template0;`;
-  const converted = convert && name !== "postgres" ? script.replace(/^CREATE DATABASE .*/m, create) : script;
-  await loadDefinitions(copying, converted, "postgres", name);
+  const loaded = name === "postgres" ? script : readOnlyFromBirth(script, escapeIdentifier(name), !convert);
+  await loadDefinitions(copying, loaded, "postgres", name);
 }
 
 export function refusedBy(what: string, errors: readonly SqlError[]): MoveRefused {

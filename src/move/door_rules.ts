@@ -52,12 +52,20 @@ export function take(door: Door, name: StepName, { turn, attempt }: Knows): Door
   return { state: after, turn: turn + turns, attempt: after === "shut" ? attempt : null };
 }
 
-/** Its parameters are the turn and the attempt. It updates one row, or none. */
-export function stepSql(name: StepName): string {
+/** It updates one row, or none. The turn and the attempt are SQL. */
+export function stepSql(name: StepName, turn: string, attempt: string): string {
   const { before, after, turns } = STEPS[name];
   return `
     update quorate_move.door
        set state = '${after}', turn = turn + ${turns}, since = pg_catalog.clock_timestamp(),
-           attempt = ${after === "shut" ? "$2" : "null"}
-     where state = '${before}' and turn = $1${before === "shut" ? " and attempt = $2" : " and $2 <> ''"}`;
+           attempt = ${after === "shut" ? attempt : "null"}
+     where state = '${before}' and turn = ${turn}${before === "shut" ? ` and attempt = ${attempt}` : ""}`;
+}
+
+/**
+ * The turn at which the other side may enter, once this door follows. What that side itself says is no proof: the sides may have
+ * changed twice between a look at the one and a look at the other.
+ */
+export function turnToEnter(left: Door): number {
+  return left.turn - 1;
 }

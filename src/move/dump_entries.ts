@@ -49,6 +49,28 @@ export function withoutEventTriggers(script: string, names: readonly string[]): 
 }
 
 /**
+ * The script of `pg_dump --create`, for a database in which no session ever begins read-write: applications may have its address
+ * already. @param name quoted. @param like whether it keeps its encoding and its locale.
+ */
+export function readOnlyFromBirth(script: string, name: string, like: boolean): string {
+  const parts = script.split(BEGINNING).map((part) => ({ part, type: HEAD.exec(part)?.[4] }));
+  if (!parts.some(({ part, type }) => type === "DATABASE" && CREATE.test(part)))
+    throw new Error("pg_dump has written a script of an unknown form");
+  const create = (_: string, statement: string) => `
+    ${like ? statement : `CREATE DATABASE ${name} WITH TEMPLATE = template0`} ALLOW_CONNECTIONS = false;
+    ALTER DATABASE ${name} SET default_transaction_read_only = on;
+    ALTER DATABASE ${name} ALLOW_CONNECTIONS true;`;
+  const changed = parts.map(({ part, type }) => {
+    if (type === "DATABASE") return part.replace(CREATE, create);
+    return type === "DATABASE PROPERTIES" ? part.replace(OWN_DEFAULT, "") : part;
+  });
+  return changed.join("");
+}
+
+const CREATE = /^(CREATE DATABASE .*);$/m;
+const OWN_DEFAULT = /^ALTER DATABASE .* SET default_transaction_read_only TO .*;$/m;
+
+/**
  * Equal for definitions that mean the same. Grants stand in the order in which they were given. Postgres 18 names a NOT NULL after
  * the names that its table and column had then.
  */

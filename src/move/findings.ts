@@ -14,11 +14,6 @@ interface Question {
   readonly sql: string;
 }
 
-/** Types without an operator for equality: a row without a key is found by comparing all its columns. */
-const INCOMPARABLE = "json xml point box polygon lseg path line circle"
-  .split(" ")
-  .map((name) => `'${name}'`)
-  .join(", ");
 const BY_ALL_COLUMNS = `
   select name, oid from (${OWN_TABLES}) as t
    where relreplident = 'f' and not exists (select from pg_catalog.pg_index where indrelid = t.oid and indisprimary)`;
@@ -78,13 +73,10 @@ const QUESTIONS: readonly Question[] = [
   },
   {
     kind: "stop",
-    sql: `select pg_catalog.format('table %s has no primary key, and its column %I is of type %s, which cannot be compared: an update or delete would stop the move',
-                   b.name, a.attname, pg_catalog.format_type(a.atttypid, null)) as what,
-                 'give the table a primary key' as next
-            from (select name, oid from (${WITHOUT_KEY}) as b union ${BY_ALL_COLUMNS}) as b
-            join pg_catalog.pg_attribute a on a.attrelid = b.oid and a.attnum > 0 and not a.attisdropped
-            join pg_catalog.pg_type y on y.oid = a.atttypid and y.typnamespace = 'pg_catalog'::pg_catalog.regnamespace
-           where y.typname in (${INCOMPARABLE})`,
+    sql: `select pg_catalog.format('%s is not valid: a row that breaks it stops the copy', pg_catalog.pg_describe_object(tableoid, oid, 0)) as what,
+                 'validate the constraint, or drop it until the move is over' as next
+            from pg_catalog.pg_constraint
+           where not convalidated and contype <> 'f' and coninhcount = 0 and (contypid <> 0 or conrelid in (select oid from (${OWN_TABLES}) as t))`,
   },
   {
     kind: "stop",
@@ -96,7 +88,9 @@ const QUESTIONS: readonly Question[] = [
             join pg_catalog.pg_language l on l.oid = p.prolang and l.lanname not in ('c', 'internal')
            where p.oid >= 16384 and p.prosqlbody is null and not coalesce(p.proconfig::text ~ 'search_path', false)
              and (d.classid = 'pg_catalog.pg_class'::pg_catalog.regclass and exists (select from (${OWN_TABLES}) as t where t.oid = d.objid and t.relkind = 'i')
-               or d.classid in ('pg_catalog.pg_attrdef'::pg_catalog.regclass, 'pg_catalog.pg_constraint'::pg_catalog.regclass))`,
+               or d.classid = 'pg_catalog.pg_constraint'::pg_catalog.regclass
+               or d.classid = 'pg_catalog.pg_attrdef'::pg_catalog.regclass and d.objid in (
+                 select e.oid from pg_catalog.pg_attrdef e join pg_catalog.pg_attribute on attrelid = adrelid and attnum = adnum where attgenerated <> ''))`,
   },
   {
     kind: "stop",
@@ -161,7 +155,36 @@ export async function findingsIn(client: Client, database: string): Promise<read
         what: what ?? "",
         next: next ?? "",
       });
+  return [...found, ...(await incomparable(client, database))];
+}
+
+/** A row without a key is found by comparing all its columns. */
+const COMPARED = `
+  select b.name, pg_catalog.quote_ident(attname) as column, pg_catalog.format_type(atttypid, null) as type,
+         pg_catalog.format('select distinct %I from only %s limit 0', attname, b.name) as trial
+    from (select name, oid from (${WITHOUT_KEY}) as b union ${BY_ALL_COLUMNS}) as b
+    join pg_catalog.pg_attribute on attrelid = b.oid and attnum > 0 and not attisdropped
+   where pg_catalog.has_table_privilege(b.oid, 'select') and pg_catalog.has_schema_privilege(
+           (select relnamespace from pg_catalog.pg_class where oid = b.oid), 'usage')
+   order by b.name, attnum`;
+const NO_OPERATOR = "42883";
+
+/** Only a try tells: arrays, domains and composite types have the equality of their parts, and extensions bring types. */
+async function incomparable(client: Client, database: string): Promise<readonly Finding[]> {
+  const compares = new Map<unknown, boolean>();
+  const found: Finding[] = [];
+  for (const { name, column, type, trial } of await rowsOf(client, COMPARED)) {
+    if (!compares.has(type)) compares.set(type, await client.query(trial ?? "").then(() => true, lacksOperator));
+    if (compares.get(type) === true) continue;
+    const what = `table ${name} has no primary key, and its column ${column} is of type ${type}, which cannot be compared: an update or delete would stop the move`;
+    found.push({ kind: "stop", database, what, next: "give the table a primary key" });
+  }
   return found;
+}
+
+function lacksOperator(error: unknown): false {
+  if (hasCode(error, NO_OPERATOR)) return false;
+  throw error;
 }
 
 /** For those who have not typed `quorate move check`, or not since the last migration. */

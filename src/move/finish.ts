@@ -2,32 +2,46 @@
 
 import type { Finished, Side } from "./api.js";
 import { dropTrial } from "./bring_changes.js";
-import { type Note, noteLeft, putBackPostgres, readNote, removeNotes, step } from "./notes.js";
+import { step } from "./door_steps.js";
+import { type Note, noteLeft, readNote, removeNotes } from "./notes.js";
+import { mustBeSame } from "./old_side.js";
 import { MoveRefused } from "./refused.js";
 import { letsUsIn, messageOf, NOTES, within } from "./side.js";
-import { dropCopySlots, dropRole, dropSlot, unsubscribe } from "./subscription.js";
+import { dropCopySlots, dropCopySlotsOf, dropRoles, dropSlot, unsubscribe } from "./subscription.js";
 import { unpublish } from "./tables.js";
 
-/** @param follows it is let go, and may be gone. */
-export async function finish(serves: Side, follows: Side): Promise<Finished> {
+const namesOf = ({ databases }: Note) => databases.map(({ name }) => name);
+
+/** @param follows it is let go, and may be gone. Null: it is known not to answer. */
+export async function finish(serves: Side, follows: Side | null): Promise<Finished> {
   const note = await readNote(serves);
-  if (note === null) throw new MoveRefused(`no move concerns ${serves.name}`, "nothing is left to do there");
+  if (note === null) return finishRest(serves, follows);
   await mustServe(serves, note);
-  const { databases } = note;
-  const left = await letGo(follows, serves).catch((error) => `it does not answer: ${messageOf(error)}`);
+  const left = follows === null ? "it does not answer" : await letGo(follows, serves).catch(reasonOf);
   await within(serves, NOTES, async (notes) => {
-    for (const database of databases) {
+    for (const database of note.databases) {
       await dropSlot(notes, database);
+      if (serves.name === "the old side") await dropCopySlotsOf(notes, note.other, database);
       await within(serves, database.name, async (client) => {
         // It has one if the other side has dropped the database.
         await unsubscribe(client, database);
         await unpublish(notes, client, database);
       });
     }
-    await dropRole(notes);
+    await dropRoles(serves, notes);
   });
   await removeNotes(serves);
-  return { databases: databases.map(({ name }) => name), left };
+  return { databases: namesOf(note), left };
+}
+
+const reasonOf = (error: unknown) => (error instanceof MoveRefused ? error.reason : messageOf(error));
+
+/** An earlier command may not have reached the side that follows. */
+async function finishRest(serves: Side, follows: Side | null): Promise<Finished> {
+  const note = follows === null ? null : await readNote(follows);
+  if (follows === null || note === null)
+    throw new MoveRefused(`no move concerns ${serves.name}`, "nothing is left to do there");
+  return { databases: namesOf(note), left: await letGo(follows, serves) };
 }
 
 /** From now on no command can change the sides. */
@@ -46,7 +60,9 @@ async function mustServe(side: Side, { door }: Note): Promise<void> {
 async function letGo(side: Side, serves: Side): Promise<string | null> {
   const note = await readNote(side);
   if (note === null) return null;
-  if (note.door.state === "follows" && note.door.turn > 0 && !(await letsUsIn(side))) {
+  await mustBeSame(side, note, serves);
+  if (note.door.state !== "follows") throw new MoveRefused(`${side.name} serves`, "see quorate move status");
+  if (note.door.turn > 0 && !(await letsUsIn(side))) {
     await noteLeft(side);
     return "it lets superusers alone into its databases, and gives none";
   }
@@ -58,10 +74,9 @@ async function letGo(side: Side, serves: Side): Promise<string | null> {
         await unpublish(notes, client, database);
         if (side.name === "the old side") return;
         await dropTrial(notes, database);
-        await within(serves, NOTES, (from) => dropCopySlots({ from, to: notes }, database));
+        await within(serves, "template1", (from) => dropCopySlots({ from, to: notes }, database));
       });
-    if (side.name === "the new side") await putBackPostgres(notes);
-    await dropRole(notes);
+    await dropRoles(side, notes);
   });
   await (side.name === "the new side" ? removeNotes(side) : noteLeft(side));
   return null;

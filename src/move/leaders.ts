@@ -16,8 +16,18 @@ const LEADER = `
 const TERM = "select max(term)::text from quorate.leadership_history";
 const SINCE = "select pg_catalog.string_agg(distinct leader, ' ') from quorate.leadership_history where term >= $1";
 
-/** Noted when the side begins to follow. */
-export async function leaderNow(side: Side): Promise<string> {
+/**
+ * Call it before the first subscription is made. @param anew no row of an earlier subscription stays.
+ * @returns the leader for `noteLeader`: after a command that was interrupted, the one that it found.
+ */
+export async function beginToFollow(side: Side, anew = false): Promise<string> {
+  const now = await leaderNow(side);
+  const sql = "update quorate_move.door set began = coalesce(began, $1) returning began";
+  const began = await within(side, NOTES, (client) => one(client, sql, [now]));
+  return anew ? now : (began ?? now);
+}
+
+async function leaderNow(side: Side): Promise<string> {
   return within(side, "postgres", async (client) => {
     const quorate = (await one(client, "select pg_catalog.to_regclass('quorate.leadership_history')::text")) !== null;
     const term = quorate ? await one(client, TERM) : null;
@@ -39,14 +49,15 @@ export async function whyRowsMayMiss(side: Side, noted: string): Promise<string 
 }
 
 /** @param side has noted no leader: the command that made it follow was interrupted. */
-export function howToFinish({ name }: Side, { turn }: Door): string {
+export function howToFinish({ name }: Side, { turn }: Pick<Door, "turn">): string {
   const command = turn === 0 ? "start" : name === "the new side" ? "back" : "switch";
   return `quorate move ${command}, which was interrupted, and finishes its work`;
 }
 
-/** @param leader of a side that begins to follow. */
-export async function noteLeader(side: Side, leader: string | null): Promise<void> {
-  await within(side, NOTES, (client) => client.query("update quorate_move.door set leader = $1", [leader]));
+/** From now on the side follows in all its databases. */
+export async function noteLeader(side: Side, leader: string): Promise<void> {
+  const sql = "update quorate_move.door set leader = $1, began = $1 where state = 'follows'";
+  await within(side, NOTES, (client) => client.query(sql, [leader]));
 }
 
 /** Nodes of the new side that this move keeps from leading. Others may be in a maintenance of their administrator. */

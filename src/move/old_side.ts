@@ -3,7 +3,7 @@
 import { escapeLiteral } from "pg";
 import type { Side } from "./api.js";
 import { loginOf } from "./definitions.js";
-import { readNote } from "./notes.js";
+import { type Note, readNote } from "./notes.js";
 import { MoveRefused } from "./refused.js";
 import { NOTES, one, within } from "./side.js";
 import { loggedIn } from "./subscription.js";
@@ -15,29 +15,31 @@ export async function noteOldSide(to: Side, from: Side): Promise<void> {
     const secret = password === null ? "" : `:${encodeURIComponent(password)}`;
     return loggedIn(from.uri, `${encodeURIComponent(client.user ?? "")}${secret}`);
   });
-  const system = await systemOf(from);
   await within(to, NOTES, (client) =>
     client.query(`
-      create table if not exists quorate_move.old_side (uri text not null, system text);
+      create table if not exists quorate_move.old_side (uri text not null);
       delete from quorate_move.old_side;
-      insert into quorate_move.old_side values (${escapeLiteral(login)}, ${escapeLiteral(system)})`),
+      insert into quorate_move.old_side values (${escapeLiteral(login)})`),
   );
 }
 
 /** It is the same on all nodes of a cluster, whatever their addresses are. */
-async function systemOf(side: Side): Promise<string> {
+export async function systemOf(side: Side): Promise<string> {
   const sql = "select system_identifier::text from pg_catalog.pg_control_system()";
   return (await within(side, "template1", (client) => one(client, sql))) ?? "";
 }
 
-/** @throws MoveRefused if the new side follows another old side, whose slots would keep its log for no reader. */
-export async function mustBeSame(from: Side, to: Side): Promise<void> {
-  if ((await knownOldSide(to)) === null) return;
-  const noted = await within(to, NOTES, (client) => one(client, "select system from quorate_move.old_side"));
-  if (noted === (await systemOf(from))) return;
+/** @param note of `side`. @throws MoveRefused if its move is not the one with `other`: two moves would mix their rows and doors. */
+export async function mustBeSame(side: Side, note: Note | null, other: Side): Promise<void> {
+  if (note === null || note.other === (await systemOf(other))) return;
+  if (side.name === "the new side")
+    throw new MoveRefused(
+      "the move of the new side began from another old side",
+      "type the command without an address to go on with that move, or quorate move cancel to stop it",
+    );
   throw new MoveRefused(
-    "the move of the new side began from another old side",
-    "type quorate move start without an address to go on with it, or quorate move cancel to stop it",
+    "the old side has a move to another cluster",
+    "finish that one with its own configuration, or stop it: quorate move cancel ADDRESS, with that of the old side",
   );
 }
 

@@ -6,8 +6,9 @@ import { leftBehind } from "./complete.js";
 import type { DoorState } from "./door_rules.js";
 import { howToFinish, NO_LEADER, whyRowsMayMiss } from "./leaders.js";
 import { type Moving, type Note, readNote } from "./notes.js";
+import { mustBeSame } from "./old_side.js";
 import { MoveRefused } from "./refused.js";
-import { messageOf, NOTES, one, rowsOf, within } from "./side.js";
+import { messageOf, NOTES, one, type Row, rowsOf, within } from "./side.js";
 import { errorsOf, slotOf } from "./subscription.js";
 
 /** One that has ended the move serves as well. */
@@ -16,7 +17,19 @@ const SERVING: ReadonlySet<DoorState> = new Set(["open", "ended"]);
 /** Null: no move is under way. */
 export async function progressOf(from: Side, to: Side): Promise<Progress | null> {
   const [old, fresh] = [await readNote(from), await readNote(to)];
+  if (old === null && fresh?.door.state === "follows")
+    throw new MoveRefused(
+      "the move was cancelled on the old side alone",
+      "quorate move cancel clears the new side too",
+    );
   if (old === null || fresh === null) return null;
+  await mustBeSame(to, fresh, from);
+  await mustBeSame(from, old, to);
+  if (SERVING.has(old.door.state) && SERVING.has(fresh.door.state))
+    throw new MoveRefused(
+      "both sides say that they serve: they have changed this very moment, or one was restored from a backup",
+      "repeat the command. If it stays so, keep applications away from the side that was restored",
+    );
   if (old.door.state === "shut" || fresh.door.state === "shut")
     return { phase: "changing", serves: null, since: old.since, broken: null, databases: [] };
   const copies = new Set(fresh.databases.map(({ name }) => name));
@@ -58,15 +71,17 @@ async function whyBroken(
 
 const RELATIONS = `
   select srrelid::pg_catalog.regclass::text as name, srsubstate::text as state
-    from pg_catalog.pg_subscription_rel join pg_catalog.pg_subscription s on s.oid = srsubid where subname = $1`;
+    from pg_catalog.pg_subscription_rel join pg_catalog.pg_subscription s on s.oid = srsubid
+   where subname = $1 and (pg_catalog.pg_identify_object('pg_class'::regclass, srrelid, 0)).schema <> 'quorate_move'`;
 const COPYING = `
-  select relid::pg_catalog.regclass::text as name, bytes_processed::text as bytes from pg_catalog.pg_stat_progress_copy
-   where datname = pg_catalog.current_database()`;
+  select relid::pg_catalog.regclass::text as name, bytes_processed::text as bytes, tuples_processed::text as rows
+    from pg_catalog.pg_stat_progress_copy where datname = pg_catalog.current_database()`;
 const SIZES = `
-  select relid::pg_catalog.regclass::text as name, pg_catalog.pg_table_size(relid)::text as bytes
-    from pg_catalog.pg_stat_user_tables where schemaname <> 'quorate'`;
+  select relid::pg_catalog.regclass::text as name, pg_catalog.pg_table_size(relid)::text as bytes,
+         greatest(n_live_tup, reltuples)::bigint::text as rows
+    from pg_catalog.pg_stat_user_tables join pg_catalog.pg_class c on c.oid = relid where schemaname <> 'quorate'`;
 const PLACE = `
-  select (pg_catalog.pg_current_wal_lsn() - confirmed_flush_lsn)::text as behind, safe_wal_size::text as spared
+  select (pg_catalog.pg_current_wal_lsn() - confirmed_flush_lsn)::text as behind, safe_wal_size::text as spared, active::text
     from pg_catalog.pg_replication_slots where slot_name = $1 and wal_status <> 'lost'`;
 /** Bytes a second, on average. */
 const RATE = `
@@ -84,10 +99,10 @@ async function databaseProgress(source: Side, target: Side, database: Moving): P
   const ready = there.relations.filter(({ state }) => state === "r").map((row) => row.name ?? null);
   const sizeOf = new Map(sizes.map((row) => [row.name ?? null, Number(row.bytes)]));
   const published = there.relations.map((row) => row.name ?? null);
-  const partly = there.copying.reduce(
-    (sum, row) => sum + Math.min(Number(row.bytes), sizeOf.get(row.name ?? null) ?? 0),
-    0,
-  );
+  const tables = new Map(sizes.map((row) => [row.name, row]));
+  const partly = there.copying
+    .filter((copy) => !ready.includes(copy.name ?? null))
+    .reduce((sum, copy) => sum + copiedOf(copy, tables.get(copy.name)), 0);
   return {
     name: database.name,
     tables: published.length,
@@ -98,6 +113,12 @@ async function databaseProgress(source: Side, target: Side, database: Moving): P
     changed: await changed(source, target, database),
     ...place,
   };
+}
+
+/** By its rows, if Postgres has counted them: as text they may take a hundred times their room on the disk, or a tenth. */
+function copiedOf(copy: Row, table: Row | undefined): number {
+  const [bytes, rows] = [Number(table?.bytes ?? 0), Number(table?.rows ?? 0)];
+  return Math.min(bytes, rows > 0 ? Math.round((bytes * Number(copy.rows)) / rows) : Number(copy.bytes));
 }
 
 function changed(source: Side, target: Side, database: Moving): Promise<readonly string[]> {
@@ -112,6 +133,7 @@ async function placeOf(client: Client, name: string) {
   const spared = place?.spared == null ? null : Number(place.spared);
   return {
     bytes_behind: place === undefined ? null : Math.max(0, Number(place.behind)),
+    flows: place?.active === "true",
     lasts_s: spared === null || rate <= 0 ? null : Math.round(spared / rate),
   };
 }

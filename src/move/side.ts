@@ -12,6 +12,11 @@ const SESSION = "quorate_move";
 
 const ADDRESS = /^postgres(ql)?:\/\/([^@/?]*@)?[^@/?]+(\/[^/?]*)?(\?.*)?$/;
 
+/** A statement that waits, and then updates, has to see what was committed meanwhile. */
+const FIRST = `
+  select pg_catalog.pg_is_in_recovery()::text as follows,
+         pg_catalog.set_config('default_transaction_isolation', 'read committed', false)`;
+
 export type Row = Readonly<Record<string, string | null>>;
 
 /** A session on the node that takes writes. The caller hangs up. @throws MoveRefused if none lets it in. */
@@ -22,7 +27,7 @@ export async function enter({ name, uri, logins }: Side, database: string): Prom
   let found = false;
   const tries = addresses.map(async (address) => {
     const client = await connected({ uri: address, logins }, SESSION, "sql");
-    const row = await firstRow(client, "select pg_catalog.pg_is_in_recovery()::text as follows");
+    const row = await firstRow(client, FIRST);
     if (!found && row?.follows === "false") {
       found = true;
       return client;

@@ -8,31 +8,24 @@ import type { Side, StartAsked, Started } from "./api.js";
 import { mustArrive } from "./arrival.js";
 import { bringChanges } from "./bring_changes.js";
 import { claim } from "./claim.js";
+import { closeSessions } from "./close_sessions.js";
 import { leftBehind } from "./complete.js";
 import { bringDatabase, type Copying, copyingOf } from "./definitions.js";
 import { mustNotSpoilRows } from "./findings.js";
 import { fingerprintsOf, noteFingerprints } from "./fingerprints.js";
-import { leaderNow, noteLeader } from "./leaders.js";
-import {
-  type Moving,
-  makeNotes,
-  makeReadable,
-  type Note,
-  noteDatabase,
-  noteIn,
-  putBackPostgres,
-  readNote,
-} from "./notes.js";
-import { mustBeSame, noteOldSide } from "./old_side.js";
+import { beginToFollow, noteLeader } from "./leaders.js";
+import { type Moving, makeNotes, makeReadable, type Note, noteDatabase, noteIn, readNote } from "./notes.js";
+import { mustBeSame, noteOldSide, systemOf } from "./old_side.js";
 import { findPrograms } from "./programs.js";
 import { MoveRefused } from "./refused.js";
 import { bringRoles, bringSettings } from "./roles.js";
-import { beginToHold } from "./shapes_held.js";
+import { beginToHold, giveUpCatchUps } from "./shapes_held.js";
 import { tellShapes, watchShapes } from "./shapes_told.js";
 import { enter, NOTES, one, rowsOf, within } from "./side.js";
 import {
   dropCopySlots,
   dropSlot,
+  hasLostCopySlot,
   majorOf,
   type Source,
   slotOf,
@@ -48,44 +41,57 @@ interface Work extends StartAsked {
   readonly notes: { readonly from: Client; readonly to: Client };
 }
 
+const ANOTHER = "another command changes the sides at the same time";
+const SESSIONS_END_WITHIN_MS = 10_000;
+
 export async function start(asked: StartAsked): Promise<Started> {
   const { from, to, say } = asked;
   const [before, there] = [await readNote(from), await readNote(to)];
-  if (before?.door.state === "ended")
-    throw new MoveRefused(
-      "an earlier quorate move cancel did not come to its end",
-      "repeat it, with the address of the old side",
-    );
-  if (before !== null && before.door.state !== "open")
-    throw new MoveRefused(
-      "the new side serves already",
-      "quorate move back returns, quorate move end forgets the old side",
-    );
-  const moving = await movingDatabases(from);
+  await mustBeSame(to, there, from);
+  await mustBeSame(from, before, to);
+  mustBeBeforeSwitch(before, there);
+  // Two new sides never name the same slot: one that was given up, and comes back, would take rows away from the other.
+  const system = await systemOf(to);
+  const moving = (await movingDatabases(from)).map(({ name, id }) => ({ name, id: id + system }));
   if (moving.length === 0) throw new MoveRefused("the old side has no database to move", "check the address");
-  if (there !== null) await mustBeSame(from, to);
   const copies = new Set(there?.databases.map(({ name }) => name));
   await mustBeFree(
     to,
     moving.filter(({ name }) => !copies.has(name)),
   );
   for (const { name } of moving) await within(from, name, mustNotSpoilRows);
-  await makeNotes(from, "open");
-  await makeNotes(to, "follows");
+  await makeNotes(from, "open", system);
+  await makeNotes(to, "follows", await systemOf(from));
   // From here on quorate move cancel finds what there is to undo.
   await noteOldSide(to, from);
   await asked.keepLeader();
+  const leader = await beginToFollow(to, asked.anew || copies.size === 0);
   const notes = { from: await enter(from, NOTES), to: await enter(to, NOTES) };
   try {
     const work = await workOf(asked, notes, copies.size > 0);
     say("roles");
     const withPasswords = await bringRoles(work.copying, notes.to);
     await bring(work, moving, there);
-    if (there === null || there.leader === null || asked.anew) await noteLeader(to, await leaderNow(to));
+    await noteLeader(to, leader);
     return { databases: moving.map(({ name }) => name), withPasswords };
   } finally {
     await Promise.all([notes.from.end(), notes.to.end()]);
   }
+}
+
+function mustBeBeforeSwitch(before: Note | null, there: Note | null): void {
+  const state = before?.door.state;
+  if (state === "follows" || (there !== null && there.door.state !== "follows"))
+    throw new MoveRefused(
+      "the new side has taken over already",
+      "quorate move back returns, quorate move end forgets the old side",
+    );
+  if (state === "shut") throw new MoveRefused(ANOTHER, "see quorate move status");
+  if (state === "ended" || (before === null && there !== null))
+    throw new MoveRefused(
+      "an earlier quorate move cancel did not come to its end",
+      "repeat it, with the address of the old side",
+    );
 }
 
 async function workOf(asked: StartAsked, notes: Work["notes"], hasCopies: boolean): Promise<Work> {
@@ -126,11 +132,11 @@ async function bring(work: Work, moving: readonly Moving[], there: Note | null):
   const { from, to, notes, say, anew } = work;
   const fresh: Moving[] = [];
   for (const database of moving) {
-    // One that was dropped and made again has another oid.
+    // One that was dropped and made again has another id.
     const known = there?.databases.find(({ name }) => name === database.name);
     await noteDatabase(notes.from, database);
     if (known !== undefined && !anew && (await isSubscribed(to, database))) continue;
-    if (known !== undefined) await dropCopy(work, known, there);
+    if (known !== undefined) await dropCopy(work, known);
     say(`${database.name}: definitions`);
     await within(from, database.name, (client) => copyDefinitions(work, database, client));
     fresh.push(database);
@@ -152,9 +158,12 @@ async function copyDefinitions(work: Work, database: Moving, from: Client): Prom
   await noteFingerprints(notes.from, database, await fingerprintsOf(from));
   const shapes = await tellShapes(from);
   await noteDatabase(notes.to, database);
+  if (database.name === "postgres") {
+    // It is there already, and a session keeps the default that it has begun with.
+    await makeReadable(notes.to, database);
+    await closeSessions(notes.to, [database.name], [], performance.now() + SESSIONS_END_WITHIN_MS);
+  }
   await bringDatabase(work.copying, database.name, work.convert);
-  await noteDatabase(notes.to, database);
-  await makeReadable(notes.to, database);
   await within(work.to, database.name, async (to) => {
     await beginToHold(to, shapes);
     await noteFingerprints(notes.to, database, await fingerprintsOf(to));
@@ -185,10 +194,9 @@ async function bringNew(work: Work, database: Moving): Promise<void> {
   const say = (line: string) => work.say(`${database.name}: ${line}`);
   await within(work.from, database.name, (from) =>
     within(work.to, database.name, async (to) => {
+      if (await hasLostCopySlot({ from, to })) await giveUpCatchUps(to);
       if ((await leftBehind(notes, { database, from, to }, work.from)).length === 0) return;
-      await claim(to);
-      if ((await noteIn(notes.from))?.door.state !== "open")
-        throw new MoveRefused("another command changes the sides at the same time", "see quorate move status");
+      await keepSwitchOut(notes, to);
       say("compares the definitions of both sides");
       // An older pg_dump cannot read the new side.
       const major = await majorOf(to);
@@ -198,18 +206,31 @@ async function bringNew(work: Work, database: Moving): Promise<void> {
   );
 }
 
+/** A switch that is under way fails by it, unless it has shut the old side already. @param client in a database of the new side. */
+async function keepSwitchOut(notes: Work["notes"], client: Client): Promise<void> {
+  await claim(client);
+  if ((await noteIn(notes.from))?.door.state !== "open") throw new MoveRefused(ANOTHER, "see quorate move status");
+}
+
+/** No switch begins any more, until this start has come to its end. */
+const GIVE_UP_COPY = "update quorate_move.door set leader = null where state = 'follows' and turn = 0 returning 1";
+
 /** Only a copy that has never served: the door of the new side tells. */
-async function dropCopy({ from, to, notes, say }: Work, database: Moving, there: Note | null): Promise<void> {
-  if (there?.door.state !== "follows" || there.door.turn !== 0)
+async function dropCopy({ from, to, notes, say }: Work, database: Moving): Promise<void> {
+  if ((await one(notes.to, GIVE_UP_COPY)) === null)
     throw new MoveRefused(
       `the new side has served, so its ${database.name} is not dropped`,
       "quorate move end or cancel, then drop it yourself if it is of no use, and begin again",
     );
   say(`${database.name}: drops the first copy`);
-  const exists = await one(notes.to, "select 1 from pg_catalog.pg_database where datname = $1", [database.name]);
-  if (exists !== null) await within(to, database.name, (client) => unsubscribe(client, database));
+  const exists = "select 1 from pg_catalog.pg_database where datname = $1 and datallowconn";
+  if ((await one(notes.to, exists, [database.name])) !== null)
+    await within(to, database.name, async (client) => {
+      await keepSwitchOut(notes, client);
+      await unsubscribe(client, database);
+    });
   await within(from, NOTES, (client) => dropSlot(client, database));
   await dropCopySlots(notes, database);
-  if (database.name === "postgres") await putBackPostgres(notes.to);
-  else await notes.to.query(`drop database if exists ${escapeIdentifier(database.name)} with (force)`);
+  if (database.name !== "postgres")
+    await notes.to.query(`drop database if exists ${escapeIdentifier(database.name)} with (force)`);
 }

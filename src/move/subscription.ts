@@ -2,15 +2,17 @@
 
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Client, escapeLiteral } from "pg";
+import { type Client, escapeIdentifier, escapeLiteral } from "pg";
 import { intoDatabase } from "../feed/sessions.js";
 import type { Side } from "./api.js";
-import type { Moving } from "./notes.js";
+import { EXISTING, type Moving } from "./notes.js";
 import { one, rowsOf } from "./side.js";
 import { PUBLICATION } from "./tables.js";
 
 /** The first version that keeps a logical slot through a failover. */
 const KEEPS_SLOTS_FROM = 17;
+/** The first version that applies rows as the owner of their table, unless it is told otherwise. */
+const APPLIES_AS_OWNER_FROM = 16;
 const SLOT_FREE_MS = 5_000;
 /** Logs in from the old side once the new one leads. */
 const ROLE = "quorate_move";
@@ -18,7 +20,7 @@ const ROLE = "quorate_move";
 const APPLIER = "quorate_move_apply";
 
 /** Of the subscription, and of its slot on the other side. */
-export const slotOf = ({ oid }: Moving): string => `quorate_move_${oid}`;
+export const slotOf = ({ id }: Moving): string => `quorate_move_${id}`;
 
 export async function majorOf(client: Client): Promise<number> {
   return Math.floor(Number(await one(client, "select pg_catalog.current_setting('server_version_num')")) / 10_000);
@@ -35,7 +37,8 @@ export async function sourceOf({ name, uri }: Side, client: Client): Promise<Sou
   const major = await majorOf(client);
   const bare = uri.replace(/\?.*$/, "");
   const query = new URLSearchParams(/\?(.*)$/.exec(uri)?.[1] ?? "");
-  query.set("target_session_attrs", "read-write");
+  // Not `read-write`: a database may be read-only by default.
+  query.set("target_session_attrs", "primary");
   const more = `?${query.toString().replaceAll("+", "%20")}`;
   if (name === "the old side") {
     // The library has it from the address, from PGPASSWORD or from ~/.pgpass, which the servers do not have.
@@ -50,6 +53,9 @@ export async function sourceOf({ name, uri }: Side, client: Client): Promise<Sou
   );
   // A table that is made later is copied, and not only followed.
   await client.query(`grant pg_read_all_data to ${ROLE}`);
+  const closed = `${EXISTING("name")} and not pg_catalog.has_database_privilege($1, name, 'connect')`;
+  for (const row of await rowsOf(client, closed, [ROLE]))
+    await client.query(`grant connect on database ${escapeIdentifier(row.name ?? "")} to ${ROLE}`);
   return { uri: loggedIn(bare, `${ROLE}:${password}`) + more, major };
 }
 
@@ -57,7 +63,11 @@ export function loggedIn(uri: string, login: string): string {
   return uri.replace(/^(\w+:\/\/)([^@/]*@)?/, (_, scheme) => `${scheme}${login}@`);
 }
 
-export async function dropRole(client: Client): Promise<void> {
+/** Only the new side has them. On the old one a role of such a name is a user's. */
+export async function dropRoles({ name }: Side, client: Client): Promise<void> {
+  if (name === "the old side") return;
+  if ((await one(client, "select pg_catalog.to_regrole($1)::text", [ROLE])) !== null)
+    await client.query(`drop owned by ${ROLE}`);
   await client.query(`drop role if exists ${ROLE}, ${APPLIER}`);
 }
 
@@ -76,8 +86,10 @@ export async function subscribe(client: Client, database: Moving, { side, source
   const options = [`slot_name = ${name}`, `create_slot = ${copies}`, `copy_data = ${copies}`, `enabled = ${copies}`];
   // One worker applies everything in the order of the commits: a second one could wait for a table that the first one reshapes.
   options.push("streaming = off");
-  if (copies && source.major >= KEEPS_SLOTS_FROM && (await majorOf(client)) >= KEEPS_SLOTS_FROM)
-    options.push("failover = true");
+  const major = await majorOf(client);
+  if (copies && source.major >= KEEPS_SLOTS_FROM && major >= KEEPS_SLOTS_FROM) options.push("failover = true");
+  // The owner of a table may be bound by row security, or have given up its right to write.
+  if (major >= APPLIES_AS_OWNER_FROM) options.push("run_as_owner = true");
   if (side.name === "the new side") await becomeApplier(client);
   const where = escapeLiteral(intoDatabase(source.uri, database.name));
   await client.query(
@@ -112,6 +124,21 @@ export async function errorsOf(client: Client, database: Moving, copies = true):
   return Number(await one(client, sql, [slotOf(database)]));
 }
 
+const copySlots = (system: string) => `^pg_[0-9]+_sync_[0-9]+_${system}$`;
+
+/** Whether a table has its first copy, and can never catch up: no failover of the old side keeps the slot for that. */
+export async function hasLostCopySlot({ from, to }: { readonly from: Client; readonly to: Client }): Promise<boolean> {
+  const needed = `select format('pg_%s_sync_%s_%s', srsubid, srrelid, system_identifier) as name
+    from pg_catalog.pg_subscription_rel, pg_catalog.pg_control_system() where srsubstate = 'f'`;
+  const before = await rowsOf(to, needed);
+  const there = (await rowsOf(from, "select slot_name from pg_catalog.pg_replication_slots")).map(
+    (row) => row.slot_name,
+  );
+  // One that has caught up meanwhile has dropped its slot.
+  const still = (await rowsOf(to, needed)).map(({ name }) => name);
+  return before.some(({ name }) => !there.includes(name) && still.includes(name));
+}
+
 /** Slots and origins of first copies whose tables have gone meanwhile. Call it while no table of the database is copied. */
 export async function dropCopySlots(sessions: { readonly from: Client; readonly to: Client }, { name }: Moving) {
   const system = await one(sessions.to, "select system_identifier from pg_catalog.pg_control_system()");
@@ -119,7 +146,7 @@ export async function dropCopySlots(sessions: { readonly from: Client; readonly 
     sessions.from,
     `select regexp_replace(slot_name, '_sync(_[0-9]+)_.*', E'\\\\1') as origin, pg_drop_replication_slot(slot_name)
        from pg_catalog.pg_replication_slots where database = $1 and not active and slot_name ~ $2`,
-    [name, `^pg_[0-9]+_sync_[0-9]+_${system}$`],
+    [name, copySlots(system ?? "")],
   );
   await sessions.to.query(
     "select pg_replication_origin_drop(roname) from pg_catalog.pg_replication_origin where roname = any($1)",
@@ -159,8 +186,17 @@ export async function makeSlot(client: Client, database: Moving): Promise<void> 
 }
 
 /** Those by which single tables are copied end with the subscription. */
-export async function dropSlot(client: Client, database: Moving): Promise<void> {
-  const name = slotOf(database);
+export function dropSlot(client: Client, database: Moving): Promise<void> {
+  return dropNamed(client, slotOf(database));
+}
+
+/** Slots of first copies, of a new side that may be gone. @param system its identifier. */
+export async function dropCopySlotsOf(client: Client, system: string, { name }: Moving): Promise<void> {
+  const sql = "select slot_name from pg_catalog.pg_replication_slots where database = $1 and slot_name ~ $2";
+  for (const row of await rowsOf(client, sql, [name, copySlots(system)])) await dropNamed(client, row.slot_name ?? "");
+}
+
+async function dropNamed(client: Client, name: string): Promise<void> {
   const untilMs = performance.now() + SLOT_FREE_MS;
   for (;;) {
     const sql = "select coalesce(active_pid, 0)::text from pg_catalog.pg_replication_slots where slot_name = $1";

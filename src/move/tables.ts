@@ -1,5 +1,6 @@
 /** Which databases and tables move, and how their changes are published. */
 
+import { randomInt } from "node:crypto";
 import type { Client } from "pg";
 import type { Side } from "./api.js";
 import type { Moving } from "./notes.js";
@@ -27,30 +28,32 @@ export const OWN_TABLES = `
 /** An unlogged table is never replicated, and is empty after a crash anyway. */
 const PUBLISHED = `select name from (${OWN_TABLES}) as t where relkind = 'r' and relpersistence = 'p' order by name`;
 
-/** Without a key an update or a delete has no row to name, and fails once its table is published. */
+/** Without a key an update or a delete has no row to name, and fails once its table is published. A chosen index may be gone. */
 export const WITHOUT_KEY = `
   select name, relreplident::text as before, oid
     from (${OWN_TABLES}) as t
-   where relkind = 'r' and relpersistence = 'p' and relreplident in ('d', 'n') and (relreplident = 'n' or not exists (
-     select from pg_catalog.pg_index where indrelid = t.oid and indisprimary and indisvalid and indimmediate))`;
+   where relkind = 'r' and relpersistence = 'p' and relreplident <> 'f' and not exists (
+     select from pg_catalog.pg_index where indrelid = t.oid and indisvalid and indimmediate
+        and (relreplident = 'd' and indisprimary or relreplident = 'i' and indisreplident))`;
 
 /**
  * All databases but the templates, and `postgres` only if it has tables of a user. A provider of managed Postgres keeps
  * databases of its own, which no role of a customer may enter.
+ * @param but names that are left out.
  */
-export async function movingDatabases(side: Side): Promise<readonly Moving[]> {
+export async function movingDatabases(side: Side, but: readonly string[] = []): Promise<readonly Moving[]> {
   const found = await within(side, "template1", (client) =>
     rowsOf(
       client,
       `select datname as name, oid::text as oid from pg_catalog.pg_database
-        where datallowconn and not datistemplate and datname <> $1
+        where datallowconn and not datistemplate and datname <> all($1)
           and pg_catalog.has_database_privilege(oid, 'connect') order by datname`,
-      [NOTES],
+      [[NOTES, ...but]],
     ),
   );
   const moving: Moving[] = [];
   for (const { name, oid } of found) {
-    const one = { name: name ?? "", oid: oid ?? "" };
+    const one = { name: name ?? "", id: oid ?? "" };
     if (one.name !== "postgres" || (await within(side, one.name, publishedTables)).length > 0) moving.push(one);
   }
   return moving;
@@ -162,9 +165,11 @@ export async function unpublish(notes: Client, client: Client, database: Moving)
   await client.query("drop schema if exists quorate_move cascade");
 }
 
+/** Drawn, and not counted: a side that was restored, or has failed over, would count to marks that the other one has already. */
 export async function mark(client: Client): Promise<string> {
-  const sql = `insert into ${MARKS} select coalesce(max(n), 0) + 1 from ${MARKS} returning n::text`;
-  return (await one(client, sql)) ?? "";
+  const n = `${randomInt(2 ** 48 - 1)}`;
+  await client.query(`insert into ${MARKS} values ($1)`, [n]);
+  return n;
 }
 
 export async function hasMark(client: Client, n: string): Promise<boolean> {

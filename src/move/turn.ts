@@ -13,24 +13,25 @@ import { claim, dropUnusedSlots } from "./claim.js";
 import { closeSessions } from "./close_sessions.js";
 import { mustBeAll, mustBeComplete, mustHaveEnded } from "./complete.js";
 import { copyingOf } from "./definitions.js";
-import type { Knows } from "./door_rules.js";
+import { type Knows, turnToEnter } from "./door_rules.js";
+import { shutFor, step } from "./door_steps.js";
 import { traceOfChanges } from "./fingerprints.js";
 import { holdClients, letClients } from "./hold_clients.js";
-import { howToFinish, leaderNow, NO_LEADER, noteLeader, whyRowsMayMiss } from "./leaders.js";
+import { howToFinish, NO_LEADER, whyRowsMayMiss } from "./leaders.js";
 import { type Pair, passMarks, untilClose } from "./marks.js";
-import { carryDoorSettings, inTransaction, type Moving, type Note, noteIn, readNote, step } from "./notes.js";
+import { carryDoorSettings, durably, type Moving, type Note, noteDatabase, noteIn, readNote, seal } from "./notes.js";
+import { mustBeSame } from "./old_side.js";
 import { MoveRefused } from "./refused.js";
 import { bringRoles, bringSettings } from "./roles.js";
-import { enter, letsUsIn, messageOf, NOTES, one, within } from "./side.js";
-import { dropSlot, follows, makeSlot, sourceOf, subscribe, unsubscribe } from "./subscription.js";
+import { enter, messageOf, NOTES, one, within } from "./side.js";
+import { dropSlot, makeSlot } from "./subscription.js";
 import { publish } from "./tables.js";
+import { wayBack } from "./way_back.js";
 
 interface Work extends TurnAsked {
   readonly pairs: readonly Pair[];
   readonly notes: { readonly from: Client; readonly to: Client };
   readonly knows: Knows;
-  /** How often the other side knows that the sides have changed. */
-  readonly toTurn: number;
   readonly sessions: readonly Client[];
   /** Process ids of the sessions on the side that serves. */
   readonly own: readonly string[];
@@ -44,36 +45,46 @@ const REACH_EVERY_MS = 500;
 
 export async function turn(asked: TurnAsked): Promise<Turned> {
   const [from, to] = [await needNote(asked.from), await needNote(asked.to)];
-  if (from.door.state === "follows") {
-    // A copy that has never served has left nothing.
-    if (from.leader !== null || from.door.turn === 0)
-      throw new MoveRefused(`${asked.to.name} serves already`, "see quorate move status");
-    asked.say(`an earlier command has decided that ${asked.to.name} serves: this one finishes its work`);
-    if (to.door.state === "follows") await open(asked.to, to);
-    // The wish of the one that died would have the clients of a single Postgres wait on.
-    const letGo = within(asked.from, NOTES, (client) => letClients(client, null));
-    await inTime(letGo, CLEANED_WITHIN_MS, "").catch(() => undefined);
-    return { pausedMs: null, noWayBack: await wayBack(asked, from) };
-  }
+  await mustBeSame(asked.to, to, asked.from);
+  await mustBeSame(asked.from, from, asked.to);
+  if (from.door.state === "follows") return finishTurn(asked, from, to);
+  // A side that was restored from a backup knows nothing of a later switch.
+  if (to.door.state !== "follows" || to.door.turn !== from.door.turn)
+    throw new MoveRefused(
+      `the notes of both sides do not fit together: ${ANOTHER}, or a side was restored from a backup`,
+      "see quorate move status, and let applications write on one side alone",
+    );
   if (from.door.state === "shut") await takeBackOf(asked.from, from);
   await mustBeWhole(asked.to, to);
-  const work = await prepare(asked, from, to.door.turn);
+  const work = await prepare(asked, from);
   try {
     const pausedMs = await change(work);
-    return { pausedMs, noWayBack: await wayBack(asked, from) };
+    return { pausedMs, noWayBack: await wayBack(asked, from.databases, from.door.turn + 1) };
   } finally {
     for (const client of work.sessions) hangUp(client);
   }
+}
+
+/** @param from has left, or has never served. */
+async function finishTurn(asked: TurnAsked, from: Note, to: Note): Promise<Turned> {
+  if (to.door.state === "follows" && to.door.turn > from.door.turn)
+    throw new MoveRefused(`no side serves, and ${asked.to.name} has left`, howToFinish(asked.to, to.door));
+  if (from.leader !== null || from.door.turn === 0)
+    throw new MoveRefused(`${asked.to.name} serves already`, "see quorate move status");
+  asked.say(`an earlier command has decided that ${asked.to.name} serves: this one finishes its work`);
+  await within(asked.from, NOTES, seal);
+  // It fits no more if that side has opened already.
+  await within(asked.to, NOTES, (client) => step(client, "enter", { turn: turnToEnter(from.door), attempt: "" }));
+  // The wish of the one that died would have the clients of a single Postgres wait on.
+  const letGo = within(asked.from, NOTES, (client) => letClients(client, null));
+  await inTime(letGo, CLEANED_WITHIN_MS, "").catch(() => undefined);
+  return { pausedMs: null, noWayBack: await wayBack(asked, from.databases, from.door.turn) };
 }
 
 async function needNote(side: Side): Promise<Note> {
   const note = await readNote(side);
   if (note !== null) return note;
   throw new MoveRefused(`no move concerns ${side.name}`, "begin one with quorate move start");
-}
-
-async function open(side: Side, { door }: Note): Promise<void> {
-  await within(side, NOTES, (client) => step(client, "enter", { turn: door.turn, attempt: "finish" }));
 }
 
 /** Of a program that has died. */
@@ -93,7 +104,7 @@ async function mustBeWhole(side: Side, { leader, door }: Note): Promise<void> {
 }
 
 /** Everything that is slow, while applications write. */
-async function prepare(asked: TurnAsked, { door, databases }: Note, toTurn: number): Promise<Work> {
+async function prepare(asked: TurnAsked, { door, databases }: Note): Promise<Work> {
   const { from, to, say } = asked;
   const sessions: Client[] = [];
   const own: string[] = [];
@@ -115,9 +126,11 @@ async function prepare(asked: TurnAsked, { door, databases }: Note, toTurn: numb
     }
     const notes = { from: await open(from, NOTES), to: await open(to, NOTES) };
     for (const pair of pairs) await claim(pair.to);
-    const [left, right] = [(await noteIn(notes.from))?.door, (await noteIn(notes.to))?.door];
-    if (left?.state !== "open" || left.turn !== door.turn || right?.state !== "follows" || right.turn !== toTurn)
+    const [left, right] = [(await noteIn(notes.from))?.door, await noteIn(notes.to)];
+    if (left?.state !== "open" || left.turn !== door.turn || right?.door.state !== "follows")
       throw new MoveRefused(ANOTHER, "see quorate move status");
+    // From here on a failover there, or a start that copies again, ends these sessions.
+    await mustBeWhole(to, right);
     for (const pair of pairs) await mustBeComplete(notes, pair, asked);
     await untilClose(pairs, asked);
     // A shape that was still on its way may have cost a table.
@@ -133,6 +146,7 @@ async function prepare(asked: TurnAsked, { door, databases }: Note, toTurn: numb
       await carrySequences(source, target);
       await carryLargeObjects(source, target);
     }
+    for (const database of databases) await noteDatabase(notes.from, database);
     if (to.name === "the new side") await prepareNewSide(asked, notes, pairs);
     await untilClose(pairs, asked);
     const attempt = randomUUID();
@@ -142,10 +156,10 @@ async function prepare(asked: TurnAsked, { door, databases }: Note, toTurn: numb
       deadlineMs + OPENS_WITHIN_MS,
       `${from.name} does not say whether clients wait`,
     );
-    return { ...asked, pairs, notes, sessions, own, toTurn, knows: { turn: door.turn, attempt } };
+    return { ...asked, pairs, notes, sessions, own, knows: { turn: door.turn, attempt } };
   } catch (error) {
     for (const client of sessions) hangUp(client);
-    await dropSlots(to, toTurn, databases);
+    await dropSlots(to, door.turn, databases);
     throw error;
   }
 }
@@ -169,18 +183,12 @@ async function dropSlots(side: Side, turn: number, databases: readonly Moving[])
 
 /** @returns for how long no side took writes. */
 async function change(work: Work): Promise<number> {
-  const { from, to, notes, knows, toTurn, deadlineMs, say } = work;
-  // It waits inside Postgres, and works also if this program dies, or the network to it breaks.
+  const { from, to, notes, knows, deadlineMs, say } = work;
   const guard = await enter(from, NOTES);
-  const guarding = guard.query("call quorate_move.take_back($1, $2, $3)", [
-    knows.turn,
-    knows.attempt,
-    deadlineMs / 1000,
-  ]);
-  guarding.catch(() => undefined);
   const shutMs = performance.now();
   try {
-    if (!(await step(notes.from, "shut", knows))) throw new MoveRefused(ANOTHER, "see quorate move status");
+    if (!(await inTime(shutFor(guard, notes.from, knows, deadlineMs), deadlineMs, `${from.name} does not answer`)))
+      throw new MoveRefused(ANOTHER, "see quorate move status");
     say(`${from.name} takes no more writes`);
     await inTime(bringLast(work, shutMs + deadlineMs), deadlineMs, `${to.name} does not answer`);
     if (!(await inTime(step(notes.from, "leave", knows), deadlineMs, `${from.name} does not answer`)))
@@ -193,11 +201,7 @@ async function change(work: Work): Promise<number> {
   } finally {
     hangUp(guard);
   }
-  await inTime(
-    step(notes.to, "enter", { ...knows, turn: toTurn }),
-    OPENS_WITHIN_MS,
-    `${to.name} has everything, and does not open yet`,
-  );
+  await inTime(step(notes.to, "enter", knows), OPENS_WITHIN_MS, `${to.name} has everything, and does not open yet`);
   const pausedMs = performance.now() - shutMs;
   // Poolers before a single Postgres listen to the side that has left. If it does not answer, the wish ends by itself.
   await inTime(letClients(notes.from, knows.attempt), CLEANED_WITHIN_MS, "").catch(() => undefined);
@@ -250,7 +254,7 @@ async function bringLast(work: Work, untilMs: number): Promise<void> {
     }),
   );
   // The workers that apply rows wait for no quorum. This commit does, for itself and for all before it.
-  await inTransaction(notes.to, () => notes.to.query(SERVES_SINCE));
+  await durably(notes.to, SERVES_SINCE);
 }
 
 /** A Postgres that was restarted while its door was shut has lost the call that opens it. */
@@ -269,7 +273,7 @@ async function untilReached<T>(work: () => Promise<T>, late: () => void): Promis
 
 /** @throws the error, with what has become of the move. It returns if the other side has to open all the same. */
 async function takeBackUnlessDecided(
-  { from, to, toTurn, notes, pairs, sessions, knows, say }: Work,
+  { from, to, notes, pairs, sessions, knows, say }: Work,
   error: unknown,
 ): Promise<void> {
   const takeBack = () =>
@@ -277,7 +281,9 @@ async function takeBackUnlessDecided(
       await step(client, "takeBack", knows);
       await letClients(client, knows.attempt);
       await inTime(letClients(notes.to, knows.attempt), CLEANED_WITHIN_MS, "").catch(() => undefined);
-      return (await noteIn(client))?.door;
+      const door = (await noteIn(client))?.door;
+      if (door?.state === "follows") await seal(client);
+      return door;
     });
   const door = await untilReached(takeBack, () =>
     say(`${from.name} does not answer: opens it again as soon as it does`),
@@ -291,53 +297,10 @@ async function takeBackUnlessDecided(
   for (const client of sessions) hangUp(client);
   await dropSlots(
     to,
-    toTurn,
+    knows.turn,
     pairs.map(({ database }) => database),
   );
   const [reason, next] =
     error instanceof MoveRefused ? [error.reason, error.next] : [messageOf(error), "repeat the command"];
   throw new MoveRefused(`${reason}. It was taken back: ${from.name} serves as before, and nothing is lost`, next);
-}
-
-/** Clients write on the other side by now, whatever stops the way back. @returns why there is none; null: there is one. */
-async function wayBack(asked: TurnAsked, { databases, door }: Note): Promise<string | null> {
-  try {
-    return await follow(asked, databases);
-  } catch (error) {
-    return `${messageOf(error)}; next, once ${asked.from.name} answers: ${howToFinish(asked.from, { ...door, turn: door.turn + 1 })}`;
-  }
-}
-
-/** The side that has left gets all changes from now on, so that one can return. @returns why it does not; null: it does. */
-async function follow({ from, to }: TurnAsked, databases: readonly Moving[]): Promise<string | null> {
-  for (const database of databases) {
-    // Before the other way begins: else changes would go round.
-    await within(to, database.name, (client) => unsubscribe(client, database));
-    await within(from, NOTES, (client) => dropSlot(client, database));
-  }
-  const failed = !(await letsUsIn(from))
-    ? `${from.name} gives no superuser, and so it cannot follow`
-    : await subscribeAll(from, to, databases).then(
-        () => null,
-        (error: unknown) => messageOf(error),
-      );
-  if (failed !== null)
-    for (const database of databases) await within(to, database.name, (client) => dropSlot(client, database));
-  await noteLeader(to, null);
-  await noteLeader(from, failed === null ? await leaderNow(from) : NO_LEADER);
-  return failed;
-}
-
-async function subscribeAll(from: Side, to: Side, databases: readonly Moving[]): Promise<void> {
-  const [source, after] = await within(to, NOTES, async (client) => [
-    await sourceOf(to, client),
-    await one(client, "select since::text from quorate_move.served"),
-  ]);
-  for (const database of databases)
-    await within(from, database.name, async (client) => {
-      // One that runs is of an earlier command for the same turn. A new one would bring its last rows twice.
-      if (await follows(client, database, source)) return;
-      await unsubscribe(client, database);
-      await subscribe(client, database, { side: from, source, after });
-    });
 }

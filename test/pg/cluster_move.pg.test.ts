@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { SMALL } from "../../src/demo/plan.js";
-import { commandsOfPage, HAS_DUMP, Moving } from "./cluster/moving.js";
+import { commandsOfPage, HAS_DUMP, Moving, saysInStatus } from "./cluster/moving.js";
 import { sharedCluster } from "./cluster/scenarios.js";
 
 describe.skipIf(!HAS_DUMP)("quorate move", () => {
@@ -16,6 +16,7 @@ describe.skipIf(!HAS_DUMP)("quorate move", () => {
       await moving.application.goesOn();
       const [name = ""] = words;
       if (name !== "check") expect((await moving.writesGoTo()) === moving.old.port).toBe(name !== "switch");
+      if (name === "status") await saysInStatus(shared(), "this cluster follows another one");
     }
     await moving.hasAll();
     await moving.done(...(last ?? []));

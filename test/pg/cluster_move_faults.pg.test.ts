@@ -1,13 +1,8 @@
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { describe, expect, test } from "vitest";
-import { connect, hangUp } from "../../src/demo/client.js";
-import { HOST, SMALL } from "../../src/demo/plan.js";
-import { quorateCommand } from "../../src/demo/sidecars.js";
-import { HEAL_MS } from "./cluster/cluster.js";
-import { HAS_DUMP, Moving } from "./cluster/moving.js";
+import { SMALL } from "../../src/demo/plan.js";
+import { switchUntil } from "./cluster/held_switch.js";
+import { HAS_DUMP, Moving, saysInStatus } from "./cluster/moving.js";
 import { sharedCluster } from "./cluster/scenarios.js";
-import { waitFor } from "./cluster/waiting.js";
 
 /** `QUORATE_TEST_ROUNDS=20` plays more of them. */
 const KILLS = Number(process.env.QUORATE_TEST_ROUNDS ?? 3);
@@ -51,82 +46,57 @@ describe.skipIf(!HAS_DUMP)("a move", () => {
     await moving.hasAll();
   });
 
-  const doorOf = ({ old }: Moving) => old.ask("select state from quorate_move.door", "quorate_move");
+  const TAKEN_BACK = /^4 .*It was taken back: the old side serves as before/s;
 
-  /** Begins a switch, and strikes when the old side takes no more writes. */
-  async function struckWhileShut(strike: (command: ChildProcess) => void): Promise<number | null> {
-    const args = [quorateCommand(), "move", "switch", "--deadline", "3s", "-c", shared().home.config];
-    const command = spawn(process.execPath, args, { stdio: ["ignore", "ignore", "pipe"] });
-    command.stderr.on("data", (chunk: Buffer) => {
-      if (chunk.includes("takes no more writes")) strike(command);
-    });
-    const [code] = (await once(command, "exit")) as [number | null];
-    return code;
-  }
-
-  /** On a busy machine the decision may come before the strike. */
-  async function oldServes(moving: Moving): Promise<void> {
-    const isDecided = async () => (await doorOf(moving)) !== "shut";
-    await waitFor("the old side to open or to leave", HEAL_MS, isDecided);
-    if ((await moving.run("status")).stdout.includes("no side serves")) {
-      await moving.done("switch");
-      await moving.done("back");
-    }
-    await moving.application.goesOn();
-  }
-
-  test("is taken back by itself if the command dies, or if the new side freezes, while no client can write", async () => {
-    const cluster = shared();
-    const moving = await Moving.following(cluster);
-    await struckWhileShut((command) => command.kill("SIGKILL"));
-    await oldServes(moving);
-    const { leader } = await cluster.healed();
-    let thaw = () => {};
-    const code = await struckWhileShut(() => {
-      thaw = cluster.freezeNode(leader);
-    });
-    expect(code).toBe(4);
-    thaw();
-    await cluster.healed();
-    await oldServes(moving);
+  async function switches(moving: Moving): Promise<void> {
     await moving.done("switch");
     await moving.application.goesOn();
     await moving.hasAll();
-  });
+  }
 
-  test("is taken back if the old side dies while no client can write, once it answers again", async () => {
+  test("is taken back by itself if the command dies while no client can write, and finished if one dies after the decision", async () => {
     const moving = await Moving.following(shared());
-    let died: Promise<void> | null = null;
-    const code = await struckWhileShut(() => {
-      died ??= moving.old.kill().then(() => moving.old.run());
-    });
-    await died;
-    // On a busy machine it may have left before.
-    if (code === 0) await moving.done("back");
-    await oldServes(moving);
-    await moving.done("switch");
+    await (await switchUntil(shared(), "shut")).kill();
     await moving.application.goesOn();
-    await moving.hasAll();
+    await (await switchUntil(shared(), "decided")).kill();
+    expect((await moving.run("status")).stdout).toContain("no side serves");
+    await switches(moving);
+    await saysInStatus(shared(), "can return to the one before. If that one is away, the log for it lasts");
   });
 
-  test("is finished by the next command if one dies after the decision, and the new side's leader with it", async () => {
+  test("is taken back if the new side's leader freezes or dies while no client can write, and finished if it dies after the decision", async () => {
     const cluster = shared();
     const moving = await Moving.following(cluster);
-    const { leader } = await cluster.healed();
-    const notes = await connect({ host: HOST, port: cluster.node(leader).pgPort, database: "quorate_move" });
-    // It can be read, and not updated.
-    await notes.query("begin; lock table quorate_move.door in share mode");
-    const args = [quorateCommand(), "move", "switch", "-c", cluster.home.config];
-    const command = spawn(process.execPath, args, { stdio: "ignore" });
-    await waitFor("the old side to have left", HEAL_MS, async () => (await doorOf(moving)) === "follows");
-    command.kill("SIGKILL");
-    await cluster.killPostmaster(leader);
-    hangUp(notes);
-    await cluster.healed();
-    expect((await moving.run("status")).stdout).toContain("no side serves");
-    await moving.done("switch");
+    const frozen = await switchUntil(cluster, "shut");
+    const thaw = cluster.freezeNode(frozen.leader);
+    expect(await frozen.ended).toMatch(TAKEN_BACK);
     await moving.application.goesOn();
-    await moving.hasAll();
+    thaw();
+    frozen.goOn();
+    await cluster.healed();
+
+    const shut = await switchUntil(cluster, "shut");
+    await cluster.killPostmaster(shut.leader);
+    expect(await shut.ended).toMatch(TAKEN_BACK);
+    await moving.application.goesOn();
+    await cluster.healed();
+
+    const decided = await switchUntil(cluster, "decided");
+    await cluster.killPostmaster(decided.leader);
+    expect(await decided.ended).toMatch(/^[14] .*repeat the command/s);
+    await cluster.healed();
+    await switches(moving);
+  });
+
+  test("is taken back if a single Postgres on the old side dies while no client can write, once it answers again", async () => {
+    const moving = await Moving.following(shared());
+    const { goOn, ended } = await switchUntil(shared(), "shut");
+    await moving.old.kill();
+    goOn();
+    await moving.old.run();
+    expect(await ended).toMatch(TAKEN_BACK);
+    await moving.application.goesOn();
+    await switches(moving);
   });
 
   test("waits for its network, is taken back if that breaks while no client can write, and is finished after it", async () => {
@@ -138,32 +108,22 @@ describe.skipIf(!HAS_DUMP)("a move", () => {
     network.cut = false;
     await moving.done("status", "--wait");
 
-    const code = await struckWhileShut(() => {
-      network.cut = true;
-    });
-    expect(code).not.toBe(0);
+    const shut = await switchUntil(cluster, "shut");
+    network.cut = true;
     // By itself: the command cannot reach it.
     await application.goesOn();
+    shut.goOn();
     network.cut = false;
-    await oldServes(moving);
+    expect(await shut.ended).toMatch(TAKEN_BACK);
 
-    const { leader } = await cluster.healed();
-    const notes = await connect({ host: HOST, port: cluster.node(leader).pgPort, database: "quorate_move" });
-    await notes.query("begin; lock table quorate_move.door in share mode");
-    const finished = moving.run("switch");
-    await waitFor("the old side to have left", HEAL_MS, async () => (await doorOf(moving)) === "follows");
+    const decided = await switchUntil(cluster, "decided");
     network.cut = true;
-    hangUp(notes);
+    decided.goOn();
     // The new side has everything, and needs no network to open.
     await application.goesOn();
-    const { code: done, stdout } = await finished;
-    expect([done, stdout]).toEqual([
-      0,
-      expect.stringMatching(/^the new side serves; .*\nthere is no way back: .*move switch/),
-    ]);
+    expect(await decided.ended).toMatch(/^0 .*the new side serves; .*\nthere is no way back: .*move switch/s);
     network.cut = false;
-    await moving.done("switch");
-    await moving.hasAll();
+    await switches(moving);
   });
 
   test(
@@ -177,10 +137,8 @@ describe.skipIf(!HAS_DUMP)("a move", () => {
         await cluster.killPostmaster(leader);
         expect((await cluster.healed()).leader).toBe(leader);
       }
-      await moving.done("switch");
-      await moving.application.goesOn();
-      await moving.hasAll();
+      await switches(moving);
     },
-    KILLS * 60_000,
+    (KILLS + 5) * 60_000,
   );
 });

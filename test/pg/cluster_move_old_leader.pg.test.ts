@@ -1,9 +1,11 @@
-import { describe, expect, onTestFinished, test } from "vitest";
+import { setTimeout as delay } from "node:timers/promises";
+import { describe, expect, onTestFinished, type TestContext, test } from "vitest";
 import { connect, hangUp } from "../../src/demo/client.js";
 import { HOST, SMALL } from "../../src/demo/plan.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
-import { Application, HAS_DUMP } from "./cluster/moving.js";
+import { switchUntil } from "./cluster/held_switch.js";
+import { Application, HAS_DUMP, missing } from "./cluster/moving.js";
 import { ownCluster, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
@@ -11,64 +13,128 @@ const SETTINGS = { ...SMALL, wal_level: "logical" };
 /** The first version that keeps a logical slot through a failover. */
 const KEEPS_SLOTS_FROM = 17;
 
+/** A sidecar looks each second whether its database lets sessions in. */
+const SIDECAR_LOOKS_MS = 2_500;
+
+/** Its first copy waits for as long as the new side has a role `gate`. */
+const SLOW = `
+  create function passes() returns boolean language plpgsql as $$ begin
+    while exists (select from pg_roles where rolname = 'gate') loop perform pg_sleep(0.05); end loop; return true; end $$;
+  create table slow (n int primary key check (passes())); insert into slow values (1)`;
+
+async function ask(cluster: TestCluster, sql: string, database = "postgres"): Promise<string> {
+  const client = await connect({ host: HOST, port: cluster.node(await cluster.untilLed()).pgPort, database });
+  // Several statements have several results.
+  const answer = await client.query<[unknown]>({ text: sql, rowMode: "array" }).finally(() => hangUp(client));
+  return String([answer].flat().at(-1)?.rows[0]?.[0]);
+}
+
+const until = (cluster: TestCluster, sql: string, database?: string) =>
+  waitFor(sql, HEAL_MS, async () => (await ask(cluster, sql, database)) === "true");
+
 describe.skipIf(!HAS_DUMP)("a move whose old side is a cluster", () => {
   const shared = sharedCluster({ settings: SETTINGS, cluster: "next" });
 
-  async function ask(cluster: TestCluster, sql: string, database = "shop"): Promise<string> {
-    const { leader } = await cluster.healed();
-    const client = await connect({ host: HOST, port: cluster.node(leader).pgPort, database });
-    const { rows } = await client.query<[unknown]>({ text: sql, rowMode: "array" }).finally(() => hangUp(client));
-    return String(rows[0]?.[0]);
-  }
-
-  test("goes on if the leader there dies, and copies again where Postgres keeps no slot", async (context) => {
-    const [old, fresh] = [await ownCluster(context, await TestCluster.create(3, { settings: SETTINGS })), shared()];
-    old.startAll();
-    await ask(old, "create database shop", "postgres");
-    await ask(old, "create table orders (n int primary key)");
-    await ask(old, "create table log_no_key (n int)");
+  async function begin(context: TestContext, database: string, more = "") {
+    const [old, fresh] = [await ownCluster(context, await TestCluster.founded({ settings: SETTINGS })), shared()];
+    if (database !== "postgres") await ask(old, `create database ${database}`);
+    await ask(old, `create table orders (n int primary key); create table log_no_key (n int); ${more}`, database);
     const portsOf = ({ plan }: TestCluster) => plan.nodes.map(({ pgPort }) => pgPort);
-    const move = (...words: readonly string[]) => quorate(["move", ...words, "-c", fresh.home.config], HEAL_MS);
-    const application = new Application(() => [...portsOf(old), ...portsOf(fresh)], "shop");
+    const run = (...words: readonly string[]) => quorate(["move", ...words, "-c", fresh.home.config], HEAL_MS);
+    const move = async (...words: readonly string[]) => {
+      const { code, stdout, stderr } = await run(...words);
+      expect([words, code === 0 ? "" : stdout + stderr]).toEqual([words, ""]);
+    };
+    const application = new Application(() => [...portsOf(fresh), ...portsOf(old)], database);
     onTestFinished(async () => {
       await application.end();
-      await move("end");
+      for (const end of ["cancel", "end"]) await run(end);
+      await ask(fresh, "drop database if exists shop with (force)");
     });
     await application.goesOn();
     const hosts = portsOf(old).map((port) => `${HOST}:${port}`);
-    expect(await move("start", `postgresql://postgres@${hosts.join(",")}/`)).toMatchObject({ code: 0 });
-    expect(await move("status", "--wait")).toMatchObject({ code: 0 });
-    const version = Number(await ask(old, "select current_setting('server_version_num')::int / 10000"));
-    const { leader } = await old.healed();
-    // Postgres needs some seconds for that, and the sidecars as long to see that it has not happened yet.
-    const copies = "select count(*) from pg_replication_slots where synced and not temporary";
-    for (const id of version < KEEPS_SLOTS_FROM ? [] : old.others(leader))
-      await waitFor(
-        `${id} to have a copy of the slot`,
-        HEAL_MS,
-        async () => (await old.askPostgres(id, copies)) === "1",
-      );
+    await move("start", `postgresql://postgres@${hosts.join(",")}/`);
+    const keepsSlots = Number(await ask(old, "show server_version_num")) >= KEEPS_SLOTS_FROM * 10_000;
+
+    /** Postgres needs some seconds for that, and the sidecars as long to see that it has not happened yet. */
+    const untilSlotIsKept = async () => {
+      const { leader } = await old.healed();
+      const copies = "select count(*) from pg_replication_slots where synced and not temporary";
+      for (const id of keepsSlots ? old.others(leader) : [])
+        await waitFor(`${id} to have the slot`, HEAL_MS, async () => (await old.askPostgres(id, copies)) === "1");
+      return leader;
+    };
+    const followsNextLeader = async () => {
+      if (!keepsSlots) expect((await run("status")).stdout).toContain("next: quorate move start --anew");
+      await move("start", ...(keepsSlots ? [] : ["--anew"]));
+      await move("status", "--wait");
+    };
+    const hasAll = async () => {
+      await application.goesOn();
+      const sql = missing(await application.end());
+      expect(await ask(fresh, sql, database)).toBe("0");
+      await until(old, `select (${sql}) = 0`, database);
+    };
+    return { old, fresh, application, run, move, untilSlotIsKept, followsNextLeader, hasAll };
+  }
+
+  test("goes on if the leader there dies during the first copy, and copies again where Postgres keeps no slot", async (context) => {
+    await ask(shared(), "create role gate");
+    const { old, fresh, application, move, untilSlotIsKept, followsNextLeader, hasAll } = await begin(
+      context,
+      "shop",
+      SLOW,
+    );
+    await until(fresh, "select count(*) = 1 from pg_subscription_rel where srsubstate <> 'r'", "shop");
+    const leader = await untilSlotIsKept();
     await old.killNode(leader);
     await application.goesOn();
     old.start(leader);
-    if (version < KEEPS_SLOTS_FROM) {
-      expect((await move("status")).stdout).toContain("next: quorate move start --anew");
-      expect(await move("start", "--anew")).toMatchObject({ code: 0 });
-    }
-    let said = "";
-    await waitFor(
-      () => `the new side to follow the next leader: ${said}`,
-      HEAL_MS,
-      async () => {
-        const { code, stdout, stderr } = await move("status", "--wait");
-        said = stdout + stderr;
-        return code === 0;
-      },
-    );
-    expect(await move("switch")).toMatchObject({ code: 0 });
+    // The rows of that table are there now, and the slot by which it would catch up is gone.
+    await ask(fresh, "drop role gate");
+    await until(fresh, "select count(*) = 1 from pg_subscription_rel where srsubstate = 'f'", "shop");
+    await followsNextLeader();
+    await move("switch");
+    await hasAll();
+    expect(await ask(fresh, "select count(*) from slow", "shop")).toBe("1");
+  });
+
+  test("is taken back if the leader there dies while no client can write, and goes on if it dies after the decision", async (context) => {
+    const { old, fresh, application, move, untilSlotIsKept, followsNextLeader, hasAll } = await begin(context, "shop");
+    await move("status", "--wait");
+    const first = await untilSlotIsKept();
+    const shut = await switchUntil(fresh, "shut");
+    await old.killNode(first);
+    shut.goOn();
+    expect(await shut.ended).toMatch(/^4 .*It was taken back/s);
     await application.goesOn();
-    const acked = await application.end();
-    const sql = `select count(*) from orders join log_no_key using (n) where n = any('{${acked.join(",")}}')`;
-    expect(Number(await ask(fresh, sql))).toBe(acked.length);
+    old.start(first);
+    await followsNextLeader();
+
+    const second = await old.leader();
+    const decided = await switchUntil(fresh, "decided");
+    await old.killNode(second);
+    decided.goOn();
+    await application.goesOn();
+    const ended = await decided.ended;
+    expect(ended).toMatch(/^0 .*the new side serves/s);
+    await old.untilLed([second]);
+    // The next leader there may have come too late for this command.
+    if (ended.includes("there is no way back")) await move("switch");
+    await hasAll();
+  });
+
+  test("keeps the database of the sidecars shut too, if the application has its tables there", async (context) => {
+    const { fresh, application, move, hasAll } = await begin(context, "postgres");
+    await move("status", "--wait");
+    const { goOn, ended } = await switchUntil(fresh, "shut");
+    await delay(SIDECAR_LOOKS_MS);
+    goOn();
+    expect(await ended).toMatch(/^0 /);
+    await application.goesOn();
+    await move("back");
+    await application.goesOn();
+    await move("switch");
+    await hasAll();
   });
 });

@@ -8,7 +8,7 @@ import { quorateCommand } from "../../src/demo/sidecars.js";
 import { Bouncer, PGBOUNCER } from "./cluster/bouncer.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
-import { HAS_DUMP } from "./cluster/moving.js";
+import { HAS_DUMP, saysInStatus } from "./cluster/moving.js";
 import { OldSide } from "./cluster/old_side.js";
 import { ownCluster, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
@@ -59,11 +59,6 @@ async function ask(port: number, sql: string, database = "shop"): Promise<unknow
   return rows[0]?.[0];
 }
 
-async function saysInStatus({ home }: TestCluster, text: string): Promise<void> {
-  const says = async () => (await quorate(["status", "-c", home.config], HEAL_MS)).stdout.includes(text);
-  await waitFor(`quorate status to say: ${text}`, HEAL_MS, says);
-}
-
 const portOf = async (cluster: TestCluster) => cluster.node((await cluster.healed()).leader).pgPort;
 
 /** Begins a switch, and kills it when the old side takes no more writes. */
@@ -88,6 +83,7 @@ async function killedOnceDecided(old: OldSide, { home }: TestCluster, newPort: n
   const ended = once(command, "exit");
   command.kill("SIGKILL");
   await ended;
+  await lock.query("select pg_terminate_backend(pid, 10000) from pg_locks where not granted");
   hangUp(lock);
 }
 

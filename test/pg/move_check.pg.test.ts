@@ -11,6 +11,8 @@ interface Sentence {
   readonly kind: "stop" | "note";
   readonly words: RegExp;
   readonly role?: "boss";
+  /** The first version of the new side that has this cause. */
+  readonly from?: number;
   /** What causes it. */
   readonly cause: Act;
   /** What happens to one who moves all the same. */
@@ -117,15 +119,91 @@ const SENTENCES: readonly Sentence[] = [
       await fails(sides.fresh);
     },
   },
+  ...(
+    [
+      ["json", "'1'::json"],
+      ["json\\[\\]", "array['1'::json]"],
+      ["public\\.paper", "'1'::paper"],
+    ] as const
+  ).map(
+    ([type, value]): Sentence => ({
+      kind: "stop",
+      words: new RegExp(`public\\.papers has no primary key, and its column what is of type ${type},`),
+      cause: asSuperuser(`create domain paper as json; create table papers as select ${value} as what`),
+      harm: async (sides) => {
+        await sides.follow();
+        await sides.run("delete from papers");
+        await fails(sides.fresh);
+      },
+    }),
+  ),
   {
     kind: "stop",
-    words: /public\.papers has no primary key, and its column what is of type json/,
-    cause: asSuperuser("create table papers as select '1'::json as what"),
+    words: /constraint large on table public\.orders is not valid/,
+    cause: asSuperuser("alter table orders add constraint large check (id > 1) not valid"),
+    harm: (sides) => sides.start().then(() => fails(sides.fresh)),
+  },
+  {
+    kind: "stop",
+    words: /this role may not make a database/,
+    role: "boss",
+    cause: asSuperuser("alter role boss nocreatedb"),
+    harm: startFails(/permission denied to create database/),
+  },
+  {
+    kind: "stop",
+    words: /1 walsenders of the old side are free/,
+    cause: ({ old }) => restartWith(old, "max_wal_senders = 1"),
+    harm: startFails(/do not arrive/),
+  },
+  {
+    kind: "stop",
+    words: /max_worker_processes of the new side is 2/,
+    cause: ({ fresh }) => restartWith(fresh, "max_worker_processes = 2"),
+    harm: startFails(/do not arrive/),
+  },
+  {
+    kind: "stop",
+    words: /max_replication_slots of the new side is 0/,
+    cause: ({ fresh }) => restartWith(fresh, "max_replication_slots = 0"),
+    // Up to Postgres 17 it is also the number of origins, which a subscription needs.
+    harm: (sides) =>
+      expect(sides.follow().then(() => sides.switch())).rejects.toThrow(/max_replication_slots|do not arrive/),
+  },
+  {
+    kind: "stop",
+    words: /max_active_replication_origins of the new side is 1/,
+    from: 18,
+    cause: ({ fresh }) => restartWith(fresh, "max_active_replication_origins = 1"),
+    harm: startFails(/do not arrive/),
+  },
+  {
+    kind: "stop",
+    words: /the new side cannot have such a database: .*locale/,
+    cause: async ({ old }) => {
+      await old.restartWithLocale("xx_XX.utf8");
+      await old.ask(
+        "create database abroad template template0 locale_provider libc encoding 'UTF8' locale 'xx_XX.utf8'",
+      );
+    },
+    harm: startFails(/refuses definitions of abroad/),
+  },
+  {
+    kind: "note",
+    words: /max_logical_replication_workers of the old side is 0/,
+    cause: ({ old }) => restartWith(old, "max_logical_replication_workers = 0"),
     harm: async (sides) => {
       await sides.follow();
-      await sides.run("delete from papers");
-      await fails(sides.fresh);
+      await sides.switch();
+      await expect(sides.back()).rejects.toThrow(/changes arrive \d+ ms late/);
     },
+  },
+  {
+    kind: "note",
+    words: /this role cannot see everything/,
+    role: "boss",
+    cause: asSuperuser("select lo_from_bytea(7000, 'x')"),
+    harm: switchFails(/permission denied for large object/),
   },
   {
     kind: "stop",
@@ -276,14 +354,19 @@ async function shop(role?: "boss"): Promise<TwoSides> {
 describe.skipIf(!HAS_DUMP)("quorate move check", () => {
   test("finds nothing in a healthy database, also while it moves", async () => {
     const sides = await shop();
-    await sides.run("create policy own on orders to guest using (true)");
+    await sides.run(
+      "create policy own on orders to guest using (true)",
+      // No default is computed for a row that arrives.
+      "create function next() returns int language plpgsql as 'begin return 2; end'; alter table orders alter id set default next()",
+    );
     expect(await sides.check()).toMatchObject({ databases: ["shop"], findings: [] });
     await sides.follow();
     expect(await sides.check()).toMatchObject({ databases: ["shop"], findings: [] });
   });
 
-  test.for(SENTENCES)("says $words, and is right", async ({ kind, words, role, cause, harm }) => {
+  test.for(SENTENCES)("says $words, and is right", async ({ kind, words, role, from = 0, cause, harm }, { skip }) => {
     const sides = await shop(role);
+    if (Number(await sides.fresh.ask("show server_version_num")) < from * 10_000) skip();
     await cause(sides);
     const said = { kind, what: expect.stringMatching(words), next: expect.stringMatching(/\w/) };
     expect((await sides.check()).findings).toContainEqual(expect.objectContaining(said));

@@ -18,7 +18,16 @@ import { requireMaterial } from "../certificates.js";
 import { requireClusterUri, uriFor } from "../client_uri.js";
 import { type CliContext, CommandFailed, type RegisterCommand } from "../context.js";
 import { EXIT } from "../exit_codes.js";
-import { checkedText, doneText, finishedText, progressText, turnedText, waitLine } from "../move_text.js";
+import {
+  checkedText,
+  doneText,
+  finishedText,
+  isClose,
+  progressText,
+  standing,
+  turnedText,
+  waitLine,
+} from "../move_text.js";
 import { letLead, successors } from "../one_leader.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../options.js";
 import { warnOfPassword } from "../password_in_arguments.js";
@@ -44,13 +53,15 @@ Exit codes: 0 done, 1 failed, 3 no sidecar answered, 4 refused: the message says
 const WAIT_EVERY_MS = 1_000;
 /** Postgres tries a copy that fails again for ever, every 5 s. */
 const LASTING_ERRORS = 6;
+/** A worker that cannot connect, or finds no room to run, counts no error. */
+const NO_WORKER_MS = 60_000;
 
 /** What main.ts hands in. */
 export interface MoveParts {
   readonly check: (asked: CheckAsked) => Promise<Checked>;
   readonly start: (asked: StartAsked) => Promise<Started>;
   readonly turn: (asked: TurnAsked) => Promise<Turned>;
-  readonly finish: (serves: Side, follows: Side) => Promise<Finished>;
+  readonly finish: (serves: Side, follows: Side | null) => Promise<Finished>;
   readonly progressOf: (from: Side, to: Side) => Promise<Progress | null>;
   readonly knownOldSide: (to: Side) => Promise<string | null>;
   /** Nodes of the new side that a move keeps from leading. */
@@ -189,22 +200,27 @@ const runStart: Action = async (asked) => {
 
 const errorsIn = (progress: Progress | null) => progress?.databases.reduce((sum, { errors }) => sum + errors, 0) ?? 0;
 
+const isOnItsWay = (progress: Progress) =>
+  progress.phase === "copying" || (progress.serves !== null && !isClose(progress));
+
 const runStatus: Action = async (asked) => {
   const { context, parts, options } = asked;
   const { from, to } = await sidesOf(asked);
   const startedMs = performance.now();
   let first: Progress | null = null;
+  let flowedMs = startedMs;
   for (;;) {
     const progress = await parts.progressOf(from, to);
     first ??= progress;
-    const fails = errorsIn(progress) - errorsIn(first) >= LASTING_ERRORS;
-    const waits = options.wait === true && progress?.phase === "copying" && progress.broken === null && !fails;
-    if (waits) {
+    const stands = progress !== null && standing(progress).length > 0;
+    if (!stands) flowedMs = performance.now();
+    const fails = errorsIn(progress) - errorsIn(first) >= LASTING_ERRORS || performance.now() - flowedMs > NO_WORKER_MS;
+    if (options.wait === true && progress?.broken === null && !fails && isOnItsWay(progress)) {
       writeLines(context.stderr, waitLine(progress, first, performance.now() - startedMs));
       await sleep(WAIT_EVERY_MS);
       continue;
     }
-    context.exitWith(progress === null || progress.broken !== null || fails ? EXIT.failed : EXIT.done);
+    context.exitWith(progress === null || progress.broken !== null || fails || stands ? EXIT.failed : EXIT.done);
     if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_status/1", move: progress });
     else writeLines(context.stdout, progressText(progress));
     return;
@@ -234,21 +250,50 @@ const runTurn =
     const say = (line: string) => writeLines(context.stderr, line);
     const [leaves, enters] = what === "switch" ? [from, to] : [to, from];
     const wishes = { deadlineMs, force: options.force === true, leaveDefinitions: options.leaveDefinitions === true };
-    const turned = await parts.turn({ from: leaves, to: enters, binDirs: binDirsOf(config), say, ...wishes });
     const cluster = { config, tls: await requireMaterial(context, config, options.node) };
-    await (what === "back" ? keepOthers(asked, cluster, to) : letOthers(asked, cluster, to));
+    const settleLeaders = () => (what === "back" ? keepOthers(asked, cluster, to) : letOthers(asked, cluster, to));
+    const binDirs = binDirsOf(config);
+    const turned = await parts.turn({ from: leaves, to: enters, binDirs, settleLeaders, say, ...wishes });
     if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_turn/1", ok: true, ...turned });
     else writeLines(context.stdout, turnedText(what, turned));
   };
 
+async function finishBoth(what: "end" | "cancel", asked: Asked, { config, from, to }: Sides): Promise<Finished> {
+  const { context, parts, options } = asked;
+  const kept = await parts.keptNodes(to);
+  const finished = await (what === "end" ? parts.finish(to, from) : parts.finish(from, to));
+  // A new side that was not let go may still follow.
+  if (what === "end" || finished.left === null)
+    await letLead(context, { config, tls: await requireMaterial(context, config, options.node) }, kept, true);
+  return finished;
+}
+
+/** The slots of the old side keep its log until its disk is full, so it must be possible to clear it without the new one. */
+async function cancel(asked: Asked): Promise<Finished> {
+  const { context, parts, options, address } = asked;
+  const silent = await newSide(context, options)
+    .then(({ to }) => parts.keptNodes(to))
+    .then(
+      () => null,
+      (error: unknown) => {
+        if (error instanceof parts.MoveRefused || error instanceof CommandFailed) return error;
+        throw error;
+      },
+    );
+  if (silent === null) return finishBoth("cancel", asked, await sidesOf(asked));
+  writeLines(context.stderr, `the new side does not answer (${silent.message})`);
+  if (address !== undefined) return parts.finish(oldSide(address), null);
+  throw new CommandFailed(
+    EXIT.nobodyAnswered,
+    "only the new side knows the old one; next, to clear the old side alone: quorate move cancel ADDRESS, with its address",
+  );
+}
+
 const runFinish =
   (what: "end" | "cancel"): Action =>
   async (asked) => {
-    const { context, parts, options } = asked;
-    const { config, from, to } = await sidesOf(asked);
-    const kept = await parts.keptNodes(to);
-    const finished = await (what === "end" ? parts.finish(to, from) : parts.finish(from, to));
-    await letLead(context, { config, tls: await requireMaterial(context, config, options.node) }, kept, true);
+    const { context, options } = asked;
+    const finished = await (what === "end" ? finishBoth(what, asked, await sidesOf(asked)) : cancel(asked));
     if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_end/1", ok: true, ...finished });
     else writeLines(context.stdout, finishedText(what, finished));
   };

@@ -26,6 +26,11 @@ export function commandsOfPage(): readonly (readonly string[])[] {
   return [...lines].map(([, words = ""]) => words.trim().split(/\s+/));
 }
 
+export async function saysInStatus({ home }: TestCluster, text: string): Promise<void> {
+  const says = async () => (await quorate(["status", "-c", home.config], HEAL_MS)).stdout.includes(text);
+  await waitFor(`quorate status to say: ${text}`, HEAL_MS, says);
+}
+
 /** An application that writes to whichever side takes it, and notes what was acknowledged. */
 export class Application {
   readonly acked: number[] = [];
@@ -75,13 +80,14 @@ async function orders(side: OldSide): Promise<void> {
   await side.ask("create database shop");
   await side.ask("create table orders (id serial primary key, n int unique)", "shop");
   await side.ask("create table log_no_key (n int)", "shop");
+  await side.ask("create role shop login; grant all on orders, orders_id_seq, log_no_key to shop", "shop");
   await side.ask("create table kinds as select 1 as kind", "shop");
   await side.ask("create materialized view totals as select count(*) from orders", "shop");
   await side.ask("insert into orders (n) select -i from generate_series(1, 5000) as i", "shop");
 }
 
 /** Acknowledged, and not there once with both of its rows. */
-const missing = (acked: readonly number[]) => `
+export const missing = (acked: readonly number[]) => `
   select count(*) from unnest(array[${acked.join(",")}]::int[]) as a(n)
     left join (select n, count(*) as rows from orders group by n) as o using (n)
     left join (select n, count(*) as rows from log_no_key group by n) as l using (n)
@@ -99,7 +105,7 @@ export class Moving {
   static async begin(cluster: TestCluster): Promise<Moving> {
     const old = await OldSide.start(cluster.home.dir);
     await orders(old);
-    const application = new Application(() => [old.port, ...cluster.plan.nodes.map(({ pgPort }) => pgPort)], "shop");
+    const application = new Application(() => [...cluster.plan.nodes.map(({ pgPort }) => pgPort), old.port], "shop");
     const network = await Cable.lay(["new", "old"], old.port);
     const moving = new Moving(cluster, old, application, network);
     onTestFinished(async () => {
@@ -107,8 +113,7 @@ export class Moving {
       await application.end();
       // The one that fits.
       for (const end of ["cancel", "end"]) await quorate(["move", end, "-c", cluster.home.config], HEAL_MS);
-      const { leader } = await cluster.healed();
-      await cluster.askPostgres(leader, "drop database if exists shop with (force)");
+      await cluster.askPostgres(await cluster.untilLed(), "drop database if exists shop with (force)");
       await network.close();
     });
     await application.goesOn();
@@ -138,7 +143,7 @@ export class Moving {
   }
 
   async askNew(sql: string): Promise<string> {
-    const { leader } = await this.cluster.healed();
+    const leader = await this.cluster.untilLed();
     const client = await connect({ host: HOST, port: this.cluster.node(leader).pgPort, database: "shop" });
     // Several statements have several results.
     const answer = await client.query<[unknown]>({ text: sql, rowMode: "array" }).finally(() => hangUp(client));
@@ -149,7 +154,7 @@ export class Moving {
   async writesGoTo(): Promise<number> {
     const ports = [...this.cluster.plan.nodes.map(({ pgPort }) => pgPort), this.old.port];
     const hosts = ports.map((port) => `${HOST}:${port}`).join(",");
-    const address = `postgresql://postgres@${hosts}/shop?target_session_attrs=read-write`;
+    const address = `postgresql://shop@${hosts}/shop?target_session_attrs=read-write`;
     const psql = join((await clusterBinaries()).binDir, "psql");
     const { stdout } = await promisify(execFile)(psql, ["-XAtc", "select inet_server_port()", address]);
     return Number(stdout);

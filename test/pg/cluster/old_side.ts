@@ -1,6 +1,6 @@
 /** The Postgres that a move leaves: one that was not made for Quorate. */
 import { execFile } from "node:child_process";
-import { mkdtemp, readFile, writeFile } from "node:fs/promises";
+import { cp, mkdtemp, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
@@ -25,6 +25,8 @@ const CONF = [
   `listen_addresses = '${HOST}'`,
 ];
 
+const HBA = `host all all ${HOST}/32 trust\nhost replication all ${HOST}/32 trust\n`;
+
 interface Wishes {
   readonly of?: Binaries;
   /** Lines for postgresql.conf. */
@@ -48,10 +50,7 @@ export class OldSide {
     await initdb({ binaries, user: testUser, dataDir, superuser: "postgres", sync: false });
     const more = [`port = ${port}`, `unix_socket_directories = '${home}'`, ""];
     await writeFile(join(dataDir, "postgresql.conf"), [...CONF, ...conf, ...more].join("\n"));
-    await writeFile(
-      join(dataDir, "pg_hba.conf"),
-      `host all all ${HOST}/32 trust\nhost replication all ${HOST}/32 trust\n`,
-    );
+    await writeFile(join(dataDir, "pg_hba.conf"), HBA);
     const side = new OldSide(port, dataDir, binaries);
     onTestFinished(async ({ task }) => {
       await side.kill();
@@ -67,12 +66,27 @@ export class OldSide {
     return `postgresql://postgres@${HOST}:${this.port}/`;
   }
 
-  async run(): Promise<void> {
+  async run(env = process.env): Promise<void> {
     const log = join(this.dataDir, "log");
     await run(join(this.binaries.binDir, "pg_ctl"), ["start", "-w", "-s", "-D", this.dataDir, "-l", log], {
       ...spawnIdentity(testUser),
       cwd: this.dataDir,
+      env,
     });
+  }
+
+  /** Afterwards it has a locale that no other Postgres of this host has. */
+  async restartWithLocale(name: string): Promise<void> {
+    const folder = join(this.dataDir, "..", "locales");
+    await cp("/usr/lib/locale/C.utf8", join(folder, name), { recursive: true });
+    await this.kill();
+    await this.run({ ...process.env, LOCPATH: `${folder}:/usr/lib/locale` });
+  }
+
+  /** @param rejects false: it lets that role in again. */
+  async reject(role: string, rejects: boolean): Promise<void> {
+    await writeFile(join(this.dataDir, "pg_hba.conf"), rejects ? `host all ${role} ${HOST}/32 reject\n${HBA}` : HBA);
+    await this.ask("select pg_reload_conf()");
   }
 
   /** As after a crash of its machine. */

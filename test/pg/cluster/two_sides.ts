@@ -1,7 +1,8 @@
 /** A move between two single Postgres: what happens to definitions and rows needs no cluster. */
-import { execFileSync } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import { chmod } from "node:fs/promises";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import type { Side, StartAsked, TurnAsked } from "../../../src/move/api.js";
 import { moveParts } from "../../../src/move/parts.js";
 import { tempDir } from "../../temp_dir.js";
@@ -79,7 +80,7 @@ export class TwoSides {
   switch(more: Partial<TurnAsked> = {}) {
     const { from, to, say } = this;
     const usual = { deadlineMs: HEAL_MS, force: false, leaveDefinitions: false, binDirs: [this.binDir] };
-    return moveParts.turn({ from, to, say, ...usual, ...more });
+    return moveParts.turn({ from, to, say, settleLeaders: async () => undefined, ...usual, ...more });
   }
 
   back(more: Partial<TurnAsked> = {}) {
@@ -94,6 +95,12 @@ export class TwoSides {
   definitionsOf(side: OldSide, database = "shop"): string {
     const script = execFileSync(join(this.binDir, "pg_dump"), ["--schema-only", side.uri + database]).toString();
     return script.replaceAll(/^\\(un)?restrict .*$/gm, "");
+  }
+
+  /** Roles, databases, definitions and rows. */
+  async everythingOf(side: OldSide): Promise<string> {
+    const { stdout } = await promisify(execFile)(join(this.binDir, "pg_dumpall"), ["--dbname", side.uri]);
+    return stdout.replaceAll(/^\\(un)?restrict .*$/gm, "");
   }
 
   /** Those of the old side, as the new version writes them after a plain dump and restore. */
