@@ -4,22 +4,30 @@ import { giveOrder, ORDERS } from "../transport/order_client.js";
 import { type CliContext, CommandFailed } from "./context.js";
 import { EXIT } from "./exit_codes.js";
 import { askLeader, type Cluster, findLeader, PERSON, whyNotDone } from "./rules_order.js";
+import type { StatusJson } from "./schemas.js";
 import { causeOf } from "./who_asks.js";
 
 const WAIT_MS = 10_000;
 
+/** A node that was removed or given up may still stand in the configuration, and in the notes of a move. */
+function membersAmong(nodes: readonly string[], { ruleset }: StatusJson): readonly string[] {
+  return nodes.filter((id) => ruleset?.cohort.includes(id));
+}
+
 /** The nodes that could take over from today's leader. */
 export async function successors(cluster: Cluster): Promise<readonly string[]> {
   const { leader, status } = await findLeader(cluster);
-  return status.nodes.filter(({ id, eligible }) => id !== leader.id && eligible).map(({ id }) => id);
+  const others = status.nodes.filter(({ id, eligible }) => id !== leader.id && eligible).map(({ id }) => id);
+  return membersAmong(others, status);
 }
 
 export async function letLead(
   context: CliContext,
   cluster: Cluster,
-  nodes: readonly string[],
+  named: readonly string[],
   eligible: boolean,
 ): Promise<void> {
+  const nodes = named.length === 0 ? [] : membersAmong(named, (await findLeader(cluster)).status);
   if (nodes.length === 0) return;
   const members = nodes.map((id) => ({ id, eligible, labels: null, priority: null }));
   const cause = causeOf(context, eligible ? "a move of databases is over" : "a move of databases begins");

@@ -90,9 +90,7 @@ describe.skipIf(!HAS_DUMP)("a move whose old side is a cluster", () => {
     await old.killNode(leader);
     await application.goesOn();
     old.start(leader);
-    // The rows of that table are there now, and the slot by which it would catch up is gone.
     await ask(fresh, "drop role gate");
-    await until(fresh, "select count(*) = 1 from pg_subscription_rel where srsubstate = 'f'", "shop");
     await followsNextLeader();
     await move("switch");
     await hasAll();

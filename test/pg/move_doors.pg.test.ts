@@ -21,6 +21,11 @@ import { waitFor } from "./cluster/waiting.js";
 
 const ORDERS = "create table orders (n int primary key); grant all on orders to guest; insert into orders values (1)";
 
+/** Row 7 waits on a side for as long as that has a role `gate7`. */
+const PASSES = `create function passes(n int) returns boolean language plpgsql as $$ begin
+  while exists (select from pg_roles where rolname = 'gate' || n) loop perform pg_sleep(0.05); end loop; return true; end $$`;
+const AT_A_GATE = "select exists (select from pg_stat_activity where wait_event = 'PgSleep')";
+
 async function shop(role?: "postgres" | "boss"): Promise<TwoSides> {
   const sides = await TwoSides.begin(role);
   await sides.run(ORDERS);
@@ -225,6 +230,26 @@ describe.skipIf(!HAS_DUMP)("rows move there and back", () => {
     expect(await rowsOn(sides.old)).toBe("1 2");
   });
 
+  test("also if a failover of the old side takes the slot by which a first copy catches up", async () => {
+    const sides = await TwoSides.begin();
+    const { old, fresh } = sides;
+    await fresh.ask("create role gate1; create role gate2");
+    await sides.run(PASSES, "create table orders (n int primary key check (passes(n))); insert into orders values (1)");
+    await sides.start();
+    await until(fresh, AT_A_GATE);
+    await sides.run("insert into orders values (2)");
+    await fresh.ask("drop role gate1");
+    await until(fresh, "select exists (select from pg_subscription_rel where srsubstate = 'f')", "shop");
+    await fresh.kill();
+    await until(old, "select not bool_or(active) from pg_replication_slots");
+    await old.ask("select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name ~ '_sync_'");
+    await fresh.run();
+    await fresh.ask("drop role gate2");
+    await sides.follow();
+    await sides.switch();
+    expect(await rowsOn(fresh)).toBe("1 2");
+  });
+
   test("after a new copy, if the new side was away for longer than the old one keeps its log", async () => {
     const sides = await shop();
     const { old, fresh } = sides;
@@ -264,17 +289,13 @@ describe.skipIf(!HAS_DUMP)("a move that is cancelled", () => {
     await sides.run(TABLES, "alter database shop connection limit 40");
     await old.ask("create role quorate_move; alter role boss nocreaterole");
     if (when.startsWith("during")) {
-      await fresh.ask("create role gate");
-      await sides.run(
-        `create function passes() returns boolean language plpgsql as $$ begin
-           while exists (select from pg_roles where rolname = 'gate') loop perform pg_sleep(0.05); end loop; return true; end $$`,
-        "create table large (n int primary key check (passes())); insert into large values (1)",
-      );
+      await fresh.ask("create role gate1");
+      await sides.run(PASSES, "create table large (n int primary key check (passes(n))); insert into large values (1)");
     }
     const before = [await sides.everythingOf(old), await old.ask(REST)];
     if (when.startsWith("during")) {
       await sides.start();
-      await until(fresh, "select exists (select from pg_stat_activity where wait_event = 'PgSleep')");
+      await until(fresh, AT_A_GATE);
       await fresh.kill();
     } else await sides.follow();
     await sides.run("update gone set n = 1");
@@ -296,15 +317,14 @@ describe.skipIf(!HAS_DUMP)("a move that is cancelled", () => {
 describe.skipIf(!HAS_DUMP)("the progress of a move", () => {
   test("counts the tables of the user, and the rows of a copy whatever room they take", async () => {
     const sides = await TwoSides.begin();
-    await sides.fresh.ask("create role gate");
+    await sides.fresh.ask("create role gate500");
     await sides.run(
-      `create function passes(n int) returns boolean language plpgsql as $$ begin
-         while n = 500 and exists (select from pg_roles where rolname = 'gate') loop perform pg_sleep(0.05); end loop; return true; end $$`,
+      PASSES,
       "create table large (n int primary key check (passes(n)), pad text)",
       "insert into large select n, repeat('x', 50000) from generate_series(1, 1000) as n; analyze large",
     );
     await sides.start();
-    await until(sides.fresh, "select exists (select from pg_stat_activity where wait_event = 'PgSleep')");
+    await until(sides.fresh, AT_A_GATE);
     const [{ tables, copied, bytes, bytes_copied } = { tables: 0, copied: 0, bytes: 0, bytes_copied: 0 }] =
       (await sides.progress())?.databases ?? [];
     expect([copied, tables, Math.round((10 * bytes_copied) / bytes)]).toEqual([0, 1, 5]);

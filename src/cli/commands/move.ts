@@ -251,7 +251,12 @@ const runTurn =
     const [leaves, enters] = what === "switch" ? [from, to] : [to, from];
     const wishes = { deadlineMs, force: options.force === true, leaveDefinitions: options.leaveDefinitions === true };
     const cluster = { config, tls: await requireMaterial(context, config, options.node) };
-    const settleLeaders = () => (what === "back" ? keepOthers(asked, cluster, to) : letOthers(asked, cluster, to));
+    const settleLeaders = () =>
+      (what === "back" ? keepOthers : letOthers)(asked, cluster, to).catch((error: unknown) => {
+        context.exitWith(EXIT.failed);
+        const why = error instanceof Error ? error.message : String(error);
+        throw new Error(`the nodes of the new side could not be told which of them may lead: ${why}`);
+      });
     const binDirs = binDirsOf(config);
     const turned = await parts.turn({ from: leaves, to: enters, binDirs, settleLeaders, say, ...wishes });
     if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_turn/1", ok: true, ...turned });
