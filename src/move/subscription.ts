@@ -185,6 +185,11 @@ export async function makeSlot(client: Client, database: Moving): Promise<void> 
   ]);
 }
 
+export async function hasSlot(client: Client, database: Moving): Promise<boolean> {
+  const sql = "select 1 from pg_catalog.pg_replication_slots where slot_name = $1 and wal_status <> 'lost'";
+  return (await one(client, sql, [slotOf(database)])) !== null;
+}
+
 /** Those by which single tables are copied end with the subscription. */
 export function dropSlot(client: Client, database: Moving): Promise<void> {
   return dropNamed(client, slotOf(database));

@@ -26,7 +26,7 @@ import { bringRoles, bringSettings } from "./roles.js";
 import { enter, messageOf, NOTES, one, within } from "./side.js";
 import { dropSlot, makeSlot } from "./subscription.js";
 import { publish } from "./tables.js";
-import { wayBack } from "./way_back.js";
+import { makeLostSlots, wayBack } from "./way_back.js";
 
 interface Work extends TurnAsked {
   readonly pairs: readonly Pair[];
@@ -73,6 +73,10 @@ async function finishTurn(asked: TurnAsked, from: Note, to: Note): Promise<Turne
     throw new MoveRefused(`${asked.to.name} serves already`, "see quorate move status");
   asked.say(`an earlier command has decided that ${asked.to.name} serves: this one finishes its work`);
   await within(asked.from, NOTES, seal);
+  // Clients wait, so the side opens also without them. Then this command says that there is no way back.
+  await inTime(makeLostSlots(asked.to, from.databases), OPENS_WITHIN_MS, "no slot is made").catch((error: unknown) =>
+    asked.say(`the way back cannot be prepared: ${messageOf(error)}`),
+  );
   // It fits no more if that side has opened already.
   await within(asked.to, NOTES, (client) => step(client, "enter", { turn: turnToEnter(from.door), attempt: "" }));
   // The wish of the one that died would have the clients of a single Postgres wait on.

@@ -1,10 +1,10 @@
 /** The side that has left gets all changes from then on, so that one can return. */
-import type { TurnAsked } from "./api.js";
+import type { Side, TurnAsked } from "./api.js";
 import { claim } from "./claim.js";
 import { beginToFollow, howToFinish, NO_LEADER, noteLeader } from "./leaders.js";
 import { type Moving, readNote } from "./notes.js";
 import { letsUsIn, messageOf, NOTES, one, within } from "./side.js";
-import { dropSlot, follows, sourceOf, subscribe, unsubscribe } from "./subscription.js";
+import { dropSlot, follows, hasSlot, makeSlot, sourceOf, subscribe, unsubscribe } from "./subscription.js";
 
 /**
  * Clients write on the other side by now, whatever fails here. Its slots keep their rows, so the next command can go on.
@@ -27,15 +27,36 @@ async function follow(asked: TurnAsked, databases: readonly Moving[], turn: numb
     await within(to, database.name, (client) => unsubscribe(client, database));
     await within(from, NOTES, (client) => dropSlot(client, database));
   }
-  if (!(await letsUsIn(from))) {
+  const why = await whyNever(asked, databases);
+  if (why !== null) {
     for (const database of databases) await within(to, database.name, (client) => dropSlot(client, database));
     await noteLeader(from, NO_LEADER);
-    return `${from.name} gives no superuser, and so it cannot follow`;
+    return why;
   }
   const leader = await beginToFollow(from);
   await subscribeAll(asked, databases, turn);
   await noteLeader(from, leader);
   return null;
+}
+
+async function whyNever({ from, to }: TurnAsked, databases: readonly Moving[]): Promise<string | null> {
+  if (!(await letsUsIn(from))) return `${from.name} gives no superuser, and so it cannot follow`;
+  for (const database of databases)
+    if (!(await within(to, NOTES, (client) => hasSlot(client, database))))
+      return `${to.name} has lost the log of ${database.name} since it took over: it had a failover, or ${from.name} was away for too long`;
+  return null;
+}
+
+/** A failover takes slots that the followers do not have yet. As long as the side has not opened, new ones miss nothing. */
+export async function makeLostSlots(side: Side, databases: readonly Moving[]): Promise<void> {
+  const stillFollows = async () => (await readNote(side))?.door.state === "follows";
+  for (const database of databases)
+    await within(side, database.name, async (client) => {
+      if (!(await stillFollows()) || (await hasSlot(client, database))) return;
+      await dropSlot(client, database);
+      await makeSlot(client, database);
+      if (!(await stillFollows())) await dropSlot(client, database);
+    });
 }
 
 /** A command that was held up must not touch the replication of a later change. */

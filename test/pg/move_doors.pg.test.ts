@@ -230,6 +230,15 @@ describe.skipIf(!HAS_DUMP)("rows move there and back", () => {
     expect(await rowsOn(sides.old)).toBe("1 2");
   });
 
+  test("no more if the new side loses its slot after it has opened, and the switch says so", async () => {
+    const sides = await shop();
+    await sides.follow();
+    const settleLeaders = async () =>
+      void (await sides.fresh.ask("select pg_drop_replication_slot(slot_name) from pg_replication_slots"));
+    expect((await sides.switch({ settleLeaders })).noWayBack).toMatch(/the new side has lost the log of shop/);
+    await expect(sides.back()).rejects.toThrow(/the old side does not follow/);
+  });
+
   test("also if a failover of the old side takes the slot by which a first copy catches up", async () => {
     const sides = await TwoSides.begin();
     const { old, fresh } = sides;
