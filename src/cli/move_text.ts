@@ -44,21 +44,35 @@ function share({ bytes, bytes_copied }: Pick<DatabaseProgress, "bytes" | "bytes_
 
 function sum({ databases }: Progress) {
   return {
+    tables: databases.reduce((all, one) => all + one.tables, 0),
+    copied: databases.reduce((all, one) => all + one.copied, 0),
     bytes: databases.reduce((all, one) => all + one.bytes, 0),
     bytes_copied: databases.reduce((all, one) => all + one.bytes_copied, 0),
   };
 }
 
-/** One line of `--wait`. The estimate is of the pace since the command began. */
+/** Postgres makes a slot for the copy of each table, however small it is. What takes longer is due to its rows. */
+const TABLE_MS_MAX = 3_000;
+
+/** By the pace since the command began: of the bytes, or of the tables if many small ones are left. Null: nothing has moved yet. */
+function leftMs(now: Progress, first: Progress, ms: number): number | null {
+  const [done, before] = [sum(now), sum(first)];
+  const [bytes, tables] = [done.bytes_copied - before.bytes_copied, done.copied - before.copied];
+  if (bytes <= 0 && tables <= 0) return null;
+  const byBytes = bytes > 0 ? ((done.bytes - done.bytes_copied) / bytes) * ms : 0;
+  return Math.max(byBytes, tables > 0 ? (done.tables - done.copied) * Math.min(ms / tables, TABLE_MS_MAX) : 0);
+}
+
+/** One line of `--wait`. */
 export function waitLine(now: Progress, first: Progress | null, ms: number): string {
   if (standing(now).length > 0) return `waits for the worker that takes the changes of ${standing(now).join(", ")}`;
   if (now.phase !== "copying") return `all tables are copied, and changes are ${megabytes(behind(now))} behind`;
   const done = sum(now);
-  const since = done.bytes_copied - (first === null ? 0 : sum(first).bytes_copied);
-  const left = since > 0 ? `, ${leftText(((done.bytes - done.bytes_copied) / since) * ms)} left` : "";
+  const estimate = leftMs(now, first ?? now, ms);
+  const left = estimate === null ? "" : `, ${leftText(estimate)} left`;
   const full = Math.round(share(done) * BAR);
   const bar = "#".repeat(full) + ".".repeat(BAR - full);
-  return `${bar} ${Math.floor(share(done) * 100)} %, ${megabytes(done.bytes_copied)} of ${megabytes(done.bytes)}${left}`;
+  return `${bar} ${Math.floor(share(done) * 100)} %, ${megabytes(done.bytes_copied)} of ${megabytes(done.bytes)}, ${done.copied} of ${done.tables} tables${left}`;
 }
 
 export function progressText(progress: Progress | null): string {

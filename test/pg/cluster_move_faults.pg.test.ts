@@ -1,8 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { SMALL } from "../../src/demo/plan.js";
+import { HEAL_MS } from "./cluster/cluster.js";
 import { switchUntil } from "./cluster/held_switch.js";
 import { HAS_DUMP, Moving, saysInStatus } from "./cluster/moving.js";
 import { sharedCluster } from "./cluster/scenarios.js";
+import { waitFor } from "./cluster/waiting.js";
 
 /** `QUORATE_TEST_ROUNDS=20` plays more of them. */
 const KILLS = Number(process.env.QUORATE_TEST_ROUNDS ?? 3);
@@ -132,8 +134,11 @@ describe.skipIf(!HAS_DUMP)("a move", () => {
       const cluster = shared();
       const moving = await Moving.following(cluster);
       for (let kill = 1; kill <= KILLS; kill++) {
-        await moving.application.goesOn();
         const { leader } = await cluster.healed();
+        await moving.application.goesOn();
+        // A kill can cost rows only while they arrive.
+        const last = `select count(*) from orders where n = ${moving.application.acked.at(-1)}`;
+        await waitFor(`rows to arrive before kill ${kill}`, HEAL_MS, async () => (await moving.askNew(last)) === "1");
         await cluster.killPostmaster(leader);
         expect((await cluster.healed()).leader).toBe(leader);
       }
