@@ -43,7 +43,7 @@ describe.skipIf(!HAS_DUMP)("a move whose old side is a cluster", () => {
     const run = (...words: readonly string[]) => quorate(["move", ...words, "-c", fresh.home.config], HEAL_MS);
     const move = async (...words: readonly string[]) => {
       const { code, stdout, stderr } = await run(...words);
-      expect([words, code === 0 ? "" : stdout + stderr]).toEqual([words, ""]);
+      expect([words, code === 0 ? "" : `${code} ${stdout}${stderr}`]).toEqual([words, ""]);
     };
     const application = new Application(() => [...portsOf(fresh), ...portsOf(old)], database);
     onTestFinished(async () => {

@@ -98,7 +98,7 @@ describe.skipIf(PGBOUNCER === null || !HAS_DUMP)("the clients of a PgBouncer wit
     await ask(port, "create table held (n int primary key)");
     const move = async (...words: readonly string[]) => {
       const { code, stderr } = await quorate(["move", ...words, "-c", fresh.home.config], HEAL_MS);
-      return code === 0 ? "" : stderr;
+      return code === 0 ? "" : `${code} ${stderr}`;
     };
     onTestFinished(async () => {
       for (const end of ["cancel", "end"]) await move(end);
@@ -166,7 +166,7 @@ describe.skipIf(PGBOUNCER === null || !HAS_DUMP)("the clients of a PgBouncer wit
     await old.ask("create table held (n int primary key)", "shop");
     const move = async (...words: readonly string[]) => {
       const { code, stderr } = await quorate(["move", ...words, "-c", fresh.home.config], HEAL_MS);
-      return code === 0 ? "" : stderr;
+      return code === 0 ? "" : `${code} ${stderr}`;
     };
     onTestFinished(async () => {
       for (const end of ["cancel", "end"]) await move(end);
