@@ -5,6 +5,7 @@
 
 import { parseLsn } from "../core/log/lsn.js";
 import { lookUp } from "../core/look_up.js";
+import { keepsReadersAway } from "../core/ruleset/no_readers.js";
 import type { Own, View } from "./view.js";
 
 /** Patroni's `maximum_lag_on_failover`, its default for `/readiness`, in bytes. */
@@ -41,7 +42,8 @@ export function isHealthy(path: string, query: URLSearchParams, view: View): boo
   if (is("liveness")) return true;
   if (is("readiness")) return isReady(query, view);
   const tagged = () => hasTags(query, own);
-  const replica = () => servesReads(own) && !keepsReadersAway(own) && tagged() && isCloseEnough(query, view);
+  const replica = () =>
+    servesReads(own) && !keepsReadersAway(own.status.facts.labels) && tagged() && isCloseEnough(query, view);
   if (is("replica")) return replica();
   if (is("read-only-sync", "read-only-quorum")) return (servesWrites(own) && tagged()) || (replica() && isListed(view));
   if (is("read-only")) return (servesWrites(own) && tagged()) || replica();
@@ -87,11 +89,6 @@ export function bytesOf(text: string): number | null {
   return digits === undefined || factor === undefined
     ? null
     : Math.min(Number(digits) * factor, Number.MAX_SAFE_INTEGER);
-}
-
-/** Patroni's tag `noloadbalance`, as a label, with the words that Patroni takes for true. A leader does not heed it. */
-function keepsReadersAway({ status }: Own): boolean {
-  return /^(true|yes|on|1)$/i.test(lookUp(status.facts.labels, "noloadbalance") ?? "");
 }
 
 /** For `?tag_zone=a`: whether this node has the label `zone: a`. */

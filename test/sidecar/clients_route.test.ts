@@ -20,3 +20,19 @@ test("clients are held as soon as the sidecar hears its Postgres no more, and go
   route.postgresHeard = false;
   expect(route.route(stateOf("n1"))).toMatchObject({ state: "leaves", askedMs: expect.any(Number) });
 });
+
+test("no reader is led to a follower with the label noloadbalance, and a leader with it serves", () => {
+  const world = new World();
+  new Script(world).run("cluster n1 n2 n3\nstart n1 n2 n3\nadvance 3000");
+  const routeWith = (id: string, noloadbalance: string) => {
+    const state = world.machine(id).loop?.state as State;
+    const nodes = state.config.initial.nodes.map((node) => ({ ...node, labels: { noloadbalance } }));
+    const config = { ...state.config, initial: { ...state.config.initial, nodes } };
+    return new ClientsRoute().route({ ...state, config }).state;
+  };
+  expect([routeWith("n1", "true"), routeWith("n2", "true"), routeWith("n2", "false")]).toEqual([
+    "serves",
+    "closed",
+    "reads",
+  ]);
+});

@@ -1,6 +1,7 @@
 import type { Term } from "../log/position.js";
 import { TERM_NONE } from "../log/position.js";
 import type { MoveNotes } from "../messages/move_notes.js";
+import { keepsReadersAway } from "../ruleset/no_readers.js";
 import { memberOf } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import { rulesKnown } from "./membership.js";
@@ -44,7 +45,7 @@ export function routeOf(state: State): Route {
   if (leading?.stage !== "established") {
     if (restart?.stage === "due" && restart.asked !== undefined)
       return { ...closed, state: "leaves", askedMs: restart.asked.atMs };
-    const reads = open && leading === null && following !== null && postgres.streaming && !isMaintained(state);
+    const reads = open && leading === null && following !== null && postgres.streaming && takesReaders(state);
     return reads ? { state: "reads", term: following.term, askedMs: null, port } : closed;
   }
   const { term } = leading;
@@ -77,6 +78,11 @@ export function routeInMove(route: Route, notes: MoveNotes | null, askedMs: numb
   const part = { serves: true, turn };
   const leaves = route.state === "serves" && (state === "shut" || askedMs !== null);
   return leaves ? { state: "leaves", term, askedMs, port, part } : { ...route, part };
+}
+
+function takesReaders(state: State): boolean {
+  const { self, initial } = state.config;
+  return !isMaintained(state) && !keepsReadersAway(initial.nodes.find(({ id }) => id === self)?.labels);
 }
 
 /** The configuration lets this node lead, and the rules do not for now: `quorate maintenance`. */
