@@ -97,7 +97,7 @@ function ignoredBy(config: State["config"], rules: Ruleset): readonly Trouble[] 
     troubles.push({
       code: "in_maintenance",
       text: `${config.self} does not lead, as for a maintenance, although its file lets it`,
-      next: `\`quorate maintenance ${config.self} --end\` lets it lead again`,
+      next: `\`quorate maintenance ${config.self} --end\` lets it lead again; leave it as it is while \`quorate move\` is under way`,
     });
   const differ = membersThatDiffer(
     written.filter((node) => !inMaintenance.includes(node)),
