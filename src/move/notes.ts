@@ -76,19 +76,25 @@ export async function readNote(side: Side): Promise<Note | null> {
   return there === null ? null : within(side, NOTES, noteIn);
 }
 
+/** Notes of an earlier version have no column `other`. */
+const DOOR = `
+  select state, turn::text, attempt, since::text, leader, pg_catalog.to_jsonb(door) ->> 'other' as other from quorate_move.door`;
+
 export async function noteIn(client: Client): Promise<Note | null> {
   if ((await one(client, "select pg_catalog.to_regclass('quorate_move.door')::text")) === null) return null;
-  const [row] = await rowsOf(
-    client,
-    "select state, turn::text, attempt, since::text, leader, other from quorate_move.door",
-  );
+  const [row] = await rowsOf(client, DOOR);
   if (row === undefined || row.state === LEFT) return null;
+  if (row.other == null)
+    throw new MoveRefused(
+      "an earlier version of Quorate began this move, and its notes do not name the other side",
+      "go on with the command of that version, until quorate move end or quorate move cancel",
+    );
   const databases = await rowsOf(client, `${EXISTING("name, id")} order by name`);
   return {
     door: { state: row.state as DoorState, turn: Number(row.turn), attempt: row.attempt ?? null },
     since: row.since ?? "",
     leader: row.leader ?? null,
-    other: row.other ?? "",
+    other: row.other,
     databases: databases.map(({ name, id }) => ({ name: name ?? "", id: id ?? "" })),
   };
 }

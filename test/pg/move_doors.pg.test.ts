@@ -349,3 +349,14 @@ describe.skipIf(!HAS_DUMP)("the progress of a move", () => {
     await waitFor("the progress to say so", HEAL_MS, async () => (await flows()) === false);
   });
 });
+
+test.skipIf(!HAS_DUMP)("notes that name no other side are refused, and nothing is changed", async () => {
+  const sides = await TwoSides.begin();
+  await sides.run("create table orders (id int primary key)");
+  await sides.follow();
+  for (const side of [sides.old, sides.fresh])
+    await side.ask("alter table quorate_move.door drop other", "quorate_move");
+  await expect(sides.switch()).rejects.toThrow(/an earlier version of Quorate began this move/);
+  await expect(sides.start()).rejects.toThrow(/an earlier version of Quorate began this move/);
+  await sides.run("insert into orders values (1)");
+});
