@@ -24,6 +24,8 @@ export interface CheckAsked {
   readonly from: Side;
   /** Null: there is no new side yet. */
   readonly to: Side | null;
+  /** Of the nodes of the new side that have data. */
+  readonly rooms: readonly { readonly node: string; readonly freeBytes: number }[];
   readonly binDirs: readonly string[];
   readonly say: (line: string) => void;
 }

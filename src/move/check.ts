@@ -8,6 +8,7 @@ import { definitionsOf, loginOf } from "./definitions.js";
 import { findingsIn } from "./findings.js";
 import type { Moving } from "./notes.js";
 import { findPrograms, load } from "./programs.js";
+import { roomFindings, sizeOf } from "./room.js";
 import { messageOf, NOTES, one, rowsOf, whyNoReplication, within } from "./side.js";
 import { majorOf } from "./subscription.js";
 import { movingDatabases } from "./tables.js";
@@ -25,7 +26,7 @@ const OWNERLESS = ["--no-owner", "--no-privileges"];
 /** Policies and user mappings name them all the same. */
 const NO_SUCH_ROLE = /^role ".*" does not exist$/;
 
-export async function check({ from, to, binDirs, say }: CheckAsked): Promise<Checked> {
+export async function check({ from, to, rooms, binDirs, say }: CheckAsked): Promise<Checked> {
   const databases = await movingDatabases(from);
   const findings: Finding[] = [
     ...(await within(from, "template1", (client) => serverFindings(client, databases.length))),
@@ -39,10 +40,9 @@ export async function check({ from, to, binDirs, say }: CheckAsked): Promise<Che
   if (to !== null) findings.push(...(await newSideFindings(to, databases.length)));
   if (to !== null && !findings.some(({ kind, database }) => kind === "stop" && database === null))
     findings.push(...(await tryDefinitions(from, to, databases, { binDirs, say })));
-  const size =
-    "select coalesce(sum(pg_catalog.pg_database_size(datname)), 0)::text from pg_catalog.pg_database where datname = any($1)";
   const names = databases.map(({ name }) => name);
-  const bytes = Number(await within(from, "template1", (client) => one(client, size, [names])));
+  const bytes = await sizeOf(from, names);
+  findings.push(...(await roomFindings({ from, to, rooms }, names, bytes)));
   // What stops the move comes first.
   const ordered = [
     ...findings.filter(({ kind }) => kind === "stop"),

@@ -84,7 +84,7 @@ const PLACE = `
   select (pg_catalog.pg_current_wal_lsn() - confirmed_flush_lsn)::text as behind, safe_wal_size::text as spared, active::text
     from pg_catalog.pg_replication_slots where slot_name = $1 and wal_status <> 'lost'`;
 /** Bytes a second, on average. */
-const RATE = `
+export const RATE = `
   select (wal_bytes / greatest(1, extract(epoch from pg_catalog.now() - stats_reset)))::text from pg_catalog.pg_stat_wal`;
 
 async function databaseProgress(source: Side, target: Side, database: Moving): Promise<DatabaseProgress> {

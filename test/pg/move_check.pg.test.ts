@@ -1,7 +1,9 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { tempDir } from "../temp_dir.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { HAS_DUMP } from "./cluster/moving.js";
 import type { OldSide } from "./cluster/old_side.js";
+import { mayMountDisks, SmallDisk } from "./cluster/small_disk.js";
 import { TwoSides } from "./cluster/two_sides.js";
 import { waitFor } from "./cluster/waiting.js";
 
@@ -18,6 +20,10 @@ interface Sentence {
   /** What happens to one who moves all the same. */
   readonly harm: Act;
 }
+
+/** Some 100 MB. */
+const LARGE =
+  "create table large as select n, repeat('x', 1000) from generate_series(1, 100000) n; alter table large add primary key (n)";
 
 const asSuperuser =
   (...statements: readonly string[]): Act =>
@@ -315,6 +321,19 @@ const SENTENCES: readonly Sentence[] = [
   },
   {
     kind: "note",
+    words: /the old side keeps its log for \d+ s/,
+    cause: asSuperuser(LARGE, "alter system set max_slot_wal_keep_size = '1MB'", "select pg_reload_conf()"),
+    harm: async (sides) => {
+      await sides.start();
+      await sides.fresh.kill();
+      for (let n = 2; n < 6; n++) await sides.run(`insert into orders values (${n})`, "select pg_switch_wal()");
+      await sides.run("checkpoint");
+      await sides.fresh.run();
+      expect((await sides.progress())?.broken).toEqual(expect.any(String));
+    },
+  },
+  {
+    kind: "note",
     words: /guest has the role setting/,
     cause: asSuperuser("alter role guest set default_transaction_read_only = off; grant all on orders to guest"),
     harm: async (sides) => {
@@ -362,6 +381,27 @@ describe.skipIf(!HAS_DUMP)("quorate move check", () => {
     expect(await sides.check()).toMatchObject({ databases: ["shop"], findings: [] });
     await sides.follow();
     expect(await sides.check()).toMatchObject({ databases: ["shop"], findings: [] });
+  });
+
+  test.skipIf(!mayMountDisks())("says that the disk of the new side may fill, and is right", async () => {
+    const folder = await tempDir();
+    const disk = new SmallDisk(folder, 500);
+    onTestFinished(() => disk.unmount());
+    const sides = await TwoSides.begin("postgres", "", folder);
+    await sides.run(LARGE);
+    const said = async () => (await sides.check([{ node: "n1", freeBytes: disk.freeMb * 2 ** 20 }])).findings;
+    expect(await said()).toEqual([]);
+    disk.shrink(70);
+    expect(await said()).toMatchObject([
+      { kind: "note", what: expect.stringMatching(/^n1 of the new side has \d+ MB free/) },
+    ]);
+    // The command may end before the disk is full, or die of it.
+    await Promise.allSettled([sides.start()]);
+    await waitFor(
+      "the disk to be full",
+      HEAL_MS,
+      async () => (await sides.fresh.log()).includes("No space left") || disk.freeMb < 1,
+    );
   });
 
   test.for(SENTENCES)("says $words, and is right", async ({ kind, words, role, from = 0, cause, harm }, { skip }) => {

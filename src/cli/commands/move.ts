@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { parseDuration } from "../../config/duration.js";
+import { hasPostgres } from "../../core/status/cluster_state.js";
 import type { Login } from "../../feed/login.js";
 import type {
   CheckAsked,
@@ -14,7 +15,8 @@ import type {
   TurnAsked,
   Turned,
 } from "../../move/api.js";
-import { requireMaterial } from "../certificates.js";
+import { ask, best } from "../answers.js";
+import { requireMaterialOf } from "../certificates.js";
 import { requireClusterUri, uriFor } from "../client_uri.js";
 import { type CliContext, CommandFailed, type RegisterCommand } from "../context.js";
 import { EXIT } from "../exit_codes.js";
@@ -168,6 +170,13 @@ async function sidesOf({ context, parts, options, address }: Asked): Promise<Sid
 
 const binDirsOf = ({ nodes }: ClusterConfig) => nodes.flatMap(({ postgres }) => postgres.bin_dir ?? []);
 
+async function roomsOf(context: CliContext, config: ClusterConfig, options: MoveOptions): Promise<CheckAsked["rooms"]> {
+  const status = best(await ask(config, await requireMaterialOf(context, config, options.node)));
+  return (status?.nodes ?? [])
+    .filter(hasPostgres)
+    .flatMap(({ id: node, free_bytes: freeBytes }) => (freeBytes == null ? [] : [{ node, freeBytes }]));
+}
+
 const runCheck: Action = async ({ context, parts, options, address }) => {
   if (address === undefined)
     throw new CommandFailed(EXIT.usage, "name the old side: quorate move check postgresql://postgres@10.0.0.1/");
@@ -179,7 +188,8 @@ const runCheck: Action = async ({ context, parts, options, address }) => {
   });
   const say = (line: string) => writeLines(context.stderr, line);
   const binDirs = fresh === null ? [] : binDirsOf(fresh.config);
-  const found = await parts.check({ from: oldSide(address), to: fresh?.to ?? null, binDirs, say });
+  const rooms = fresh === null ? [] : await roomsOf(context, fresh.config, options);
+  const found = await parts.check({ from: oldSide(address), to: fresh?.to ?? null, rooms, binDirs, say });
   const ok = !found.findings.some(({ kind }) => kind === "stop");
   context.exitWith(ok ? EXIT.done : EXIT.refused);
   if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_check/1", ok, ...found });
@@ -190,7 +200,7 @@ const runStart: Action = async (asked) => {
   const { context, parts, options } = asked;
   const { config, from, to } = await sidesOf(asked);
   const say = (line: string) => writeLines(context.stderr, line);
-  const cluster = { config, tls: await requireMaterial(context, config, options.node) };
+  const cluster = { config, tls: await requireMaterialOf(context, config, options.node) };
   const keepLeader = () => keepOthers(asked, cluster, to);
   const [anew, convert] = [options.anew === true, options.convert === true];
   const started = await parts.start({ from, to, anew, convert, binDirs: binDirsOf(config), keepLeader, say });
@@ -250,7 +260,7 @@ const runTurn =
     const say = (line: string) => writeLines(context.stderr, line);
     const [leaves, enters] = what === "switch" ? [from, to] : [to, from];
     const wishes = { deadlineMs, force: options.force === true, leaveDefinitions: options.leaveDefinitions === true };
-    const cluster = { config, tls: await requireMaterial(context, config, options.node) };
+    const cluster = { config, tls: await requireMaterialOf(context, config, options.node) };
     const settleLeaders = () =>
       (what === "back" ? keepOthers : letOthers)(asked, cluster, to).catch((error: unknown) => {
         context.exitWith(EXIT.failed);
@@ -265,11 +275,11 @@ const runTurn =
 
 async function finishBoth(what: "end" | "cancel", asked: Asked, { config, from, to }: Sides): Promise<Finished> {
   const { context, parts, options } = asked;
+  const cluster = { config, tls: await requireMaterialOf(context, config, options.node) };
   const kept = await parts.keptNodes(to);
   const finished = await (what === "end" ? parts.finish(to, from) : parts.finish(from, to));
   // A new side that was not let go may still follow.
-  if (what === "end" || finished.left === null)
-    await letLead(context, { config, tls: await requireMaterial(context, config, options.node) }, kept, true);
+  if (what === "end" || finished.left === null) await letLead(context, cluster, kept, true);
   return finished;
 }
 

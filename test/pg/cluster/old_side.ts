@@ -55,8 +55,7 @@ export class OldSide {
     onTestFinished(async ({ task }) => {
       await side.kill();
       // Only there do workers of a subscription say why they fail.
-      if (task.result?.state === "fail")
-        process.stderr.write((await readFile(join(dataDir, "log"), "utf8")).slice(-LOG_SHOWN));
+      if (task.result?.state === "fail") process.stderr.write((await side.log()).slice(-LOG_SHOWN));
     });
     await side.run();
     return side;
@@ -64,6 +63,10 @@ export class OldSide {
 
   get uri(): string {
     return `postgresql://postgres@${HOST}:${this.port}/`;
+  }
+
+  log(): Promise<string> {
+    return readFile(join(this.dataDir, "log"), "utf8");
   }
 
   async run(env = process.env): Promise<void> {

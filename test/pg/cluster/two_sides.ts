@@ -3,7 +3,7 @@ import { execFile, execFileSync } from "node:child_process";
 import { chmod } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { Side, StartAsked, TurnAsked } from "../../../src/move/api.js";
+import type { CheckAsked, Side, StartAsked, TurnAsked } from "../../../src/move/api.js";
 import { moveParts } from "../../../src/move/parts.js";
 import { tempDir } from "../../temp_dir.js";
 import { clusterBinaries } from "./binaries.js";
@@ -37,13 +37,16 @@ export class TwoSides {
     this.to = { name: "the new side", uri: fresh.uri, logins: null };
   }
 
-  /** @param role owns the database `shop`, and moves it. `boss` is no superuser, as at a managed service. */
-  static async begin(role: "postgres" | "boss" = "postgres", database = ""): Promise<TwoSides> {
+  /**
+   * @param role owns the database `shop`, and moves it. `boss` is no superuser, as at a managed service.
+   * @param disk a folder for the new side.
+   */
+  static async begin(role: "postgres" | "boss" = "postgres", database = "", disk?: string): Promise<TwoSides> {
     const folder = await tempDir();
     await chmod(folder, 0o755);
     const of = await clusterBinaries();
     const old = await OldSide.start(folder, { conf: CONF });
-    const fresh = await OldSide.start(folder, { of, conf: CONF });
+    const fresh = await OldSide.start(disk ?? folder, { of, conf: CONF });
     await old.ask("create role guest login");
     await old.ask(
       "create role boss login replication createdb createrole in role guest, pg_signal_backend, pg_monitor",
@@ -57,8 +60,8 @@ export class TwoSides {
     for (const sql of statements) await this.old.ask(sql, "shop", this.role);
   }
 
-  check() {
-    return moveParts.check({ from: this.from, to: this.to, binDirs: [this.binDir], say: this.say });
+  check(rooms: CheckAsked["rooms"] = []) {
+    return moveParts.check({ from: this.from, to: this.to, rooms, binDirs: [this.binDir], say: this.say });
   }
 
   start(more: Partial<StartAsked> = {}) {
