@@ -144,12 +144,16 @@ function notesOf(progress: Progress): readonly string[] {
   ];
 }
 
+const READ_ONLY_BY_DEFAULT =
+  "the new side refuses writes by default only: stop programs that know its address alone and send `begin read write`, since their rows would stay there";
+
 export function turnedText(what: "switch" | "back", { pausedMs, noWayBack }: Turned): string {
   const side = what === "switch" ? "the new side" : "the old side";
   const paused = pausedMs === null ? "" : `; no client could write for ${Math.round(pausedMs)} ms`;
   const back =
     what === "switch" ? "quorate move back returns, until quorate move end" : "quorate move switch goes there again";
-  return [`${side} serves${paused}`, noWayBack === null ? back : `there is no way back: ${noWayBack}`].join("\n");
+  const lines = [`${side} serves${paused}`, noWayBack === null ? back : `there is no way back: ${noWayBack}`];
+  return [...lines, ...(what === "back" ? [READ_ONLY_BY_DEFAULT] : [])].join("\n");
 }
 
 export function finishedText(what: "end" | "cancel", { databases, left }: Finished): string {
