@@ -9,7 +9,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   {
     name: "elects-while-it-replays",
     file: "src/core/coordinator/coordinator.ts",
-    find: "(ctx.volatile.pending?.calls.length ?? 0) > 0 || ",
+    find: "(pending?.calls.length ?? 0) > 0 || ",
     replace: "",
     why: "A node that is still to answer a coordinator starts no election of its own (docs/protocol.md#ask-first)",
     script: "long_replay_is_one_election.txt",
