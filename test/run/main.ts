@@ -46,7 +46,7 @@ const CLUSTERS = [
  * founding, of a clone's swap and of a change of the rules, which the scripts and the simulator have as well; what every cluster
  * here does at its start; what an administrator does to hosts, names, roles, settings, letters, tablespaces and archives, as
  * `npm run test:year` does; a cleaner of temporary files;
- * the faults of a move, whose doors a model has as well, and its clients behind a pooler, which a switchover tests too; a zone that is
+ * the faults and migrations of a move, whose doors a model has as well, and its clients behind a pooler, which a switchover tests too; a zone that is
  * lost, which is a node for the others; orders to all hosts in turn, to data that is given up and by root, and
  * refusals, which are unit tests too; slots of users, and many writes at once;
  * adoptions of a restored directory and from Patroni, and the way back to a plain Postgres; the consumers of a feed, which nothing
@@ -64,7 +64,7 @@ const TAKES_LONG = [
 /** It moves from the distribution's version to that of the clusters, so the second one says more. */
 const MOVE = "test/pg/cluster_move.pg.test.ts";
 /** Of a second version: a crash of everything that can crash, a move to it, and the demo. */
-const CLUSTERS_TELLING = ["test/pg/cluster_crash", MOVE, "test/pg/move_definitions", "test/pg/demo"];
+const CLUSTERS_TELLING = ["test/pg/cluster_crash", MOVE, "test/pg/demo"];
 
 const steps = new Steps();
 const excluded = ALL ? [] : TAKES_LONG.flatMap((file) => ["--exclude", file]);
