@@ -6,6 +6,7 @@ import type { Lsn } from "../core/log/lsn.js";
 import type { Term } from "../core/log/position.js";
 import { type Segment, segmentName, segmentOf } from "../postgres/data_directory/segment_name.js";
 import { syncDirectory } from "../postgres/os/durable_files.js";
+import { QuickWrites } from "./quick_writes.js";
 
 const SPARE = "spare";
 const ZEROS = Buffer.alloc(2 ** 20);
@@ -15,6 +16,7 @@ const LEFT_BYTES = 16 * 2 ** 20;
 const WRITES = constants.O_RDWR | constants.O_DSYNC;
 
 export class SegmentFiles {
+  readonly writes = new QuickWrites();
   private current: (Segment & { readonly handle: FileHandle }) | null = null;
   /** Made ahead of need: commits would wait for megabytes of zeros. */
   private spare: Promise<void> | null = null;
@@ -48,8 +50,7 @@ export class SegmentFiles {
       // With no wait before it, the disk is at work while the caller walks through the same bytes.
       const handle = this.opened(segment) ?? (await this.forWriting(segment));
       const bytes = now.reduce((sum, { length }) => sum + length, 0);
-      const { bytesWritten } = await handle.writev(now as Buffer[], offset);
-      if (bytesWritten !== bytes) throw full();
+      if ((await this.writes.write(handle, now, bytes, offset)) !== bytes) throw full();
       at += BigInt(bytes);
       left = later;
     }

@@ -191,6 +191,11 @@ export class WalLog {
     this.end = this.walk.end ?? this.end;
   }
 
+  /** Whether small writes may block this process from now on: quick_writes.ts */
+  letWritesBlock(may: boolean): void {
+    this.files.writes.mayBlock = may;
+  }
+
   /** The leader's history goes on with another timeline from here. */
   async branch(history: History, begins: Lsn): Promise<void> {
     try {

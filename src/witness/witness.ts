@@ -270,6 +270,7 @@ export class Witness implements PostgresPort {
   private look(): void {
     const { log, receiver } = this;
     if (log === null) return;
+    log.letWritesBlock(this.options.streamingCopies().length > 0);
     this.options.report({
       kind: "observed",
       observation: {
