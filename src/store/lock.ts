@@ -1,6 +1,6 @@
-import { randomBytes } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { access, constants, link, mkdir, readFile, rename, rm, stat, unlink, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 
 const LOCK_FILE_NAME = "quorate.lock";
 /**
@@ -30,6 +30,12 @@ interface Owner {
   readonly token: string;
 }
 
+/** A lock whose content was lost in a power failure. A running owner never shows one, so its owner is dead. */
+interface TornOwner {
+  readonly pid: null;
+  readonly token: string;
+}
+
 /**
  * Takes the directory for this process alone, so that two sidecars never keep one node's promises. The lock file is
  * written under another name and linked into place: it is never seen half written, and of two processes that try at
@@ -44,7 +50,7 @@ export async function lockDirectory(directory: string): Promise<LockResult> {
 /** Whether a sidecar holds the directory now. */
 export async function isLocked(directory: string): Promise<boolean> {
   const owner = await readOwner(join(directory, LOCK_FILE_NAME));
-  return typeof owner === "object" && (await isAlive(owner));
+  return typeof owner === "object" && owner.pid !== null && (await isAlive(owner));
 }
 
 /**
@@ -72,7 +78,7 @@ async function lockAt(directory: string, path: string): Promise<LockResult> {
   const token = randomBytes(12).toString("hex");
   const mine: Owner = { pid: process.pid, startTicks: await startTicksOf(process.pid), bootId: await bootId(), token };
   const draft = `${path}.${token}`;
-  await writeFile(draft, `${JSON.stringify(mine)}\n`, { mode: 0o600 });
+  await writeFile(draft, `${JSON.stringify(mine)}\n`, { mode: 0o600, flush: true });
   try {
     for (let round = 0; round < ROUNDS_MAX; round++) {
       const outcome = await tryTake(path, draft);
@@ -103,11 +109,12 @@ function refusedBy(directory: string, path: string, owner: Owner | "unreadable")
  */
 async function tryTake(path: string, draft: string): Promise<"taken" | "again" | "unreadable" | Owner> {
   if (await tryLink(draft, path)) return "taken";
-  const dead: Owner[] = [];
+  const dead: (Owner | TornOwner)[] = [];
   for (let place = path; dead.length < ROUNDS_MAX; ) {
     const owner = await readOwner(place);
     if (owner === "gone") return "again";
-    if (owner === "unreadable" || (await isAlive(owner))) return owner;
+    if (owner === "unreadable") return owner;
+    if (owner.pid !== null && (await isAlive(owner))) return owner;
     dead.push(owner);
     place = heirPath(path, owner);
     if (!(await tryLink(draft, place))) continue;
@@ -123,12 +130,12 @@ async function tryTake(path: string, draft: string): Promise<"taken" | "again" |
   return "again";
 }
 
-function heirPath(path: string, dead: Owner): string {
+function heirPath(path: string, dead: Owner | TornOwner): string {
   return `${path}.${dead.token}.heir`;
 }
 
 /** Whether the lock still names the first dead owner, and the heir file of each the next one. */
-async function isChain(path: string, dead: readonly Owner[]): Promise<boolean> {
+async function isChain(path: string, dead: readonly (Owner | TornOwner)[]): Promise<boolean> {
   let place = path;
   for (const expected of dead) {
     const owner = await readOwner(place);
@@ -153,7 +160,7 @@ async function release(path: string, token: string): Promise<void> {
   if (typeof owner === "object" && owner.token === token) await unlink(path);
 }
 
-async function readOwner(path: string): Promise<Owner | "gone" | "unreadable"> {
+async function readOwner(path: string): Promise<Owner | TornOwner | "gone" | "unreadable"> {
   let text: string;
   try {
     text = await readFile(path, "utf8");
@@ -171,8 +178,17 @@ async function readOwner(path: string): Promise<Owner | "gone" | "unreadable"> {
       token: value.token,
     };
   } catch {
-    return "unreadable";
+    if (!isTorn(text)) return "unreadable";
+    // All processes must derive the same heir file, and a torn heir file must lead to a different one.
+    return { pid: null, token: createHash("sha256").update(basename(path)).digest("hex").slice(0, 24) };
   }
+}
+
+/** Whether the text is what remains of a lock that was not synced: nothing, zeros, or its beginning. */
+function isTorn(text: string): boolean {
+  const start = '{"pid":';
+  const written = text.split("\0", 1)[0] ?? "";
+  return start.startsWith(written) || written.startsWith(start);
 }
 
 /** Whether the very process that wrote the lock still lives; in doubt yes. */

@@ -1,8 +1,9 @@
 import { spawn } from "node:child_process";
+import { createHash } from "node:crypto";
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { type Lock, lockDirectory } from "../../src/store/lock.js";
+import { isLocked, type Lock, lockDirectory } from "../../src/store/lock.js";
 import { tempDir } from "../temp_dir.js";
 
 const NAME = "quorate.lock";
@@ -76,6 +77,29 @@ describe("lock of a state directory", () => {
     await plantDead(directory, { startTicks: "1" });
     const heir = { pid: process.pid, startTicks: "2", bootId: null, token: "heir" };
     await writeFile(join(directory, `${NAME}.dead.heir`), JSON.stringify(heir));
+    await (await take(directory)).release();
+    expect(await readdir(directory)).toEqual([]);
+  });
+
+  test.each([
+    ["empty", ""],
+    ["zero-filled", "\0".repeat(120)],
+    ["truncated", '{"pid":1,"startTi'],
+    ["truncated and zero-filled", '{"p\0\0\0\0'],
+  ])("a lock that a power failure left %s is dead, and exactly one of many takes it", async (_, content) => {
+    const directory = await tempDir();
+    await writeFile(join(directory, NAME), content);
+    expect(await isLocked(directory)).toBe(false);
+    const results = await Promise.all(Array.from({ length: 8 }, () => lockDirectory(directory)));
+    expect(results.filter(({ kind }) => kind === "locked")).toHaveLength(1);
+    expect(await readdir(directory)).toEqual([NAME]);
+  });
+
+  test("an empty lock with an empty heir file is dead", async () => {
+    const directory = await tempDir();
+    const token = createHash("sha256").update(NAME).digest("hex").slice(0, 24);
+    await writeFile(join(directory, NAME), "");
+    await writeFile(join(directory, `${NAME}.${token}.heir`), "");
     await (await take(directory)).release();
     expect(await readdir(directory)).toEqual([]);
   });
