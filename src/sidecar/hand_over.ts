@@ -10,8 +10,11 @@ const CAUGHT_UP_WITHIN_MS = 5_000;
 const LOOK_MS = 5;
 /** How long the fenced Postgres of the former leader may take to stand as a standby: a killed one has WAL to replay. */
 const STANDS_WITHIN_MS = 5_000;
-/** Without a possible successor for so long, the sidecar stops waiting: all nodes are being stopped, as with `docker compose stop`. */
-const ALONE_MS = 300;
+/**
+ * After this many consecutive polls without a possible successor (about 300 ms), the sidecar stops waiting: all nodes are being
+ * stopped, as with `docker compose stop`. Polls are counted instead of time, because a stalled process receives no heartbeats.
+ */
+const ALONE_POLLS = 60;
 
 /**
  * Gives the core the same order as `quorate switchover`. If no other node can lead, or the order is not carried out in
@@ -41,9 +44,8 @@ export async function handOverFirst({
   const giveUpMs = clock.nowMs() + CAUGHT_UP_WITHIN_MS + timings.establishMs;
   // An order that was already under way is waited for as well. It ends when the next leader is established.
   const isUnderWay = () => !loop.settled || loop.state.volatile.leaderTransfer !== null;
-  let hopefulMs = clock.nowMs();
-  while (isUnderWay() && clock.nowMs() < giveUpMs && clock.nowMs() - hopefulMs < ALONE_MS) {
-    if (hasSuccessor(loop.state)) hopefulMs = clock.nowMs();
+  for (let alone = 0; isUnderWay() && clock.nowMs() < giveUpMs && alone < ALONE_POLLS; ) {
+    alone = hasSuccessor(loop.state) ? 0 : alone + 1;
     await delay(LOOK_MS);
   }
   if (loop.state.volatile.leading === null) await standsAgain(loop, clock);

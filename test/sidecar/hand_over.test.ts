@@ -1,8 +1,34 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { SystemClock } from "../../src/agent/clock.js";
 import type { Loop } from "../../src/agent/loop.js";
 import type { Event } from "../../src/core/messages/events.js";
+import { hasSuccessor } from "../../src/core/view/successor.js";
 import { handOverFirst } from "../../src/sidecar/hand_over.js";
+
+vi.mock("../../src/core/view/successor.js");
+
+/** Runs a handover that completes at poll `completesAt`. The process stalls for 400 ms after each poll. */
+async function stalledHandover(successorAt: (poll: number) => boolean, completesAt: number): Promise<boolean> {
+  const volatile = { leading: { stage: "established" }, leaderTransfer: { stage: "draining" } as object | null };
+  const state = { config: { self: "n1", timings: { establishMs: 1_000_000 } }, volatile };
+  let polls = 0;
+  vi.mocked(hasSuccessor).mockImplementation(() => {
+    if (++polls === completesAt) volatile.leaderTransfer = null;
+    return successorAt(polls);
+  });
+  const loop = { settled: true, state, deliver: () => undefined };
+  await handOverFirst({ loop: loop as unknown as Loop, clock: { nowMs: () => polls * 400 } as SystemClock });
+  return volatile.leaderTransfer === null;
+}
+
+test("a stall does not abandon the handover, even if heartbeats are overdue right after it", async () => {
+  expect(await stalledHandover(() => true, 5)).toBe(true);
+  expect(await stalledHandover((poll) => poll !== 2 && poll !== 3, 5)).toBe(true);
+});
+
+test("a leader without a possible successor stops waiting", async () => {
+  expect(await stalledHandover(() => false, 200)).toBe(false);
+});
 
 test("a leader whose host stops does not wait for an operator's switchover that still waits", async () => {
   const told: Event[] = [];
