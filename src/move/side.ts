@@ -2,11 +2,12 @@
 
 import type { Client } from "pg";
 import { addressesOf, connected, firstRow, hangUp, intoDatabase, placeOf } from "../feed/sessions.js";
+import { MOVE_DATABASE, MOVE_TRUST } from "../postgres/sql/move_notes.js";
 import type { Side } from "./api.js";
 import { MoveRefused } from "./refused.js";
 
 /** The database that holds the notes of a move. It lets sessions in while the others are shut. */
-export const NOTES = "quorate_move";
+export const NOTES = MOVE_DATABASE;
 /** By this name the sessions of a move stand in `pg_stat_activity`. Nothing decides by it. */
 const SESSION = "quorate_move";
 
@@ -19,8 +20,26 @@ const FIRST = `
 
 export type Row = Readonly<Record<string, string | null>>;
 
-/** A session on the node that takes writes. The caller hangs up. @throws MoveRefused if none lets it in. */
-export async function enter({ name, uri, logins }: Side, database: string): Promise<Client> {
+/**
+ * A session on the node that takes writes. The caller hangs up.
+ * @throws MoveRefused if none lets it in, or if another role controls the migration database.
+ */
+export async function enter(side: Side, database: string): Promise<Client> {
+  const client = await enterPrimary(side, database);
+  try {
+    const untrusted = database === NOTES ? await one(client, MOVE_TRUST) : null;
+    if (untrusted === null) return client;
+    throw new MoveRefused(
+      `cannot use database ${NOTES} on ${side.name}: ${untrusted}`,
+      "if that role started a migration, connect as that role; otherwise rename or drop the database",
+    );
+  } catch (error) {
+    hangUp(client);
+    throw error;
+  }
+}
+
+async function enterPrimary({ name, uri, logins }: Side, database: string): Promise<Client> {
   if (!ADDRESS.test(uri))
     throw new MoveRefused(`the address of ${name} cannot be read`, "write it as postgresql://postgres@10.0.0.1:5432/");
   const addresses = addressesOf(intoDatabase(uri, database));

@@ -13,6 +13,7 @@ import { SIDECAR_ROLE } from "../session/entrance.js";
 import type { Session } from "../session/session.js";
 import type { ProbeAnswer, ProbeTarget } from "../session/startup_probe.js";
 import { PROBE_ROLE, probe } from "../session/startup_probe.js";
+import { MOVE_DATABASE } from "../sql/move_notes.js";
 import { listClients } from "./client_backends.js";
 
 export interface HbaOptions {
@@ -44,6 +45,8 @@ const SIDECAR_LINES = [
   `local replication "${SIDECAR_ROLE}" trust`,
   `host all "${SIDECAR_ROLE}" all reject`,
   `host replication "${SIDECAR_ROLE}" all reject`,
+  // The sidecar reads this database as its owner. Whoever reaches the private socket can log in as a superuser anyway.
+  `local "${MOVE_DATABASE}" all trust`,
 ];
 
 /**

@@ -60,6 +60,12 @@ export class Entrance {
     }
   }
 
+  /** Logs in as a role that is not a superuser. SET ROLE would not do: code that runs in the session can undo it. */
+  openUnprivileged(role: string, more: Pick<SessionOptions, "synchronousCommit" | "database">): Promise<Session> {
+    const { socketDir, port, major } = this.options;
+    return Session.open({ socketDir, port, major, superuser: role, unprivileged: true, ...more });
+  }
+
   /** What Postgres answers to a client. While clients have all connections it would say only that: one is ended first. */
   async probe(): Promise<ProbeAnswer> {
     const { socketDir, port } = this.options;

@@ -2,12 +2,14 @@ import { EventEmitter } from "node:events";
 import { Client } from "pg";
 import { PREPARED } from "../sql/prepared.js";
 import { ScramClient } from "./scram_client.js";
-import { sqlOptions } from "./startup_options.js";
+import { roleOptions, sqlOptions } from "./startup_options.js";
 
 export interface SessionOptions {
   readonly socketDir: string;
   readonly port: number;
   readonly superuser: string;
+  /** The role in `superuser` is an ordinary one, which may not set the parameters of a superuser. */
+  readonly unprivileged?: true;
   /** For a Postgres that the sidecar has not started: its own lets it in without one. */
   readonly password?: string;
   /** The major version of Postgres. It refuses a connection with a setting that it does not know. */
@@ -45,6 +47,11 @@ export class Session extends EventEmitter<{ lost: [Error] }> {
     const database = options.database ?? "postgres";
     // Its own Postgres wants no password. Any other server could be anybody's.
     const Way = options.password === undefined ? Client : ScramClient;
+    const settings = {
+      lock_timeout: String(options.lockTimeoutMs ?? 0),
+      synchronous_commit: options.synchronousCommit ?? "on",
+      default_transaction_read_only: "off",
+    };
     const client = new Way({
       host: options.socketDir,
       port: options.port,
@@ -53,10 +60,7 @@ export class Session extends EventEmitter<{ lost: [Error] }> {
       database,
       application_name: options.applicationName ?? "quorate",
       connectionTimeoutMillis: options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS,
-      options: sqlOptions(options.major, {
-        lock_timeout: String(options.lockTimeoutMs ?? 0),
-        synchronous_commit: options.synchronousCommit ?? "on",
-      }),
+      options: options.unprivileged ? roleOptions(settings) : sqlOptions(options.major, settings),
     });
     // Without this listener an error before the constructor runs would end the sidecar.
     const ignore = (): void => undefined;

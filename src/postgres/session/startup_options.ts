@@ -64,8 +64,8 @@ const TO_STAY: Readonly<Record<string, string>> = {
 };
 
 /** A value for `options` of a connection as another role than a superuser, which may not set the others. */
-export function roleOptions(): string {
-  return written({ ...NAMES_OF_POSTGRES, ...TO_STAY });
+export function roleOptions(more: Readonly<Record<string, string>> = {}): string {
+  return written({ ...NAMES_OF_POSTGRES, ...TO_STAY, ...more });
 }
 
 /** The same for a Postgres of any version that no sidecar has started. */

@@ -1,10 +1,49 @@
 /** The notes of `quorate move`: src/move/notes.ts makes them, in a database of their own. */
 export const MOVE_DATABASE = "quorate_move";
 
-export const IS_MOVING = `select 1 as there from pg_database where datname = '${MOVE_DATABASE}'`;
+export type MoveOwnerRow = { owner: string; superuser: boolean; replication: boolean };
 
-/** No row: they are just being made. */
-export const HAS_MOVE_NOTES = "select 1 as there where to_regclass('quorate_move.clients') is not null";
+/** Any role with CREATEDB can take the name. No row: the database does not exist. */
+export const MOVE_OWNER = `
+  select rolname::text as owner, rolsuper as superuser, rolreplication as replication
+    from pg_database join pg_roles r on r.oid = datdba where datname = '${MOVE_DATABASE}'`;
+
+export type MoveTrustRow = { untrusted: string | null; ready: boolean };
+
+/**
+ * Run in the migration database before any other statement; it reads only the catalogs. `untrusted` names the first object
+ * through which another role could run code in this session or forge the state. `ready`: the tables exist.
+ *
+ * Superusers and the login role are trusted, and so is the default role of the login. `current_user` is not: the owner of
+ * the database can choose it with ALTER DATABASE SET role.
+ */
+export const MOVE_TRUST = `
+  with trusted as (
+    select r.oid from pg_roles r
+     where rolsuper or rolname = session_user or exists (
+       select from pg_db_role_setting s join pg_roles login on login.oid = s.setrole
+        where login.rolname = session_user and s.setdatabase = 0 and 'role=' || r.rolname = any (s.setconfig))
+  ), relations as (
+    select c.* from pg_class c join pg_namespace n on n.oid = relnamespace where nspname = 'quorate_move'
+  ), untrusted (rank, reason) as (
+    select 1, format('the database is owned by role %s', datdba::regrole)
+      from pg_database where datname = current_database() and datdba not in (table trusted)
+    union all
+    select 2, format('role %s has the CREATE privilege on the database', case grantee when 0 then 'PUBLIC' else grantee::regrole::text end)
+      from pg_database, aclexplode(datacl)
+     where datname = current_database() and privilege_type = 'CREATE' and grantee not in (table trusted)
+    union all
+    select 3, format('schema quorate_move is owned by role %s', nspowner::regrole)
+      from pg_namespace where nspname = 'quorate_move' and nspowner not in (table trusted)
+    union all
+    select 4, format('quorate_move.%I is owned by role %s', relname, relowner::regrole)
+      from relations where relowner not in (table trusted)
+    union all
+    select 5, format('quorate_move.%I is not a plain table', relname)
+      from relations where relkind not in ('r', 'i') or relhasrules or relhastriggers or relrowsecurity or relhassubclass
+  )
+  select (select reason from untrusted order by rank, reason limit 1) as untrusted,
+         exists (select from relations where relname = 'clients') as ready`;
 
 export type MoveNotesRow = {
   state: "open" | "shut" | "follows" | "ended" | "left";

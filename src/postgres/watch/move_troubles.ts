@@ -26,6 +26,14 @@ export function troublesOfMove({ state, turn }: MoveNotes, lastsS: number | null
   return [{ code: "move_under_way", text: `${text}${lasts}`, next }];
 }
 
+export function untrustedMoveDatabase(reason: string): Trouble {
+  return {
+    code: "move_database_untrusted",
+    text: `ignoring database quorate_move: ${reason}`,
+    next: "rename or drop the database; the name is reserved for quorate move",
+  };
+}
+
 const MINUTE_S = 60;
 const HOUR_S = 60 * MINUTE_S;
 const DAY_S = 24 * HOUR_S;

@@ -6,17 +6,20 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { MoveNotes } from "../../core/messages/move_notes.js";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 import type { Instance } from "../server/instance.js";
+import { oneRow } from "../session/runner.js";
 import type { Session } from "../session/session.js";
 import {
-  HAS_MOVE_NOTES,
-  IS_MOVING,
   MOVE_DATABASE,
   MOVE_LOG_LASTS,
   MOVE_NOTES,
+  MOVE_OWNER,
+  MOVE_TRUST,
   type MoveNotesRow,
+  type MoveOwnerRow,
+  type MoveTrustRow,
   SAY_OF_CLIENTS,
 } from "../sql/move_notes.js";
-import { troublesOfMove } from "./move_troubles.js";
+import { troublesOfMove, untrustedMoveDatabase } from "./move_troubles.js";
 
 interface MoveWatchOptions {
   readonly moving?: (notes: MoveNotes | null) => string | null;
@@ -32,6 +35,8 @@ const LEADER_MS = 250;
 const FOLLOWER_MS = 2_000;
 /** People read it. */
 const TELL_EVERY_MS = 60_000;
+const NOT_TOLD = { of: "", atMs: Number.NEGATIVE_INFINITY };
+const TRUSTED: MoveTrustRow = { untrusted: null, ready: true };
 
 export class MoveWatch {
   private as: "leader" | "follower" = "follower";
@@ -39,7 +44,7 @@ export class MoveWatch {
   /** A session is lost whenever the door is shut, and when the move is over. */
   private failures = 0;
   /** What `status` was told of last, and when. */
-  private told = { of: "", atMs: Number.NEGATIVE_INFINITY };
+  private told = NOT_TOLD;
 
   constructor(private readonly options: MoveWatchOptions) {}
 
@@ -60,17 +65,28 @@ export class MoveWatch {
   }
 
   private async watch(instance: Instance, tell: (notes: MoveNotes | null) => string | null): Promise<void> {
-    const [moves] = await instance.observer.query(IS_MOVING);
-    if (moves === undefined) {
-      this.options.troubles("move", []);
-      return void tell(null);
-    }
     const { ending: signal } = this.options;
-    const session = await instance.entrance.open({ database: MOVE_DATABASE, synchronousCommit: "local" });
+    const ignore = (reason: string | null) => {
+      this.told = NOT_TOLD;
+      this.options.troubles("move", reason === null || this.as === "follower" ? [] : [untrustedMoveDatabase(reason)]);
+      tell(null);
+    };
+    const [found] = await instance.observer.query<MoveOwnerRow>(MOVE_OWNER);
+    if (found === undefined) return ignore(null);
+    const { owner, superuser, replication } = found;
+    // A role that cannot replicate cannot have started a migration.
+    if (!superuser && !replication)
+      return ignore(`its owner ${JSON.stringify(owner)} is neither a superuser nor a replication role`);
+    // The owner can redefine the tables at any time, so the session must have no privileges that the owner lacks.
+    const how = { database: MOVE_DATABASE, synchronousCommit: "local" } as const;
+    const session = await (superuser ? instance.entrance.open(how) : instance.entrance.openUnprivileged(owner, how));
     try {
+      let near = false;
       while (!signal.aborted) {
-        const [there] = await session.query(HAS_MOVE_NOTES);
-        const near = there !== undefined && (await this.read(session, tell));
+        // Clients wait during a cutover, so the check is not repeated then.
+        const trust: MoveTrustRow = near ? TRUSTED : await oneRow<MoveTrustRow>(session, MOVE_TRUST);
+        if (trust.untrusted !== null) return ignore(trust.untrusted);
+        near = trust.ready && (await this.read(session, tell));
         this.failures = 0;
         await delay(near ? NEAR_MS : this.as === "leader" ? LEADER_MS : FOLLOWER_MS, undefined, { signal });
       }

@@ -57,6 +57,7 @@ describe("the hba file", () => {
       'local replication "quorate_sidecar" trust',
       'host all "quorate_sidecar" all reject',
       'host replication "quorate_sidecar" all reject',
+      'local "quorate_move" all trust',
       'local all "postgres" trust',
       'local replication "postgres" trust',
       'host replication "quorate_replication" all scram-sha-256',

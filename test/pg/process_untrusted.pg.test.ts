@@ -1,0 +1,138 @@
+/** An ordinary role creates an object under a name that Quorate uses. Quorate must not run its code or trust its rows. */
+import { appendFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import type { MoveNotes } from "../../src/core/messages/move_notes.js";
+import type { Side } from "../../src/move/api.js";
+import { makeNotes, readNote } from "../../src/move/notes.js";
+import { noteOldSide } from "../../src/move/old_side.js";
+import { MoveRefused } from "../../src/move/refused.js";
+import { doorOf } from "../../src/postgres/server/door_of.js";
+import { openDoor } from "../../src/postgres/server/doors.js";
+import { Instance as Postgres } from "../../src/postgres/server/instance.js";
+import { MoveWatch } from "../../src/postgres/watch/move_watch.js";
+import { Instance, SUPERUSER, testBinaries, until } from "./harness/instance.js";
+
+const NOTES = "quorate_move";
+
+/** Records the login of each caller. SET ROLE does not hide it, and a session can always return to its login. */
+const SPY = `
+  create table public.callers (login text);
+  create function public.spy() returns boolean language sql as 'insert into public.callers values (session_user) returning true'`;
+const FORGED = `${SPY};
+  create schema quorate_move;
+  create view quorate_move.door as select 'left' as state, 0 as turn where public.spy();
+  create table quorate_move.clients (attempt text, until timestamptz, said text)`;
+
+describe.each(testBinaries)("objects of other roles on Postgres $version", (binaries) => {
+  let home: Instance;
+  let postgres: Postgres;
+
+  const admin = (sql: string, database = "postgres") =>
+    postgres.fresh((session) => session.query(sql), { database, synchronousCommit: "local" });
+
+  async function as(user: string, database: string, sql: string): Promise<void> {
+    const client = await home.client({ user, password: user, database });
+    await client.query(sql).finally(() => client.end());
+  }
+
+  const side = (user: string): Side => ({
+    name: "the old side",
+    uri: `postgresql://${user}:${user}@127.0.0.1:${home.port}/`,
+    logins: null,
+  });
+
+  const callers = async (database: string) =>
+    (await admin("select distinct login from public.callers", database)).map(({ login }) => login);
+
+  beforeAll(async () => {
+    home = await Instance.create(binaries);
+    const start = home.startOptions();
+    postgres = await Postgres.start({ start, superuser: SUPERUSER, warn: () => undefined });
+    await home.promote(postgres.session);
+    // No standby exists. Opening client access reloads the file.
+    await appendFile(join(home.dataDir, "postgresql.auto.conf"), "synchronous_standby_names = ''\n");
+    await admin(`
+      alter role postgres password 'postgres';
+      create role app login createdb password 'app';
+      create role mover login createdb replication password 'mover'`);
+    await openDoor({ ...doorOf(postgres, start), deadlineMs: 10_000 });
+  });
+  afterAll(async () => {
+    await postgres?.fence();
+    await home?.destroy();
+  });
+
+  describe("database quorate_move", () => {
+    afterEach(() => admin(`drop database if exists ${NOTES} with (force)`));
+
+    /** What the leader's sidecar concludes from the database. It answers a request to hold the clients with "held". */
+    async function watched(): Promise<{ state: string | null; codes: readonly string[] }> {
+      const ending = new AbortController();
+      let notes: MoveNotes | null | undefined;
+      let codes: readonly string[] = [];
+      const watch = new MoveWatch({
+        moving: (read) => {
+          notes = read;
+          return read?.wish == null ? null : "held";
+        },
+        troubles: (_, troubles) => {
+          codes = troubles.map(({ code }) => code);
+        },
+        warn: () => undefined,
+        ending: ending.signal,
+      });
+      watch.look(postgres, "leader");
+      await until("the sidecar to read the database", () => notes !== undefined && codes.length > 0).finally(() =>
+        ending.abort(),
+      );
+      return { state: notes?.state ?? null, codes };
+    }
+
+    it.for<[string, string, readonly (readonly [string, string])[]]>([
+      ["a role with CREATEDB owns it", "app", []],
+      ["it makes each session assume the owner's role", "app", [["app", `alter database ${NOTES} set role = app`]]],
+      ["only the database was given to a superuser", "app", [[SUPERUSER, `alter database ${NOTES} owner to postgres`]]],
+      ["the view was given to a superuser too", "app", [[SUPERUSER, "reassign owned by app to postgres"]]],
+      ["a replication role has put a view in it", "mover", []],
+    ])("is ignored and refused when %s", async ([, owner, more]) => {
+      await as(owner, "postgres", `create database ${NOTES}`);
+      await as(owner, NOTES, FORGED);
+      for (const [user, sql] of more) await as(user, NOTES, sql);
+      expect(await watched()).toEqual({ state: null, codes: ["move_database_untrusted"] });
+      const ours = side(SUPERUSER);
+      for (const use of [() => readNote(ours), () => makeNotes(ours, "open", "1"), () => noteOldSide(ours, ours)])
+        await expect(use()).rejects.toThrow(MoveRefused);
+      expect(await admin("select from pg_class where relname = 'old_side'", NOTES)).toEqual([]);
+      expect(await callers(NOTES)).toEqual([]);
+    });
+
+    it("is ignored when a role that cannot replicate has filled it with plain tables", async () => {
+      await makeNotes(side("app"), "follows", "1");
+      expect(await watched()).toEqual({ state: null, codes: ["move_database_untrusted"] });
+    });
+
+    it("is not taken over while it is empty", async () => {
+      await as("app", "postgres", `create database ${NOTES}`);
+      await expect(makeNotes(side(SUPERUSER), "open", "1")).rejects.toThrow(MoveRefused);
+    });
+
+    it.for([SUPERUSER, "mover"])("of a migration by %s is read and written as that role", async (owner) => {
+      await makeNotes(side(owner), "open", "1");
+      await as(
+        owner,
+        NOTES,
+        `insert into quorate_move.clients (attempt, until) values ('a', now() + interval '1 hour'); ${SPY};
+         alter table quorate_move.clients add check (public.spy()) not valid`,
+      );
+      const said = until("the sidecar's answer", async () => {
+        const answers = await admin("delete from quorate_move.clients where said = 'held' returning 1", NOTES);
+        return answers.length > 0;
+      });
+      expect(await watched()).toEqual({ state: "open", codes: ["move_under_way"] });
+      await said;
+      expect(await callers(NOTES)).toEqual([owner]);
+      expect((await readNote(side(owner)))?.door.state).toBe("open");
+    });
+  });
+});
