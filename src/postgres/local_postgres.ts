@@ -150,6 +150,7 @@ export class LocalPostgres implements PostgresPort {
         this.decided = resolve;
       });
     this.count();
+    await this.rejoining.damagedData.check();
     return {
       present,
       previousDataKept: existsSync(this.rejoining.places.oldDir),
@@ -274,7 +275,7 @@ export class LocalPostgres implements PostgresPort {
       case "cancel_clone":
         return rejoining.cancelClone();
       case "swap":
-        return operate(() => rejoining.swap().then(() => ({ kind: "swapped", op })));
+        return operate(() => rejoining.swap(action).then(() => ({ kind: "swapped", op })));
       case "discard_old":
         return this.background("removing the data that a clone replaced", () => rejoining.discardOld());
       case "rewind":
@@ -338,7 +339,8 @@ export class LocalPostgres implements PostgresPort {
       const present = await holdsData(this.options.start.dataDir);
       const data = present ? "present" : "absent";
       const why = await this.room.explain(error);
-      this.options.report({ kind: "failed", op, reason: `${kind}: ${why}`, data });
+      const damage = await this.rejoining.damageOf(error);
+      this.options.report({ kind: "failed", op, reason: `${kind}: ${why}`, data, ...damage });
     }
   }
 

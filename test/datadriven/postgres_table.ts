@@ -69,6 +69,10 @@ export class PostgresTable {
   wasAdopted = false;
   /** A rewind has begun and not ended. */
   torn = false;
+  /** Postgres does not start. */
+  walDamaged = false;
+  /** Data with damaged WAL that a clone has replaced is still there. */
+  keepsDamaged = false;
   /** The reported size of its data; null if Postgres has no pg_rewind. */
   bytes: number | null = null;
   noRewind: string | null = null;
@@ -255,7 +259,7 @@ export class PostgresTable {
         this.clone = null;
         return undefined;
       case "swap":
-        return this.swap(op);
+        return this.swap(op, action.keepDamaged === true);
       case "rewind":
         return this.rewind(op, leaderOf(action.leader));
       case "checkpoint":
@@ -287,6 +291,11 @@ export class PostgresTable {
   private revoke(op: number, afresh: boolean): PostgresReport {
     if (this.data === "absent") return { kind: "failed", op, reason: "there is no data directory", data: "absent" };
     if (this.torn) return { kind: "failed", op, reason: "VIOLATION: what a rewind left was started", data: "present" };
+    if (this.walDamaged) {
+      const obstacle = this.keepsDamaged ? "earlier data is kept" : null;
+      const walDamage = { detail: "no checkpoint record", systemIdentifier: this.system ?? "?", obstacle };
+      return { kind: "failed", op, reason: "Postgres did not start", data: "present", walDamage };
+    }
     this.wasAdopted ||= this.foreign !== null;
     this.foreign = null;
     if (this.primary !== null || !this.running || (afresh && (this.partOf ?? this.emptyTimeline) !== null)) {
@@ -366,8 +375,12 @@ export class PostgresTable {
     return { kind: "cloned", op, ...said };
   }
 
-  private swap(op: number): PostgresReport {
+  private swap(op: number, keepDamaged: boolean): PostgresReport {
     if (this.clone === null) return { kind: "failed", op, reason: "there is no clone", data: this.data };
+    if (this.walDamaged && (!keepDamaged || this.keepsDamaged))
+      return { kind: "failed", op, reason: "VIOLATION: data with damaged WAL would be deleted", data: this.data };
+    this.keepsDamaged ||= keepDamaged;
+    this.walDamaged = false;
     this.stop();
     this.replaceLog(this.clone.log);
     this.torn = false;

@@ -1,5 +1,6 @@
 import type { InitialRuleset } from "../../src/core/ruleset/ruleset.js";
 import { withPromise } from "../../src/core/state/durable.js";
+import { statusOf } from "../../src/core/status/status.js";
 import { rulesShown } from "../core/rules_order.js";
 import { failOperation } from "./altered.js";
 import { changeFrom, cohortFrom, rulesFrom } from "./change_text.js";
@@ -54,6 +55,10 @@ import { World } from "./world.js";
  *                                              does not stream
  *   standby N NAME gone                        the connections of this name end
  *   data-size BYTES                            the size of the data on every node: from 2 GiB on it is rewound
+ *   damaged-wal N on|off                       while N is down: its Postgres does not start; an operator restores the WAL
+ *   remove-damaged N                           an operator removes the damaged data that a clone has replaced
+ *   other-system N                             while N is down: its data directory is that of another system
+ *   vote N                                     whether N votes, and why not
  *   no-rewind N REASON                         why N cannot be rewound
  *   no-clone N REASON                          why N has no room for a clone; without REASON it has
  *   rewind-does-nothing N                      the next rewind changes nothing, and reports success
@@ -181,6 +186,12 @@ export class Script {
         postgres.append(postgres.primary, { write: RULESETS_DROPPED });
         return this.world.settle();
       }
+      case "vote": {
+        const { id, loop } = first();
+        if (loop === null) throw new Error(`${id} does not run`);
+        const { voter, whyNot } = statusOf(loop.state);
+        return this.world.say(`${id} ${voter ? "votes" : "does not vote"}${whyNot === null ? "" : `: ${whyNot}`}`);
+      }
       case "keeps":
         return this.world.say(keptText(first()));
       case "settle":
@@ -287,6 +298,15 @@ export class Script {
         return this.invent(verb, args);
       case "data-size":
         for (const { postgres } of world.machines.values()) postgres.bytes = Number(args[0]);
+        return;
+      case "damaged-wal":
+        first().postgres.walDamaged = args[1] === "on";
+        return;
+      case "remove-damaged":
+        first().postgres.keepsDamaged = false;
+        return;
+      case "other-system":
+        first().postgres.system = "another-system";
         return;
       case "keeps-part":
         first().postgres.keepsPart = true;

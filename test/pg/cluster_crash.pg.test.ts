@@ -1,3 +1,5 @@
+import { readdir, rm, stat, truncate } from "node:fs/promises";
+import { join } from "node:path";
 import { describe, test } from "vitest";
 import { expectFencedAnew } from "./cluster/expectations.js";
 import { expectExplained, expectHistory } from "./cluster/insight.js";
@@ -79,6 +81,29 @@ describe("a process or a node dies under load", () => {
     cluster.start(victim);
     await load.settle();
     expectFencedAnew(cluster, victim, orphaned);
+  });
+
+  test("the leader's node, and its WAL files are empty afterwards: it re-clones, and keeps the old data", async ({
+    expect,
+  }) => {
+    const cluster = shared();
+    const load = await loadOn(cluster);
+    const victim = await cluster.leader();
+    await cluster.killNode(victim);
+    const pgdata = join(cluster.node(victim).dataDir, "pgdata");
+    const segments = (await readdir(join(pgdata, "pg_wal"))).filter((name) => /^[0-9A-F]{24}$/.test(name));
+    for (const name of segments) await truncate(join(pgdata, "pg_wal", name));
+    cluster.start(victim);
+    await cluster.untilLed([victim]);
+    await load.settle();
+    const { nodes } = await cluster.healed();
+    expect(nodes.find(({ id }) => id === victim)).toMatchObject({
+      voter: true,
+      troubles: expect.arrayContaining([expect.objectContaining({ code: "damaged_data_kept" })]),
+    });
+    expect(cluster.marks(victim, "wal_damaged")).toHaveLength(1);
+    expect((await stat(join(`${pgdata}.damaged`, "pg_wal", segments.toSorted().at(-1) ?? ""))).size).toBe(0);
+    await rm(`${pgdata}.damaged`, { recursive: true });
   });
 
   // Whether Postgres still runs then depends on how soon its fuse fires: test/pg/cluster_restart has the time for that.

@@ -244,7 +244,7 @@ export function onFollow(ctx: StepContext, call: string, from: Sender, request: 
   }
   if (ctx.postgres.data === "unadopted")
     return reply("not_ready", `${ctx.self} holds a Postgres that no operator has adopted`);
-  if (hasLostItsData(ctx.state()) && ctx.postgres.data !== "rewind_incomplete") {
+  if (hasLostItsData(ctx.state()) && ctx.postgres.data !== "rewind_incomplete" && ctx.postgres.data !== "wal_damaged") {
     return reply(
       "non_voter",
       `the data directory of ${ctx.self} is gone: bring it back, or remove its state directory as well, and it joins as a new node`,

@@ -28,6 +28,7 @@ import { isFresh } from "../view/peers.js";
 import { hasLostItsData } from "../view/self.js";
 import { isCloneDue, lastHour, withFailure } from "./clone_pause.js";
 import { cloneSource } from "./clone_source.js";
+import { mayReclone, swapDamaged } from "./damaged_wal.js";
 import { divergedText, rewindsInstead } from "./rewind.js";
 
 /** Starts the next operation on a Postgres that does not lead. */
@@ -52,6 +53,8 @@ export function keep(ctx: StepContext): void {
     if (following?.ready != null) cloneOrSwap(ctx, following);
     return;
   }
+  if (postgres.data === "wal_damaged")
+    return following !== null && mayReclone(ctx, following) ? cloneOrSwap(ctx, following) : standStill(ctx);
   if (postgres.data === "absent") {
     if (following?.ready != null && !hasLostItsData(ctx.state())) cloneOrSwap(ctx, following);
     return;
@@ -255,6 +258,7 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
     });
     return;
   }
+  if (postgres.data === "wal_damaged") return swapDamaged(ctx, following);
   // After a crash between the swap and its report, the state file must account for the data that is there.
   if (postgres.data === "absent") ctx.promise({ joining: following.term });
   ctx.operate({ kind: "swap", term: following.term }, following.term);
@@ -271,9 +275,11 @@ function beginClone(ctx: StepContext, { leader, term }: Following): void {
       ? "has no data"
       : postgres.data === "rewind_incomplete"
         ? "a rewind of its data was not finished"
-        : postgres.slotLostInTerm === term
-          ? notServedText(postgres.finalPosition)
-          : divergedText(postgres.finalPosition?.position ?? POSITION_EMPTY);
+        : postgres.data === "wal_damaged"
+          ? "its WAL is damaged"
+          : postgres.slotLostInTerm === term
+            ? notServedText(postgres.finalPosition)
+            : divergedText(postgres.finalPosition?.position ?? POSITION_EMPTY);
   const attempt = lastHour(postgres.clonesFailed, nowMs).length + 1;
   const work = { source, attempt, reason: why, ...nothingCopied("waiting") };
   ctx.set({ rejoin: { term, method: "clone", ms: 0, percent: 0, work } });

@@ -8,6 +8,7 @@ import { NOT_STREAMING, STOPPED } from "../state/postgres.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/office.js";
 import { nextCloneText, withFailure } from "./clone_pause.js";
+import { clearWalDamage, noteWalDamage } from "./damaged_wal.js";
 import { dataAfterFailure, onRewound } from "./rewind.js";
 
 /** `step` has dropped stale reports, except those of clones and of progress: these are checked here. */
@@ -112,6 +113,7 @@ function onProgress(ctx: StepContext, { percent, progress }: Extract<KeeperRepor
 }
 
 function onRevoked(ctx: StepContext, report: Extract<KeeperReport, { position: unknown; rulesets: unknown }>): void {
+  clearWalDamage(ctx);
   // A log without a ruleset record counts as empty: no commit in it was ever acknowledged. Only adopted data counts.
   const ruled = inForce(report.rulesets) !== undefined;
   const { hadData, systemIdentifier, adopting } = ctx.durable;
@@ -180,6 +182,8 @@ function onCloned(ctx: StepContext, report: Extract<KeeperReport, { kind: "clone
 
 function onSwapped(ctx: StepContext): void {
   const ready = ctx.postgres.clone?.ready;
+  const until = ctx.postgres.data === "wal_damaged" ? "an operator removes it" : "the clone streams";
+  clearWalDamage(ctx);
   ctx.setPostgres({
     data: "present",
     ...STOPPED,
@@ -196,12 +200,7 @@ function onSwapped(ctx: StepContext): void {
     joining: TERM_NONE,
     ...(ready != null ? { systemIdentifier: ready.systemIdentifier } : {}),
   });
-  ctx.note(
-    "info",
-    "swapped",
-    "the clone has taken the place of the old data, which is kept until the clone streams",
-    {},
-  );
+  ctx.note("info", "swapped", `the clone has taken the place of the old data, which is kept until ${until}`, {});
 }
 
 function onFailed(ctx: StepContext, report: Extract<KeeperReport, { kind: "failed" }>): void {
@@ -234,6 +233,7 @@ function onFailed(ctx: StepContext, report: Extract<KeeperReport, { kind: "faile
     // After a failed clone the follower tries to dial its leader again.
     ...(cloneFailed ? { clone: null, slotLostInTerm: TERM_NONE } : NOT_STREAMING),
   });
+  noteWalDamage(ctx, what, report.walDamage);
   // The next standstill shows whether the clone took the place of the data. If it did not, the node clones again.
   if (what === "swap") {
     ctx.background({ kind: "cancel_clone" });

@@ -176,5 +176,6 @@ export function dataAfterFailure(
   left: "absent" | "present",
 ): LocalPostgres["data"] {
   if (before === "wrong_system_id") return "wrong_system_id";
+  if (before === "wal_damaged" && left === "present") return "wal_damaged";
   return left === "present" && (before === "rewind_incomplete" || failed === "rewind") ? "rewind_incomplete" : left;
 }

@@ -4,7 +4,7 @@ import type { Position, Term } from "../log/position.js";
 import type { NodeIdentity } from "../ruleset/members.js";
 import type { NodeId, RulesetRecord } from "../ruleset/ruleset.js";
 import type { Findings } from "./findings.js";
-import type { CopyProgress, RejoinOptions, RestartRecord, SettingsSeen, Trouble } from "./postgres_facts.js";
+import type { CopyProgress, RejoinOptions, RestartRecord, SettingsSeen, Trouble, WalDamage } from "./postgres_facts.js";
 import type { Room } from "./room.js";
 import type { Unadopted } from "./unadopted.js";
 
@@ -91,8 +91,8 @@ export type PostgresAction =
   /** Grow a clone of `source` beside the data, in the background. Without a source, of the leader. */
   | { readonly kind: "clone"; readonly leader: NodeId; readonly source?: NodeId; readonly term: Term }
   | { readonly kind: "cancel_clone" }
-  /** Put the finished clone in the place of the data; the old data stays beside it. */
-  | { readonly kind: "swap"; readonly term: Term }
+  /** Put the finished clone in the place of the data; the old data stays beside it. `keepDamaged`: for good. */
+  | { readonly kind: "swap"; readonly term: Term; readonly keepDamaged?: true }
   | { readonly kind: "discard_old" }
   /**
    * From a standstill: rewind the data in place to where it diverged from the leader's. Until it reports `rewound`, the
@@ -194,6 +194,7 @@ export type KeeperReport =
       readonly data: "absent" | "present";
       /** A clone failed because its source has corrupt pages. */
       readonly sourceIsCorrupt?: boolean;
+      readonly walDamage?: WalDamage;
     }
   /** Not asked for: the settings that wait for a restart, whenever they change. */
   | { readonly kind: "settings_seen"; readonly settings: SettingsSeen }

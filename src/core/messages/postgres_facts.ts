@@ -107,6 +107,15 @@ export interface BootData {
   readonly unadopted?: Unadopted;
 }
 
+/** PostgreSQL did not start, and WAL that its recovery needs is missing or invalid. */
+export interface WalDamage {
+  readonly detail: string;
+  /** From pg_control. */
+  readonly systemIdentifier: string;
+  /** Why no clone can replace the data now, and what to do; null if one can. */
+  readonly obstacle: string | null;
+}
+
 /** How a diverged node could rejoin, as the adapter sees it. */
 export interface RejoinOptions {
   /** Size of the data; null if it is not known. */

@@ -60,6 +60,7 @@ export function changedVolatile(v: Volatile, change: Partial<Volatile>): Volatil
 export function changedPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): LocalPostgres {
   const copy: Complete<LocalPostgres> = {
     data: p.data,
+    walDamage: p.walDamage,
     unadopted: p.unadopted,
     process: p.process,
     primaryGone: p.primaryGone,

@@ -3,7 +3,7 @@ import type { Position, Term } from "../log/position.js";
 import { POSITION_EMPTY, TERM_NONE } from "../log/position.js";
 import { type Findings, NOTHING_FOUND } from "../messages/findings.js";
 import type { OpId } from "../messages/postgres.js";
-import type { BootData, RejoinOptions, SettingsSeen, Trouble } from "../messages/postgres_facts.js";
+import type { BootData, RejoinOptions, SettingsSeen, Trouble, WalDamage } from "../messages/postgres_facts.js";
 import type { Room } from "../messages/room.js";
 import type { Unadopted } from "../messages/unadopted.js";
 import type { NodeId, RulesetRecord } from "../ruleset/ruleset.js";
@@ -23,8 +23,11 @@ export interface LocalPostgres {
    * `rewind_incomplete`: a rewind began and is not known to have ended well. The directory is no log, Postgres is never
    * started on it, and only a clone replaces it.
    * `unadopted`: a Postgres that no sidecar has made is there, and is left alone until an operator adopts it.
+   * `wal_damaged`: the last start failed because of damaged WAL, so the position is unknown (`keeper/damaged_wal.ts`).
    */
-  readonly data: "absent" | "present" | "wrong_system_id" | "rewind_incomplete" | "unadopted";
+  readonly data: "absent" | "present" | "wrong_system_id" | "rewind_incomplete" | "unadopted" | "wal_damaged";
+  /** Set while `data` is `wal_damaged`. */
+  readonly walDamage: WalDamage | null;
   /** Set while `data` is `unadopted`. */
   readonly unadopted: Unadopted | null;
   readonly process: "stopped" | "running";
@@ -120,6 +123,7 @@ function dataSeen(data: BootData): LocalPostgres["data"] {
 export function postgresUnseen(data: BootData): LocalPostgres {
   return {
     data: dataSeen(data),
+    walDamage: null,
     unadopted: data.unadopted ?? null,
     process: "stopped",
     primaryGone: false,

@@ -13,6 +13,7 @@ export type ClusterState = "healthy" | "degraded" | "no_leader";
 const ONLY_WARNINGS: readonly unknown[] = [
   ...["logical_slot_kept_by_leader_alone", "subscription_may_lose_rows", "move_under_way", "moved_away"],
   ...["policy_ignored", "members_ignored", "in_maintenance", "slow_for_detect", "few_letters"],
+  "damaged_data_kept",
   // Any role with CREATEDB can cause it.
   "move_database_untrusted",
 ];

@@ -22,6 +22,7 @@ import { currentPosition, postgresState, settingsShown } from "../view/postgres.
 import { foundingText, foundsNothing, hasLostItsData, hasLostItsRulesets, hasVote } from "../view/self.js";
 import { rulesIgnored } from "./configured.js";
 import { whyCopied } from "./why_copied.js";
+import { whyWalDamaged } from "./why_wal_damaged.js";
 
 /** The change of the rules under way, as people see it. */
 export function changeShown({ change, ruleset }: Leading): ChangeShown | null {
@@ -175,13 +176,14 @@ function whyNot(state: State): string | null {
   if (state.durable.givenUp === true) return `an operator gave it up, so it takes part in nothing: ${GIVEN_UP_ADVICE}`;
   if (state.volatile.postgres.data === "wrong_system_id") return state.volatile.postgres.fault;
   if (state.volatile.postgres.data === "rewind_incomplete") return whyRewindIncomplete(state);
-  const { unadopted } = state.volatile.postgres;
+  const { data, unadopted, walDamage } = state.volatile.postgres;
+  if (data === "wal_damaged" && walDamage !== null) return whyWalDamaged(state, walDamage);
   if (unadopted !== null) return whyUntouched(unadopted, foundsNothing(state));
   if (hasLostItsData(state))
     return "its data directory is gone: bring it back, or remove its state directory as well, and it joins as a new node";
   if (isCopied(state)) return whyCopied(state);
   if (state.durable.nonVoter)
-    return "it was restored from a snapshot or rewound, and may lack what it acknowledged: it votes again once it has caught up with a leader";
+    return "it was restored from a snapshot, rewound or re-cloned, and may lack what it acknowledged: it votes again once it has caught up with a leader";
   if (hasLostItsRulesets(state))
     return "its table of rulesets was dropped or emptied, so it does not know the rules in force: it votes again once it has received them from a leader";
   return state.volatile.postgres.fault ?? whyEmpty(state);

@@ -19,8 +19,8 @@ const NO_LOG: FinalPosition = Object.freeze({
 /** The position that this node may answer a recruitment with; null while it is not final. */
 export function finalPositionOf(ctx: StepContext): FinalPosition | null {
   const { postgres } = ctx.volatile;
-  // An unfinished rewind leaves no log to count, so no coordinator has to wait for its end.
-  if (postgres.data === "rewind_incomplete") return NO_LOG;
+  // An unfinished rewind and damaged WAL leave no log to count, so no coordinator has to wait for this node.
+  if (postgres.data === "rewind_incomplete" || postgres.data === "wal_damaged") return NO_LOG;
   if (postgres.op !== null) return null;
   if (postgres.data === "unadopted") return null;
   if (postgres.data !== "present") return NO_LOG;
@@ -63,7 +63,7 @@ export function postgresState(state: State): PostgresState {
   if (postgres.data === "absent") return hasLostItsData(state) ? "failed" : "stopped";
   // Sidecars of earlier versions count no node whose Postgres is starting: to them this one must not look empty.
   if (postgres.data === "unadopted") return "starting";
-  if (postgres.failures >= 3) return "failed";
+  if (postgres.failures >= 3 || postgres.data === "wal_damaged") return "failed";
   return postgres.op !== null || neverStarted(state) ? "starting" : "stopped";
 }
 

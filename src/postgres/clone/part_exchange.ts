@@ -17,7 +17,7 @@ import { isTablespacesDir } from "./clone_marker.js";
 
 const STAGED = "quorate_clone.";
 const INCOMING = "quorate_incoming";
-const OLD = "quorate_old";
+export const OLD_PART = "quorate_old";
 
 /** Each clone has a folder of its own, named after the directory that only this clone has. */
 export function stagedName(tablespacesDir: string): string {
@@ -53,6 +53,8 @@ export async function discardStaged(cloneDir: string, tablespacesDir: string): P
 export interface Exchange {
   /** The data directory that is replaced, where it lies now. */
   readonly oldDir: string;
+  /** The name of the directory that takes the old contents. */
+  readonly oldPart: string;
   readonly part: OutsidePart;
   /** The name of the folder with the new contents. */
   readonly staged: string;
@@ -63,10 +65,10 @@ export interface Exchange {
  * @throws if the directory holds what is not the data that is replaced: old contents of an earlier exchange, which may be
  * the only copy, or a tablespace that another node has made since the clone began.
  */
-export async function refuseStrangers(dataDir: string, { link, path }: OutsidePart): Promise<void> {
+export async function refuseStrangers(dataDir: string, { link, path }: OutsidePart, oldPart: string): Promise<void> {
   const names = await namesIn(path);
-  if (names.includes(OLD))
-    throw new Error(`${join(path, OLD)} exists and may be the only copy of its data: move it away, or delete it`);
+  if (names.includes(oldPart))
+    throw new Error(`${join(path, oldPart)} exists and may be the only copy of its data: move it away, or delete it`);
   const linked = (await outsideParts(dataDir)).some((part) => part.link === link && part.path === path);
   if (!linked && names.some((name) => isContent(link, name)))
     throw new Error(`${path} holds data of another node since the clone began: give each node a directory of its own`);
@@ -92,8 +94,8 @@ export async function exchange(options: Exchange): Promise<void> {
  * The link of the old data comes to lead to its old contents: started by hand, that data would else write into the new
  * ones.
  */
-async function moveAside({ oldDir, part: { link, path }, user }: Exchange): Promise<void> {
-  const old = join(path, OLD);
+async function moveAside({ oldDir, oldPart, part: { link, path }, user }: Exchange): Promise<void> {
+  const old = join(path, oldPart);
   const linked = (await outsideParts(oldDir)).find((part) => part.link === link)?.path;
   if (linked !== path && linked !== old) return;
   if (linked === path) await replaceLink(join(oldDir, link), old);
@@ -114,7 +116,7 @@ async function replaceLink(link: string, target: string): Promise<void> {
 export async function discardOldParts(oldDir: string): Promise<void> {
   for (const { path } of await outsideParts(oldDir)) {
     const parent = dirname(path);
-    if (basename(path) !== OLD && !isTablespacesDir(parent)) continue;
+    if (basename(path) !== OLD_PART && !isTablespacesDir(parent)) continue;
     await rm(path, { recursive: true, force: true });
     // An earlier clone had all its tablespaces in one directory beside the data.
     if (isTablespacesDir(parent)) await removeIfEmpty(parent);

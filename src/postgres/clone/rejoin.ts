@@ -13,7 +13,7 @@ import { hasCode } from "../os/error_code.js";
 import { exists } from "../os/exists.js";
 import type { OsUser } from "../os/os_user.js";
 import { readCloneMarker, removeCloneMarker } from "./clone_marker.js";
-import { discardOldParts, exchange, refuseStrangers, stagedName, stagedParts } from "./part_exchange.js";
+import { discardOldParts, exchange, OLD_PART, refuseStrangers, stagedName, stagedParts } from "./part_exchange.js";
 
 /** The three directories of a swap, all on one filesystem. */
 export interface SwapPlaces {
@@ -22,6 +22,8 @@ export interface SwapPlaces {
   readonly cloneDir: string;
   /** Takes the old data. Must not exist. */
   readonly oldDir: string;
+  /** Takes the old contents within each tablespace and a linked pg_wal. `OLD_PART` by default. */
+  readonly oldPart?: string;
 }
 
 /** The swap was refused, or the directories contradict its marker. No data was deleted. */
@@ -43,7 +45,7 @@ export class SwapRefused extends Error {
  * The core decides before the marker is written. So a swap with a marker is always finished, and never undone.
  */
 export async function swap(places: SwapPlaces & { readonly user: OsUser }): Promise<void> {
-  const { dataDir, cloneDir, oldDir, user } = resolved(places);
+  const { dataDir, cloneDir, oldDir, oldPart = OLD_PART, user } = resolved(places);
   if ((await readSwapMarker(dataDir)) !== null)
     throw new SwapRefused(`a swap of ${dataDir} is not finished yet: finish it first`);
   const clone = await readCloneMarker(cloneDir);
@@ -53,8 +55,8 @@ export async function swap(places: SwapPlaces & { readonly user: OsUser }): Prom
   if (await exists(oldDir)) throw inTheWay({ dataDir, oldDir });
   const hadData = await holdsAnything(dataDir);
   const parts = await stagedParts(cloneDir, clone.tablespacesDir);
-  for (const part of parts) await refuseStrangers(dataDir, part);
-  const intent: Intent = { cloneDir, oldDir, hadData, parts, staged: stagedName(clone.tablespacesDir) };
+  for (const part of parts) await refuseStrangers(dataDir, part, oldPart);
+  const intent: Intent = { cloneDir, oldDir, oldPart, hadData, parts, staged: stagedName(clone.tablespacesDir) };
   await writeFileDurably({ path: swapMarkerPath(dataDir), content: `${JSON.stringify(intent)}\n`, user });
   await finishSwap(dataDir, user);
 }
@@ -75,10 +77,10 @@ export async function finishSwap(dataDir: string, user: OsUser): Promise<"nothin
   const data = resolve(dataDir);
   const intent = await readSwapMarker(data);
   if (intent === null) return "nothing_to_do";
-  const { cloneDir, oldDir, hadData, parts, staged } = intent;
+  const { cloneDir, oldDir, oldPart, hadData, parts, staged } = intent;
   if (await exists(cloneDir)) {
     if (hadData && !(await exists(oldDir))) await moveSynced(data, oldDir);
-    for (const part of parts) await exchange({ oldDir, part, staged, user });
+    for (const part of parts) await exchange({ oldDir, oldPart, part, staged, user });
     // The rename replaces an empty directory, and fails at one that holds files.
     await moveSynced(cloneDir, data);
   }
@@ -118,6 +120,7 @@ const INTENT = z.object({
   // An earlier version wrote neither: its clones had all parts beside the data.
   parts: z.array(PART).default([]),
   staged: z.string().default(""),
+  oldPart: z.string().min(1).default(OLD_PART),
 });
 type Intent = z.infer<typeof INTENT>;
 

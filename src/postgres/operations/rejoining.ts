@@ -1,8 +1,11 @@
 import type { OpId } from "../../core/messages/postgres.js";
+import type { WalDamage } from "../../core/messages/postgres_facts.js";
 import { CloneJob, UNLIMITED } from "../clone/clone_job.js";
+import { DAMAGED_PART, DamagedDataWatch, damagedDirOf, describeDamage } from "../clone/damaged_data.js";
 import { discardOld, refuseOnlyCopy, swap } from "../clone/rejoin.js";
 import { rewind } from "../clone/rewind_job.js";
 import { holdsData } from "../data_directory/data_dir.js";
+import { DamagedWal } from "../data_directory/wal_damage.js";
 import type { ActionOf, LocalPostgresOptions } from "../local_options.js";
 import type { Sources } from "../session/sources.js";
 import { REVOKE_DEADLINE_MS } from "./following.js";
@@ -21,6 +24,7 @@ export class Rejoining {
   private ending: Promise<unknown> = Promise.resolve();
   private forgetting: NodeJS.Timeout | undefined;
   readonly places: { readonly dataDir: string; readonly cloneDir: string; readonly oldDir: string };
+  readonly damagedData: DamagedDataWatch;
 
   constructor(
     private readonly options: LocalPostgresOptions,
@@ -29,6 +33,18 @@ export class Rejoining {
   ) {
     const { dataDir } = options.start;
     this.places = { dataDir, cloneDir: `${dataDir}.clone`, oldDir: `${dataDir}.old` };
+    this.damagedData = new DamagedDataWatch(options, dataDir, lifetime.closing.signal);
+  }
+
+  /** What the report of a failed operation tells about damaged WAL. Never rejects: the next start is diagnosed again. */
+  async damageOf(error: unknown): Promise<{ readonly walDamage?: WalDamage }> {
+    if (!(error instanceof DamagedWal)) return {};
+    try {
+      return { walDamage: await describeDamage(this.places.dataDir, error.detail) };
+    } catch (cause) {
+      this.options.warn("could not inspect the data directory with damaged WAL", cause);
+      return {};
+    }
   }
 
   /** Resolves when the clone has reported its end. Asks for the source only when a cancelled clone is gone. */
@@ -75,14 +91,16 @@ export class Rejoining {
   }
 
   /** Puts the clone in the place of the data, once no cancelled clone is in its way. */
-  async swap(): Promise<void> {
+  async swap({ keepDamaged }: ActionOf<"swap">): Promise<void> {
     await this.ending;
     const hadData = await holdsData(this.places.dataDir);
     await this.lifetime.stopCleanly();
     // The data that an earlier clone replaced can go: that swap put newer data in its place.
     if (hadData) await this.discardOld();
-    await swap({ ...this.places, user: this.options.start.user });
+    const kept = keepDamaged === true ? { oldDir: damagedDirOf(this.places.dataDir), oldPart: DAMAGED_PART } : {};
+    await swap({ ...this.places, ...kept, user: this.options.start.user });
     this.job = null;
+    await this.damagedData.check();
   }
 
   discardOld(): Promise<void> {

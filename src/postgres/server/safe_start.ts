@@ -8,6 +8,7 @@ import type { NormalizeReport } from "../data_directory/normalize.js";
 import { normalize } from "../data_directory/normalize.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { isRewindIncomplete } from "../data_directory/rewind_marker.js";
+import { checkpointDamage, DamagedWal, recoveryRangeDamage } from "../data_directory/wal_damage.js";
 import { syncDirectory } from "../os/durable_files.js";
 import type { OsUser } from "../os/os_user.js";
 import { closedDirectory, giveTo } from "../os/os_user.js";
@@ -48,6 +49,8 @@ export interface Started extends Running {
 }
 
 const DEADLINE_MS = 60_000;
+/** A standby without its checkpoint record does not exit: it waits for WAL for ever. */
+const NO_CHECKPOINT_DEADLINE_MS = 3_000;
 const POLL_MS = 5;
 const PROBE_TIMEOUT_MS = 1_000;
 
@@ -86,6 +89,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   const normalized = await normalize(dataDir);
   const taken = await portTaken(options.listenAddresses, options.port);
   if (taken !== null) throw new Error(taken);
+  const noCheckpoint = await checkpointDamage(dataDir).catch(undiagnosed);
   const logFrom = await logSize(places.logFile);
   const args = await startArguments(options);
   const child = await spawnPostgres({
@@ -99,11 +103,12 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   if (identity !== null) await recordPostmaster(options, identity);
   let socketDir: string;
   try {
-    const deadlineMs = options.deadlineMs ?? DEADLINE_MS;
+    const deadlineMs = noCheckpoint === null ? (options.deadlineMs ?? DEADLINE_MS) : NO_CHECKPOINT_DEADLINE_MS;
     socketDir = await untilReady({ ...options, child, dataDir, places, logFrom, deadlineMs });
   } catch (error) {
     await fence({ dataDir });
-    throw error;
+    const damage = noCheckpoint ?? (await recoveryRangeDamage(dataDir).catch(undiagnosed));
+    throw damage !== null && error instanceof Error ? new DamagedWal(damage, error) : error;
   }
   return {
     child,
@@ -114,6 +119,11 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
     normalized,
     startedMs: performance.now() - startedAt,
   };
+}
+
+/** A file that cannot be read is no evidence of damage. PostgreSQL reports that error itself. */
+function undiagnosed(): null {
+  return null;
 }
 
 /** Runs before the directory is touched, and says more clearly than Postgres what is wrong. */

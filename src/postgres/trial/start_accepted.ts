@@ -1,3 +1,4 @@
+import { DamagedWal } from "../data_directory/wal_damage.js";
 import { explain } from "../os/explain.js";
 import { Instance } from "../server/instance.js";
 import type { SafeStartOptions } from "../server/start_options.js";
@@ -21,6 +22,8 @@ export async function startAccepted(
       await accepted.worked(wanted);
       return instance;
     } catch (error) {
+      // New settings must not be set aside for a failure that they did not cause.
+      if (error instanceof DamagedWal) throw error;
       const instead = closing.aborted || attempt === ATTEMPTS ? null : await accepted.instead(wanted, explain(error));
       if (instead === null) throw error;
       start = instead;

@@ -2,6 +2,7 @@ import * as fs from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { markComplete, newTablespacesDir } from "../../../src/postgres/clone/clone_marker.js";
+import { DAMAGED_PART, damagedDirOf, keptDirectories } from "../../../src/postgres/clone/damaged_data.js";
 import { stagedName } from "../../../src/postgres/clone/part_exchange.js";
 import { discardOld, finishSwap, swap } from "../../../src/postgres/clone/rejoin.js";
 import { chooseOsUser, type OsUser } from "../../../src/postgres/os/os_user.js";
@@ -94,6 +95,28 @@ describe("a swap of data with parts on other disks", () => {
     expect(await through(places().dataDir)).toEqual(["new", "new", "new"]);
     expect((await fs.readdir(join(home, "fast_disk"))).sort()).toEqual([VERSION, "lost+found"]);
     expect(await fs.readdir(join(home, "wal_disk"))).not.toContain("quorate_old");
+  });
+
+  it("keeps data with damaged WAL on all disks through a crash, a later clone and its cleanup", async () => {
+    const { dataDir, cloneDir } = places();
+    const oldDir = damagedDirOf(dataDir);
+    const parts = ["wal_disk", "fast_disk"].map((disk) => join(home, disk, DAMAGED_PART));
+    expect(await keptDirectories(dataDir)).toEqual([]);
+    life.left = 4;
+    await expect(swap({ ...places(), oldDir, oldPart: DAMAGED_PART, user })).rejects.toThrow();
+    life.left = Number.POSITIVE_INFINITY;
+    expect(await finishSwap(dataDir, user)).toBe("finished");
+    await discardOld(places());
+    const tablespacesDir = newTablespacesDir(cloneDir);
+    await dataOn(cloneDir, "newer", stagedName(tablespacesDir));
+    await markComplete({ cloneDir, tablespacesDir, user }, ENDS);
+    await swap({ ...places(), user });
+    await discardOld(places());
+    expect(await through(dataDir)).toEqual(["newer", "newer", "newer"]);
+    expect(await through(oldDir)).toEqual(["old", "old", "old"]);
+    expect(await keptDirectories(dataDir)).toEqual([oldDir, ...parts]);
+    await fs.rm(oldDir, { recursive: true });
+    expect(await keptDirectories(dataDir)).toEqual(parts);
   });
 
   it("leaves the old data or the new one whole, wherever the sidecar is killed", async () => {

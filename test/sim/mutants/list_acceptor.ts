@@ -236,7 +236,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
   {
     name: "lost-data-follows",
     file: FILE,
-    find: '  if (hasLostItsData(ctx.state()) && ctx.postgres.data !== "rewind_incomplete") {\n    return reply(\n      "non_voter"',
+    find: '  if (hasLostItsData(ctx.state()) && ctx.postgres.data !== "rewind_incomplete" && ctx.postgres.data !== "wal_damaged") {\n    return reply(\n      "non_voter"',
     replace: '  if (false) {\n    return reply(\n      "non_voter"',
     why: "A node whose data is gone does not follow: a leader would count its copy (docs/protocol.md#restored-and-foreign-data)",
     script: "data_lost_while_following.txt",

@@ -1,0 +1,104 @@
+/**
+ * Checks whether a stopped data directory lacks WAL that PostgreSQL needs to become consistent. It reads pg_control and
+ * pg_wal, never the server log, so the result does not depend on lc_messages. Errors such as EACCES and EIO are no evidence
+ * of damage, and are thrown.
+ */
+import { open, readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { formatLsn, type Lsn } from "../../core/log/lsn.js";
+import { exists } from "../os/exists.js";
+import { readControlData } from "./control_data.js";
+import { WAL_LINK } from "./outside_parts.js";
+import { segmentOf } from "./segment_name.js";
+import { endOfRecordAt, PAGE_BYTES, pageHeader } from "./wal_records.js";
+
+/** PostgreSQL did not start, and the files show that it never will. */
+export class DamagedWal extends Error {
+  override readonly name = "DamagedWal";
+
+  constructor(
+    readonly detail: string,
+    cause: Error,
+  ) {
+    super(cause.message, { cause });
+  }
+}
+
+/** Recovery reads this record first. Returns what is wrong; null: the record is valid. */
+export async function checkpointDamage(dataDir: string): Promise<string | null> {
+  const wal = await walOf(dataDir);
+  if (wal === null) return null;
+  const { checkpointLsn: lsn, walSegmentBytes: segmentBytes } = wal.control;
+  const start = lsn - (lsn % BigInt(segmentBytes));
+  const firstPage = pageOf(lsn);
+  const offset = Number(firstPage - start);
+  // The record is far smaller than a page, but may continue on the next one, which may be in the next segment.
+  const following = await wal.pagesAt(firstPage + BigInt(PAGE_BYTES));
+  for (const page of await wal.pagesAt(firstPage)) {
+    const bytes = Buffer.alloc(offset + 2 * PAGE_BYTES);
+    // The reader takes the magic number from the beginning of the slice.
+    page.copy(bytes, 0, 0, 2);
+    page.copy(bytes, offset);
+    for (const next of following.length > 0 ? following : [null]) {
+      next?.copy(bytes, offset + PAGE_BYTES);
+      if (endOfRecordAt({ bytes, start, segmentBytes }, lsn) !== null) return null;
+    }
+  }
+  return `the checkpoint record at ${formatLsn(lsn)} is missing or invalid`;
+}
+
+/**
+ * Checks the WAL from the redo point to the checkpoint or the minimum recovery point, whichever is later: both ends, and the
+ * first page of each segment in between. Returns what is wrong; null: these pages exist.
+ */
+export async function recoveryRangeDamage(dataDir: string): Promise<string | null> {
+  const wal = await walOf(dataDir);
+  if (wal === null) return null;
+  const { redoLsn, checkpointLsn, minRecoveryLsn, walSegmentBytes } = wal.control;
+  const size = BigInt(walSegmentBytes);
+  const end = minRecoveryLsn > checkpointLsn ? minRecoveryLsn : checkpointLsn;
+  const pages = [pageOf(redoLsn)];
+  for (let lsn = redoLsn - (redoLsn % size) + size; lsn < end; lsn += size) pages.push(lsn);
+  // After a segment switch the rest of the segment holds zeros.
+  if (end % size !== 0n) pages.push(pageOf(end - 1n));
+  for (const lsn of pages) {
+    if ((await wal.pagesAt(lsn)).length === 0)
+      return `the WAL page at ${formatLsn(lsn)} is missing or invalid, and recovery must reach ${formatLsn(end)}`;
+  }
+  return null;
+}
+
+function pageOf(lsn: Lsn): Lsn {
+  return lsn - (lsn % BigInt(PAGE_BYTES));
+}
+
+/** Null with a backup_label: recovery then begins at the label's checkpoint, not at that of pg_control. */
+async function walOf(dataDir: string) {
+  if (await exists(join(dataDir, "backup_label"))) return null;
+  const control = await readControlData(dataDir);
+  const size = BigInt(control.walSegmentBytes);
+  const walDir = join(dataDir, WAL_LINK);
+  const files = new Map<bigint, string[]>();
+  for (const name of await readdir(walDir)) {
+    const number = segmentOf(name, size)?.number;
+    if (number !== undefined) files.set(number, [...(files.get(number) ?? []), join(walDir, name)]);
+  }
+  /** The pages with a valid header for this address. Any timeline counts: in doubt the WAL is not damaged. */
+  const pagesAt = async (address: Lsn): Promise<Buffer[]> => {
+    const offset = Number(address % size);
+    const pages = await Promise.all((files.get(address / size) ?? []).map((path) => readPage(path, offset)));
+    return pages.filter((page) => pageHeader(page, 0, { magic: null, address, beginsSegment: offset === 0 }) !== null);
+  };
+  return { control, pagesAt };
+}
+
+/** Empty if the file ends before the page does. */
+async function readPage(path: string, offset: number): Promise<Buffer> {
+  const handle = await open(path, "r");
+  try {
+    const { buffer, bytesRead } = await handle.read(Buffer.alloc(PAGE_BYTES), 0, PAGE_BYTES, offset);
+    return bytesRead === PAGE_BYTES ? buffer : Buffer.alloc(0);
+  } finally {
+    await handle.close();
+  }
+}

@@ -1,0 +1,61 @@
+import { chmod, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, describe, expect, it } from "vitest";
+import { readControlData } from "../../src/postgres/data_directory/control_data.js";
+import { segmentName } from "../../src/postgres/data_directory/segment_name.js";
+import { checkpointDamage, DamagedWal, recoveryRangeDamage } from "../../src/postgres/data_directory/wal_damage.js";
+import { fence, stopFast } from "../../src/postgres/server/fence.js";
+import { Instance, testBinaries } from "./harness/instance.js";
+
+describe.each(testBinaries)("damaged WAL on Postgres $version", (binaries) => {
+  let instance: Instance | undefined;
+  afterEach(async () => {
+    await instance?.destroy();
+    instance = undefined;
+  });
+
+  it("is told from other failures of a start by the files alone", async () => {
+    const node = await Instance.create(binaries);
+    instance = node;
+    const { dataDir } = node;
+    const failure = (more = {}) => node.start(more).then(fail, (error: unknown) => error);
+    const session = await node.session(await node.start());
+    await node.promote(session);
+    await session.query("checkpoint");
+    await session.query("create table public.t as select repeat('x', 1000) from generate_series(1, 3000)");
+    await session.query("select pg_switch_wal()");
+    await session.query("create table public.u ()");
+    await fence({ dataDir });
+    // As a standby it has a minimum recovery point, some segments after its checkpoint.
+    await node.start();
+    await stopFast({ dataDir, deadlineMs: 30_000 });
+    const { checkpointLsn, checkpointTimeline: timeline, minRecoveryLsn, ...control } = await readControlData(dataDir);
+    const size = BigInt(control.walSegmentBytes);
+    const segmentAt = (lsn: bigint) => join(dataDir, "pg_wal", segmentName({ timeline, number: lsn / size }, size));
+    expect(minRecoveryLsn - checkpointLsn).toBeGreaterThan(2n * size);
+    expect([await checkpointDamage(dataDir), await recoveryRangeDamage(dataDir)]).toEqual([null, null]);
+
+    expect(await failure({ userSettings: { shared_preload_libraries: "missing" } })).not.toBeInstanceOf(DamagedWal);
+    await chmod(dataDir, 0o777);
+    expect(await failure()).not.toBeInstanceOf(DamagedWal);
+    await chmod(dataDir, 0o700);
+
+    await rm(segmentAt(checkpointLsn + size));
+    expect(await checkpointDamage(dataDir)).toBeNull();
+    expect(await failure({ deadlineMs: 500 })).toBeInstanceOf(DamagedWal);
+
+    const bytes = await readFile(segmentAt(checkpointLsn));
+    const at = Number(checkpointLsn % size);
+    bytes.writeUInt8(bytes.readUInt8(at + 4) ^ 1, at + 4);
+    await writeFile(segmentAt(checkpointLsn), bytes);
+    expect(await checkpointDamage(dataDir)).not.toBeNull();
+
+    for (const name of await readdir(join(dataDir, "pg_wal")))
+      if (/^[0-9A-F]{24}$/.test(name)) await truncate(join(dataDir, "pg_wal", name));
+    expect(await failure()).toBeInstanceOf(DamagedWal);
+  });
+});
+
+function fail(): never {
+  throw new Error("Postgres started");
+}
