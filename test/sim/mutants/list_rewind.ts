@@ -1,6 +1,7 @@
 import type { Mutant } from "./mutant.js";
 
 const REWIND = "src/core/keeper/rewind.ts";
+const DAMAGED_WAL = "src/core/keeper/damaged_wal.ts";
 
 /** Guards of a rewind: the vote that it costs, when it may begin, and the data that a broken one leaves. */
 export const REWIND_MUTANTS: readonly Mutant[] = [
@@ -100,5 +101,29 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     replace: "  if (false) return clone(",
     why: "A rewound node that does not stream is cloned (docs/protocol.md#rejoin)",
     script: "rewound_in_vain.txt",
+  },
+  {
+    name: "recloned-votes-at-once",
+    file: DAMAGED_WAL,
+    find: "  ctx.promise({ nonVoter: true });\n",
+    replace: "",
+    why: "A node with damaged WAL is a non-voter on disk before a clone replaces its data (docs/protocol.md#damaged-wal)",
+    script: "damaged_wal_reclones.txt",
+  },
+  {
+    name: "reclones-without-a-quorum",
+    file: DAMAGED_WAL,
+    find: "clone?.term === following.term || hasQuorumWithoutSelf(ctx, following)",
+    replace: "true",
+    why: "Damaged data is replaced only if the leader has a quorum without this node (docs/protocol.md#damaged-wal)",
+    script: "damaged_wal_waits.txt",
+  },
+  {
+    name: "reclones-over-another-system",
+    file: DAMAGED_WAL,
+    find: " && durable.systemIdentifier === systemIdentifier",
+    replace: "",
+    why: "Damaged data of another system is never replaced (docs/protocol.md#damaged-wal)",
+    script: "damaged_wal_waits.txt",
   },
 ];
