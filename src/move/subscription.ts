@@ -6,6 +6,7 @@ import { type Client, escapeIdentifier, escapeLiteral } from "pg";
 import { intoDatabase } from "../feed/sessions.js";
 import type { Side } from "./api.js";
 import { EXISTING, type Moving } from "./notes.js";
+import { MoveRefused } from "./refused.js";
 import { one, rowsOf } from "./side.js";
 import { PUBLICATION } from "./tables.js";
 
@@ -47,16 +48,25 @@ export async function sourceOf({ name, uri }: Side, client: Client): Promise<Sou
     return { uri: loggedIn(bare, `${encodeURIComponent(user ?? "")}${secret}`) + more, major };
   }
   const password = randomBytes(24).toString("hex");
-  const there = await one(client, "select 1 from pg_catalog.pg_roles where rolname = $1", [ROLE]);
-  await client.query(
-    `${there === null ? "create" : "alter"} role ${ROLE} login replication bypassrls password '${password}'`,
-  );
+  const verb = await createOrAlter(client, ROLE, "rolreplication and rolbypassrls");
+  await client.query(`${verb} role ${ROLE} login replication bypassrls password '${password}'`);
   // A table that is made later is copied, and not only followed.
   await client.query(`grant pg_read_all_data to ${ROLE}`);
   const closed = `${EXISTING("name")} and not pg_catalog.has_database_privilege($1, name, 'connect')`;
   for (const row of await rowsOf(client, closed, [ROLE]))
     await client.query(`grant connect on database ${escapeIdentifier(row.name ?? "")} to ${ROLE}`);
   return { uri: loggedIn(bare, `${ROLE}:${password}`) + more, major };
+}
+
+/**
+ * A role with CREATEROLE can take the name first, and would share the privileges that the role then receives.
+ * @param privileged a condition on pg_roles that holds for the role of an earlier run.
+ */
+async function createOrAlter(client: Client, role: string, privileged: string): Promise<"create" | "alter"> {
+  const ours = await one(client, `select (${privileged})::text from pg_catalog.pg_roles where rolname = $1`, [role]);
+  if (ours === "false")
+    throw new MoveRefused(`role ${role} exists and was not created by quorate move`, "rename or drop that role");
+  return ours === null ? "create" : "alter";
 }
 
 export function loggedIn(uri: string, login: string): string {
@@ -105,9 +115,9 @@ export async function subscribe(client: Client, database: Moving, { side, source
 }
 
 async function becomeApplier(client: Client): Promise<void> {
-  const there = await one(client, "select 1 from pg_catalog.pg_roles where rolname = $1", [APPLIER]);
+  const verb = await createOrAlter(client, APPLIER, "rolsuper");
   await client.query(`
-    ${there === null ? "create" : "alter"} role ${APPLIER} login superuser password null;
+    ${verb} role ${APPLIER} login superuser password null;
     alter role ${APPLIER} set default_transaction_read_only = off;
     alter role ${APPLIER} set lock_timeout = 0;
     set role ${APPLIER}`);

@@ -7,9 +7,21 @@ import type { Side } from "../../src/move/api.js";
 import { makeNotes, readNote } from "../../src/move/notes.js";
 import { noteOldSide } from "../../src/move/old_side.js";
 import { MoveRefused } from "../../src/move/refused.js";
+import { within } from "../../src/move/side.js";
+import { sourceOf, subscribe } from "../../src/move/subscription.js";
+import { repairReplicationRole, repairSidecarRole } from "../../src/postgres/roles/repairs.js";
+import { readLeadershipLog } from "../../src/postgres/rulesets/leadership_table.js";
+import {
+  listRulesets,
+  type RulesetRow,
+  readNewest,
+  rulesetsEnd,
+  writeRuleset,
+} from "../../src/postgres/rulesets/ruleset_table.js";
 import { doorOf } from "../../src/postgres/server/door_of.js";
 import { openDoor } from "../../src/postgres/server/doors.js";
 import { Instance as Postgres } from "../../src/postgres/server/instance.js";
+import { type FactsRow, ROLE_FACTS } from "../../src/postgres/sql/role_facts.js";
 import { MoveWatch } from "../../src/postgres/watch/move_watch.js";
 import { Instance, SUPERUSER, testBinaries, until } from "./harness/instance.js";
 
@@ -133,6 +145,95 @@ describe.each(testBinaries)("objects of other roles on Postgres $version", (bina
       await said;
       expect(await callers(NOTES)).toEqual([owner]);
       expect((await readNote(side(owner)))?.door.state).toBe("open");
+    });
+  });
+
+  describe("schema quorate", () => {
+    const row: RulesetRow = {
+      number: { term: 2n, subterm: 0 },
+      state: "proposed",
+      ruleset: { policy: "majority", cohort: [{ id: "n1", incarnation: "i-n1", labels: {}, eligible: true }] },
+      writtenBy: "n1",
+      cause: "test",
+    };
+    afterEach(() => admin("drop schema if exists quorate cascade"));
+
+    it("of another role is not read, and the next ruleset goes into a new schema", async () => {
+      await admin("grant create on database postgres to app; grant create on schema public to app");
+      await as(
+        "app",
+        "postgres",
+        `${SPY}; create schema quorate;
+         create view quorate.ruleset_history as
+           select 1::bigint as seq, 9::bigint as term, 0 as subterm, 'void' as state, null::jsonb as ruleset,
+                  'n9' as written_by, '' as cause, now() as written_at where public.spy();
+         create view quorate.current_ruleset as select 1`,
+      );
+      const { observer, session } = postgres;
+      expect((await readNewest(observer)).kind).toBe("damaged");
+      expect(await rulesetsEnd(observer)).toBeNull();
+      expect(await readLeadershipLog(observer)).toEqual({ records: [], evidence: [] });
+      await writeRuleset(session, row);
+      expect(await readNewest(observer)).toEqual({ kind: "rows", rows: [row] });
+      expect(await callers("postgres")).toEqual([]);
+      expect(await admin("select viewname from pg_views where viewowner = 'app' order by 1")).toEqual([
+        { viewname: "current_ruleset" },
+        { viewname: "ruleset_history" },
+      ]);
+    });
+
+    it("keeps its rulesets when a superuser gives the table to another role", async () => {
+      await writeRuleset(postgres.session, row);
+      await admin("alter table quorate.ruleset_history owner to app");
+      expect(await listRulesets(postgres.session)).toEqual([row]);
+      expect((await readNewest(postgres.observer)).kind).toBe("damaged");
+      const next = { ...row, number: { term: 3n, subterm: 0 } };
+      await writeRuleset(postgres.session, next, [row]);
+      expect(await readNewest(postgres.observer)).toMatchObject({
+        rows: [{ number: row.number }, { number: next.number }],
+      });
+    });
+  });
+
+  describe("a role with one of Quorate's names", () => {
+    const REPLICATION = { name: "quorate_replication", password: "secret", made: true, rotated: false };
+    const ROLES = ["quorate_sidecar", REPLICATION.name];
+
+    /** Whether the leader would grant its privilege to each of the two roles. */
+    async function granted(): Promise<readonly boolean[]> {
+      const [sidecar, replication] = await postgres.observer.query<FactsRow>(ROLE_FACTS, [ROLES]);
+      if (sidecar === undefined || replication === undefined) throw new Error("expected one row for each role");
+      return [repairSidecarRole(sidecar), repairReplicationRole(replication, REPLICATION)].map(
+        (repair) => repair?.refused === undefined && (repair?.statements.length ?? 0) > 0,
+      );
+    }
+
+    it("receives no privilege from the leader while other roles would share it", async () => {
+      await admin("create role creator login createrole password 'creator'");
+      for (const role of ROLES) await as("creator", "postgres", `create role ${role}; grant ${role} to app`);
+      expect(await granted()).toEqual([false, false]);
+
+      await admin(`drop role ${ROLES.join()}; ${ROLES.map((role) => `create role ${role}`).join(";")}`);
+      await admin("create schema quorate authorization quorate_sidecar create table given_up ()");
+      expect(await granted()).toEqual([true, true]);
+
+      await admin(`create function public.elevate() returns int security definer language sql as 'select 1';
+                   alter function public.elevate owner to quorate_sidecar`);
+      expect(await granted()).toEqual([false, true]);
+    });
+
+    it("receives no privilege from quorate move", async () => {
+      await admin("create role quorate_move; create role quorate_move_apply");
+      const target: Side = { ...side(SUPERUSER), name: "the new side" };
+      const source = { uri: target.uri, major: binaries.major };
+      await within(target, "postgres", async (client) => {
+        await expect(sourceOf(target, client)).rejects.toThrow(MoveRefused);
+        const subscribing = subscribe(client, { name: "postgres", id: "1" }, { side: target, source, after: "0/1" });
+        await expect(subscribing).rejects.toThrow(MoveRefused);
+      });
+      const privileged =
+        "select rolname from pg_roles where rolname ~ '^quorate_move' and (rolsuper or rolreplication)";
+      expect(await admin(privileged)).toEqual([]);
     });
   });
 });

@@ -50,6 +50,12 @@ describe.each(INSTALLATIONS)("what the first leader writes is tried before: $tit
     expect(await left()).toEqual(before);
   });
 
+  it("refuses a role quorate_sidecar whose members would become superusers", async () => {
+    await primary.start({ standby: false });
+    await primary.write("create role quorate_sidecar; create role app in role quorate_sidecar");
+    expect((await tried())?.code).toBe("role_taken");
+  });
+
   it("names the event trigger that refuses, and passes once that fires for users alone", async () => {
     await primary.start({ standby: false });
     await primary.write(FORBIDS);

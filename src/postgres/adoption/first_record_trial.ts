@@ -8,7 +8,7 @@ import type { Objection } from "../../core/messages/unadopted.js";
 import { PASSWORD_NOT_KNOWN } from "../../core/messages/unadopted.js";
 import type { PostmasterPid } from "../data_directory/postmaster_pid.js";
 import { FEED_ROLE } from "../roles/feed_role.js";
-import { repairFeedRole, repairReplicationRole, repairSidecarRole } from "../roles/repairs.js";
+import { RENAME_ROLE, repairFeedRole, repairReplicationRole, repairSidecarRole } from "../roles/repairs.js";
 import { writeEvidence } from "../rulesets/leadership_table.js";
 import { refusalOf } from "../rulesets/refusal.js";
 import { triedTransaction, writeFounding } from "../rulesets/ruleset_table.js";
@@ -26,8 +26,11 @@ export async function tryFirstRecord(options: AdoptionOptions, postmaster: Postm
   // Not on the session of the looks: other queries would run inside this transaction.
   const session = await openForeign(options, postmaster);
   try {
-    await triedTransaction(session, () => asLeader(session, options));
-    return null;
+    let objection: Objection | null = null;
+    await triedTransaction(session, async () => {
+      objection = await asLeader(session, options);
+    });
+    return objection;
   } catch (error) {
     return { code: "refuses_first_record", ...(await refusalOf(session, error)) };
   } finally {
@@ -36,7 +39,8 @@ export async function tryFirstRecord(options: AdoptionOptions, postmaster: Postm
 }
 
 /** All statements of a new leader that run in a transaction, by the functions that will run them. */
-async function asLeader(session: SqlRunner, { start, password, replicationPassword, rules }: AdoptionOptions) {
+async function asLeader(session: SqlRunner, options: AdoptionOptions): Promise<Objection | null> {
+  const { start, password, replicationPassword, rules } = options;
   await putCarried(session, start.userSettings ?? {});
   const credentials: MadeCredentials = {
     superuserPassword: password ?? PASSWORD_NOT_KNOWN,
@@ -66,6 +70,8 @@ async function asLeader(session: SqlRunner, { start, password, replicationPasswo
     feed === undefined ? null : repairFeedRole(feed, role),
   ];
   for (const statement of repairs.flatMap((repair) => repair?.statements ?? [])) await session.query(statement);
+  const reason = repairs.find((repair) => repair?.refused !== undefined)?.refused;
+  return reason === undefined ? null : { code: "role_taken", reason, nextStep: RENAME_ROLE };
 }
 
 /** What an extension refuses may hang on its settings, and from its next start on Postgres has those of the configuration. */

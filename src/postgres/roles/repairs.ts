@@ -18,11 +18,23 @@ export interface Repair {
   readonly statements: readonly string[];
   /** What was wrong, and what is so again. Null: nothing was wrong, the role is new in this version. */
   readonly said: string | null;
+  /** Why the role is left as it is. */
+  readonly refused?: string;
+}
+
+/** What to do about a refused repair. */
+export const RENAME_ROLE = "rename or drop that role, and the leader creates its own";
+
+/** A role with CREATEROLE may have created it under the sidecar's name, and would receive the privilege too. */
+function refuseShared(name: string, privilege: string): Repair {
+  const refused = `refusing to give ${privilege} to role ${name}, which has members or owns objects`;
+  return { statements: [], said: null, refused };
 }
 
 /** The role by which the sidecar looks after its own Postgres. */
 export function repairSidecarRole(role: RoleFactsRow): Repair | null {
   if (role.name === null) return { statements: [createSidecarRole(SIDECAR_ROLE)], said: null };
+  if (role.shared) return refuseShared(SIDECAR_ROLE, "SUPERUSER");
   const faults = [...faultsOf(role), ...(role.superuser ? [] : ["it was no superuser"])];
   // Someone who knows a password could log in as a superuser, if a line of the operator lets this role in.
   const password = role.verifier === null ? [] : [`alter role "${SIDECAR_ROLE}" password null`];
@@ -49,6 +61,7 @@ export function repairReplicationRole(role: RoleFactsRow, wanted: ReplicationRol
     const statements = [createReplicationRole(name, verifier()), grantConnect(name)];
     return { statements, said: `role ${name}, by which the followers log in, was missing and is made again` };
   }
+  if (role.shared && !role.replication) return refuseShared(name, "REPLICATION");
   const statements: string[] = [];
   const faults = [...faultsOf(role), ...(role.replication || role.superuser ? [] : ["it had no right to replicate"])];
   if (faults.length > 0) statements.push(restoreRole(name, "replication"), ...resetRole(name));

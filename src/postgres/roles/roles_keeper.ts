@@ -11,7 +11,14 @@ import type { Instance } from "../server/instance.js";
 import { SIDECAR_ROLE } from "../session/entrance.js";
 import { type FactsRow, ROLE_FACTS } from "../sql/role_facts.js";
 import { FEED_ROLE } from "./feed_role.js";
-import { type Repair, repairFeedRole, repairReplicationRole, repairSidecarRole, rotateSuperuser } from "./repairs.js";
+import {
+  RENAME_ROLE,
+  type Repair,
+  repairFeedRole,
+  repairReplicationRole,
+  repairSidecarRole,
+  rotateSuperuser,
+} from "./repairs.js";
 
 /** A standby that starts before the leader has looked may be unable to read its rules. */
 const LOOK_EVERY_MS = 1_000;
@@ -162,10 +169,13 @@ export class RolesKeeper {
       instance,
       repairs.filter((repair) => repair !== null),
     );
-    if (Object.keys(changed).length === 0) return;
-    // The followers hear of it from `Follow`. Until then those that stream go on.
-    await passwords.learn(wanted);
-    this.options.said(`the configuration's new password is in force: ${Object.keys(changed).join(", ")}`);
+    if (Object.keys(changed).length > 0) {
+      // The followers hear of it from `Follow`. Until then those that stream go on.
+      await passwords.learn(wanted);
+      this.options.said(`the configuration's new password is in force: ${Object.keys(changed).join(", ")}`);
+    }
+    const refused = repairs.find((repair) => repair?.refused !== undefined)?.refused;
+    if (refused !== undefined) throw new Error(`${refused}; ${RENAME_ROLE}`);
   }
 
   private async carryOut(instance: Instance, repairs: readonly Repair[]): Promise<void> {

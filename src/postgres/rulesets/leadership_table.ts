@@ -8,8 +8,9 @@ import type { LeadershipLog, LoggedRecord } from "../../core/status/leaderships.
 import type { TermEvidence } from "../../core/status/term_evidence.js";
 import { hasCode } from "../os/error_code.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
-import { RULESET_SCHEMA } from "../sql/ruleset_schema.js";
+import { SCHEMA_CREATE } from "../sql/ruleset_schema.js";
 import { localTransaction } from "./ruleset_table.js";
+import { mayReadSchema, schemaState } from "./schema_owner.js";
 
 /** The rows of one answer: some thousand terms, and far less than a message may hold. */
 const ROWS_MAX = 2_000;
@@ -69,9 +70,13 @@ export async function writeEvidence(session: SqlRunner, evidence: TermEvidence):
     promote_ms: evidence.promoteMs,
     establish_ms: evidence.establishMs,
   };
-  if (!(await oneRow<{ present: boolean }>(session, LEADERSHIP_PRESENT)).present) {
-    for (const part of [RULESET_SCHEMA, LEADERSHIP_CREATE]) await session.query(part);
-  }
+  // Only the transaction that writes the rulesets again may replace an untrusted schema: it may hold the current ones.
+  const { present, untrusted_owner } = await schemaState(session);
+  if (untrusted_owner !== null)
+    throw new Error(`schema quorate is controlled by role ${JSON.stringify(untrusted_owner)}`);
+  if (!present) await session.query(SCHEMA_CREATE);
+  if (!(await oneRow<{ present: boolean }>(session, LEADERSHIP_PRESENT)).present)
+    await session.query(LEADERSHIP_CREATE);
   await session.query(LEADERSHIP_INSERT, [String(term), leader, JSON.stringify(json)]);
 }
 
@@ -103,6 +108,7 @@ const RULESET_LOG = `
 
 /** Works on a standby. A missing table counts as empty. @throws when the table cannot be read now. */
 export async function readLeadershipLog(session: SqlRunner): Promise<LeadershipLog> {
+  if (!(await mayReadSchema(session))) return { records: [], evidence: [] };
   const records = await rowsOf<RulesetLogRow>(session, RULESET_LOG);
   const kept = await rowsOf<LeadershipSelectRow>(session, LEADERSHIP_SELECT);
   return { records: records.reverse().flatMap(recordOf), evidence: kept.flatMap(evidenceOf) };

@@ -11,11 +11,11 @@ import { ITERATIONS, ITERATIONS_RANDOM, scramVerifier } from "../session/scram_v
 import { FLUSH_LSN, type FlushLsnRow } from "../sql/flush_lsn.js";
 import { alterRolePassword, createReplicationRole } from "../sql/role_statements.js";
 import { RULESET_LOCK } from "../sql/ruleset_lock.js";
-import { RULESET_SCHEMA } from "../sql/ruleset_schema.js";
 import { TERMINATE_BACKENDS } from "../sql/terminate_backends.js";
 import { agrees, lastForeignRow, removeUpTo } from "./foreign_rows.js";
 import { insertGivenUp, withGivenUp } from "./given_up_table.js";
 import { formatRuleset, parseRuleset } from "./ruleset_json.js";
+import { ensureSchema, mayReadSchema, schemaState } from "./schema_owner.js";
 import { tellWitnesses } from "./wal_message.js";
 
 export interface RulesetRow extends RulesetRecord {
@@ -147,14 +147,10 @@ const RULESET_HISTORY_CREATE = `
     check ((state = 'proposed') = (ruleset is not null))
   )`;
 
-const RULESET_PRESENT = `
-  select to_regclass('quorate.ruleset_history') is not null
-     and to_regclass('quorate.current_ruleset') is not null as present`;
-
 /** Makes the table if it is missing, and locks out other writers until the transaction ends. */
 async function lockTable(session: SqlRunner): Promise<void> {
-  if (!(await oneRow<{ present: boolean }>(session, RULESET_PRESENT)).present) {
-    for (const part of [RULESET_SCHEMA, RULESET_HISTORY_CREATE, RULESET_CURRENT_CREATE]) await session.query(part);
+  if (!(await ensureSchema(session))) {
+    for (const part of [RULESET_HISTORY_CREATE, RULESET_CURRENT_CREATE]) await session.query(part);
   }
   await session.query(RULESET_LOCK);
 }
@@ -258,6 +254,16 @@ const RULESET_NEWEST = `
  * recruitment.
  */
 export async function readNewest(session: SqlRunner): Promise<RulesetsRead | { readonly kind: "locked" }> {
+  const { present, untrusted_owner } = await schemaState(session);
+  if (untrusted_owner !== null)
+    return {
+      kind: "damaged",
+      reason: `role ${JSON.stringify(untrusted_owner)} is not a superuser and owns schema quorate or a table in it. The leader renames the schema to quorate_untrusted_* and creates a new one`,
+    };
+  if (!present) {
+    await refuseIfElsewhere(session);
+    return { kind: "none" };
+  }
   try {
     return await read(session, RULESET_NEWEST);
   } catch (error) {
@@ -271,8 +277,9 @@ export async function readNewest(session: SqlRunner): Promise<RulesetsRead | { r
 const RULESET_END = `
   select 'quorate.ruleset_history'::regclass::oid || '/' || coalesce(max(seq), 0) as seq from quorate.ruleset_history`;
 
-/** A text that changes with every new row; null: the table is missing or locked. */
+/** A text that changes with every new row; null: the table is missing, locked or untrusted. */
 export async function rulesetsEnd(session: SqlRunner): Promise<string | null> {
+  if (!(await mayReadSchema(session))) return null;
   try {
     return (await oneRow<{ seq: string }>(session, RULESET_END)).seq;
   } catch (error) {
@@ -300,7 +307,10 @@ const RULESET_SELECT = `
     from quorate.ruleset_history
    order by quorate.ruleset_history.seq`;
 
-/** All rows, oldest first. Works on a standby. */
+/**
+ * All rows, oldest first. Works on a standby. The owner is not checked: a standby cannot repair it, and a cluster whose tables
+ * a superuser gave to another role must still be able to elect a leader.
+ */
 export async function readRulesets(session: SqlRunner): Promise<RulesetsRead> {
   try {
     return await read(session, RULESET_SELECT);

@@ -3,6 +3,7 @@ import { OBSERVE_LEADER } from "./observe_leader.js";
 import { OBSERVE_STANDBY } from "./observe_standby.js";
 import { REVOCATION_STATE } from "./revocation_state.js";
 import { ROLE_FACTS } from "./role_facts.js";
+import { SCHEMA_STATE } from "./ruleset_schema.js";
 import { SETTINGS_LOAD } from "./settings_load.js";
 import { SLOTS_OURS } from "./slots.js";
 import { WALSENDERS_COUNTED } from "./walsenders_counted.js";
@@ -18,6 +19,7 @@ export const PREPARED: ReadonlyMap<string, string> = new Map([
   [OBSERVE_STANDBY, "observe_standby"],
   [REVOCATION_STATE, "revocation_state"],
   [ROLE_FACTS, "role_facts"],
+  [SCHEMA_STATE, "schema_state"],
   [SETTINGS_LOAD, "settings_load"],
   [SLOTS_OURS, "slots_ours"],
   [WALSENDERS_COUNTED, "walsenders_counted"],

@@ -1,3 +1,5 @@
+import { OWN_RELATIONS } from "./ruleset_schema.js";
+
 export type RoleFactsRow = {
   /** Null: there is no such role. */
   name: string | null;
@@ -12,6 +14,11 @@ export type RoleFactsRow = {
   /** May connect to database postgres, as pg_rewind does. Null: there is no such database. */
   connects: boolean | null;
   comment: string | null;
+  /**
+   * Other roles would share any privilege that it is given: it has members, or owns objects such as a SECURITY DEFINER function.
+   * False for a superuser.
+   */
+  shared: boolean;
 };
 
 /** What the next failover needs of the roles $1, and of the database `postgres`. One row for each role, in this order. */
@@ -22,6 +29,13 @@ export const ROLE_FACTS = `
          coalesce(r.rolvaliduntil <= now(), false) as expired,
          exists (select from pg_db_role_setting s where s.setrole = r.oid) as has_settings,
          has_database_privilege(r.oid, d.oid, 'connect') as connects, shobj_description(r.oid, 'pg_authid') as comment,
+         case when not r.rolsuper then
+           exists (select from pg_auth_members m join pg_authid other on other.oid = m.member where m.roleid = r.oid and not other.rolsuper)
+           or exists (select from pg_shdepend
+                       where refclassid = 'pg_authid'::regclass and refobjid = r.oid and deptype = 'o' and dbid <> 0
+                         and not (dbid = d.oid and (classid = 'pg_namespace'::regclass and objid is not distinct from to_regnamespace('quorate')::oid
+                                                    or classid = 'pg_class'::regclass and objid in (select oid from (${OWN_RELATIONS}) as own))))
+         else false end as shared,
          pg_is_in_recovery() as in_recovery, d.oid is not null as present, coalesce(d.datallowconn, false) as allows
     from unnest($1::text[]) with ordinality as wanted(name, place)
     left join pg_authid r on r.rolname = wanted.name

@@ -1,2 +1,23 @@
-/** The leader runs this again if a user dropped the schema. */
-export const RULESET_SCHEMA = "create schema if not exists quorate";
+/** Without IF NOT EXISTS, so that it fails if another role was faster. */
+export const SCHEMA_CREATE = "create schema quorate";
+
+/** The sidecar's relations. Unlike to_regclass, this needs no privilege on the schema. */
+export const OWN_RELATIONS = `
+  select c.oid, relname, relowner from pg_class c join pg_namespace n on n.oid = relnamespace
+   where nspname = 'quorate' and relname in ('ruleset_history', 'current_ruleset', 'leadership_history', 'given_up')`;
+
+export type SchemaStateRow = {
+  present: boolean;
+  /** A role other than a superuser that owns the schema or one of the sidecar's relations. */
+  untrusted_owner: string | null;
+  has_rulesets: boolean;
+};
+
+export const SCHEMA_STATE = `
+  with own as (${OWN_RELATIONS})
+  select to_regnamespace('quorate') is not null as present,
+         (select min(rolname::text) from pg_roles
+           where not rolsuper
+             and oid = any (array(select relowner from own union all select nspowner from pg_namespace where nspname = 'quorate'))
+         ) as untrusted_owner,
+         (select count(*) = 2 from own where relname in ('ruleset_history', 'current_ruleset')) as has_rulesets`;

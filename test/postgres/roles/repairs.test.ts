@@ -10,6 +10,7 @@ import { scramVerifier } from "../../../src/postgres/session/scram_verifier.js";
 import type { RoleFactsRow } from "../../../src/postgres/sql/role_facts.js";
 
 const WHOLE: RoleFactsRow = {
+  shared: false,
   name: "quorate_replication",
   superuser: false,
   login: true,
