@@ -1,10 +1,12 @@
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { connect, hangUp } from "../../src/demo/client.js";
+import { randomUUID } from "node:crypto";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
 import { HOST } from "../../src/demo/plan.js";
 import { sendSignal } from "../../src/demo/proc_files.js";
 import { Cables } from "./cluster/cables.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { expectReplayed } from "./cluster/records.js";
+import { documentedRecipe, documentedStatement, type PlaceOrder, withoutBarrier } from "./cluster/retries.js";
 import { EagerReader, openSession, openSessions } from "./cluster/sessions.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
@@ -97,6 +99,57 @@ describe("an old leader serves no read once the next one is established", () => 
     cables.mend();
     await expectAllThere();
     await reader.stop();
+  });
+
+  test("cut off after a cancelled commit: only a retry without the documented barrier reports a row that is lost", async () => {
+    const old = await cluster.leader();
+    const others = cluster.others(old);
+    const [recipe, statement] = [await documentedRecipe(), await documentedStatement()];
+    await cluster.askPostgres(old, "create role shop login");
+    await cluster.askPostgres(old, "create table orders (id uuid primary key, item text)");
+    await cluster.askPostgres(old, "grant select, insert on orders to shop");
+    // The barrier needs neither a privilege nor logical decoding.
+    expect(await cluster.askPostgres(old, "show wal_level")).toBe("replica");
+    const open = async (node: string, user = "shop") => {
+      const client = await connect({ host: HOST, port: cluster.node(node).pgPort, user }, CONNECT_PATIENTLY_MS);
+      onTestFinished(() => hangUp(client));
+      return client;
+    };
+    const [admin, first, second] = await Promise.all([open(old, "postgres"), open(old), open(old)]);
+    const waiters = "from pg_stat_activity where usename = 'shop' and wait_event = 'SyncRep'";
+    const untilWaiting = (commits: number) =>
+      waitFor("commits to wait", HEAL_MS, async () => (await admin.query(`select ${waiters}`)).rowCount === commits);
+    const id = randomUUID();
+    const attempt = (place: PlaceOrder, client = first) =>
+      place(client, id, "tea").then(
+        () => "success",
+        () => "error",
+      );
+    const cancelled = async (place: PlaceOrder) => {
+      const outcome = attempt(place);
+      await untilWaiting(1);
+      await admin.query(`select pg_cancel_backend(pid) ${waiters}`);
+      return outcome;
+    };
+
+    // Replication is cut first: with its sidecar cut off too, the leader would be fenced before the retries.
+    for (const other of others) cables.closePostgres(other, cluster.node(old));
+    expect(await cancelled(recipe), "the first attempt").toBe("error");
+    expect(await attempt(withoutBarrier), "the control").toBe("success");
+    expect(await cancelled(recipe), "a retry that is cancelled as well").toBe("error");
+    const retries = [attempt(recipe, first), attempt(statement, second)];
+    await untilWaiting(2);
+    cables.isolate(old);
+    expect(await Promise.all(retries)).toEqual(["error", "error"]);
+
+    const { leader } = await firstAck(others);
+    const stored = () => cluster.askPostgres(leader, "select count(*) from orders");
+    expect(await stored(), "the row of the control").toBe("0");
+    const client = await open(leader);
+    for (const place of [recipe, recipe, statement]) await place(client, id, "tea");
+    expect(await stored()).toBe("1");
+    cables.mend();
+    await expectAllThere();
   });
 
   test("frozen and thawed: it is ended after it has answered at most what clients had asked before", async () => {

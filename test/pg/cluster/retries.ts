@@ -1,0 +1,30 @@
+/** Clients that retry a write after their commit was cancelled. */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Client } from "pg";
+
+export type PlaceOrder = (client: Client, id: string, item: string) => Promise<unknown>;
+
+const DOCS = join(import.meta.dirname, "..", "..", "..", "docs");
+
+/** The first match of the pattern's group in a page. */
+async function fromPage(page: string, pattern: RegExp): Promise<string> {
+  const text = pattern.exec(await readFile(join(DOCS, page), "utf8"))?.[1];
+  if (text === undefined) throw new Error(`docs/${page} has nothing that matches ${pattern}`);
+  return text;
+}
+
+/** The function of docs/clients.md, word for word. */
+export async function documentedRecipe(): Promise<PlaceOrder> {
+  const code = await fromPage("clients.md", /### Safe retries\n.*?```js\n(.*?)```/s);
+  return new Function(`${code}; return placeOrder;`)() as PlaceOrder;
+}
+
+/** The statement that the example of docs/application-tests.md retries. */
+export async function documentedStatement(): Promise<PlaceOrder> {
+  const sql = await fromPage("application-tests.md", /const PLACE_ORDER = `(.*?)`;/s);
+  return (client, id, item) => client.query(sql, [id, item]);
+}
+
+export const withoutBarrier: PlaceOrder = (client, id, item) =>
+  client.query("insert into orders values ($1, $2) on conflict (id) do nothing", [id, item]);
