@@ -9,6 +9,7 @@ import { join } from "node:path";
 import type { FuseWord } from "../../core/sidecar_restart/restart_record.js";
 import { writeFileDurably } from "../os/durable_files.js";
 import { hasCode } from "../os/error_code.js";
+import { knownPostmaster } from "../os/known_postmaster.js";
 import type { OsUser } from "../os/os_user.js";
 import { HAS_PROC, identify, isRunning, type ProcessId, signal } from "../os/proc_table.js";
 import { programEnvironment } from "../os/program_environment.js";
@@ -49,6 +50,8 @@ export class Fuse {
   private told: Told;
   private againAtMs = Number.NEGATIVE_INFINITY;
   private over = false;
+  /** The postmaster that was last sent to the watchdog, as `PID:START_TICKS`. */
+  private postmaster = "-";
 
   private constructor(options: FuseOptions, boot: string, word: FuseWord) {
     this.options = options;
@@ -79,6 +82,7 @@ export class Fuse {
     if (this.over) return;
     const { told } = this;
     if (this.child === null && allowanceMs !== null) return this.startAgain({ allowanceMs, graceMs, left }, nowMs);
+    if (this.updatePostmaster()) this.say(`postmaster ${this.postmaster}`);
     const untilMs = allowanceMs === null ? told.untilMs : nowMs + allowanceMs;
     const more = untilMs - told.untilMs;
     const worthMs = left === null ? RENEW_EVERY_MS : RENEW_LEASE_MS;
@@ -86,6 +90,14 @@ export class Fuse {
     if (more > -1 && more < worthMs && graceMs === told.graceMs && sameTerm(left, told.left)) return;
     this.told = { untilMs, graceMs, left };
     this.say(this.words().join(" "));
+  }
+
+  /** Returns whether another postmaster has been started or adopted. */
+  private updatePostmaster(): boolean {
+    const before = this.postmaster;
+    const known = knownPostmaster(this.options.dataDir);
+    if (known !== undefined) this.postmaster = `${known.pid}:${known.startTicks}`;
+    return this.postmaster !== before;
   }
 
   /** A fuse that has fired is gone, but Postgres is started again, and its node may lead in a moment. */
@@ -122,7 +134,8 @@ export class Fuse {
 
   private async begin(before: readonly ProcessId[] = []): Promise<void> {
     const { dataDir, stateDir, user, warn } = this.options;
-    const args = [...FUSE_ARGUMENTS, dataDir, restartRecordPath(stateDir), ...this.words()];
+    this.updatePostmaster();
+    const args = [...FUSE_ARGUMENTS, dataDir, restartRecordPath(stateDir), ...this.words(), this.postmaster];
     const child = spawn("bash", args, {
       detached: true,
       // As Postgres' user the fuse may see and end its processes without any capability, and write into its folder.

@@ -10,6 +10,10 @@
  * `until MS` says that the sidecar leaves, and `off` that the fuse is no longer needed. If the input ends, the sidecar
  * is dead. The fuse then writes the record for the next sidecar, in the background: a hanging disk must not delay it.
  *
+ * `postmaster PID:START_TICKS` names the current postmaster. While that process exists, it and its children are found in
+ * /proc alone, because the disk may have failed or may hang. Only afterwards are processes matched by their working
+ * directory. The log line is written in the background for the same reason.
+ *
  * When the time is over, the fuse stops Postgres as `fence` does: SIGQUIT, then SIGKILL to the children first, while
  * the postmaster is frozen.
  *
@@ -20,22 +24,30 @@
  */
 const FUSE_SCRIPT = `
 trap '' USR1
-data=$1 record_file=$2 until=$3 grace=$4 record=$5
+data=$1 record_file=$2 until=$3 grace=$4 record=$5 postmaster=$6
 gone= part= now=0 slice=0
 exec 3<> <(:)
 nap() { read -r -t "$1" -u 3 _; }
 list() {
   all=() roots=() others=()
-  local path name parent
+  local path pid name fields known=
   declare -A parents=()
   for path in /proc/[0-9]*; do
-    [[ $path/cwd -ef $data ]] || continue
-    { read -r name < "$path/comm" && read -r _ _ _ parent _ < "$path/stat"; } 2>/dev/null || continue
-    [[ $name == postgres ]] && parents[\${path#/proc/}]=$parent
+    { read -r name < "$path/comm"; } 2>/dev/null && [[ $name == postgres || $name == postmaster ]] || continue
+    { read -r -a fields < "$path/stat"; } 2>/dev/null && [[ \${fields[2]} != [ZX] ]] || continue
+    parents[\${fields[0]}]=\${fields[3]}
+    [[ \${fields[0]}:\${fields[21]} == "$postmaster" ]] && known=\${fields[0]}
+  done
+  for pid in "\${!parents[@]}"; do
+    if [[ -n $known ]]; then
+      [[ $pid == "$known" || \${parents[$pid]} == "$known" ]]
+    else
+      [[ /proc/$pid/cwd -ef $data ]]
+    fi || unset "parents[$pid]"
   done
   all=("\${!parents[@]}")
-  for path in "\${all[@]}"; do
-    if [[ -n \${parents[\${parents[$path]}]:-} ]]; then others+=("$path"); else roots+=("$path"); fi
+  for pid in "\${all[@]}"; do
+    if [[ -n \${parents[\${parents[$pid]}]:-} ]]; then others+=("$pid"); else roots+=("$pid"); fi
   done
 }
 send() {
@@ -55,8 +67,8 @@ fire() {
   list
   (( \${#all[@]} )) || exit 0
   sidecar_speaks && return
-  report "$1"
   send QUIT "\${roots[@]}"
+  report "$1" &
   for _ in {1..5}; do sidecar_speaks && return; nap 0.02; done
   for _ in {1..500}; do
     list
@@ -104,6 +116,7 @@ while :; do
     fire_at "$until" "its sidecar is gone"
   fi
   [[ $line == off ]] && exit 0
+  [[ $line == "postmaster "* ]] && { postmaster=\${line#postmaster }; continue; }
   [[ $line == "until "* ]] && fire_at "\${line#until }" "its sidecar did not come back"
   until=\${line%% *} line=\${line#* }
   grace=\${line%% *} record=\${line#* }
@@ -111,7 +124,8 @@ done
 `;
 
 /**
- * The arguments of bash before the data directory, the path of the record and the first line. Neither BASH_ENV (`-p`)
+ * The arguments of bash before the data directory, the path of the record, the first line and the postmaster.
+ * Neither BASH_ENV (`-p`)
  * nor ~/.bashrc (`--norc`) runs before the script: bash takes Node's pipe for a remote login, and would read ~/.bashrc.
  */
 export const FUSE_ARGUMENTS: readonly string[] = ["--norc", "-p", "-c", FUSE_SCRIPT, "quorate-fuse"];

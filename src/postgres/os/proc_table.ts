@@ -11,10 +11,12 @@ import {
   readFileSync,
   readlinkSync,
   readSync,
+  realpathSync,
   type Stats,
   statSync,
 } from "node:fs";
 import { basename, join } from "node:path";
+import { hasCode } from "./error_code.js";
 import { lookAs, type Owner } from "./look_as.js";
 import { isShutOut } from "./mounts.js";
 
@@ -142,8 +144,16 @@ export interface DataDirProcess extends ProcessId {
  */
 export function listByDataDir(dataDir: string): DataDirProcess[] {
   if (!HAS_PROC) return byPidFile(dataDir);
-  const directory = statSync(dataDir, { throwIfNoEntry: false });
-  if (directory === undefined) return [];
+  let directory: Stats;
+  try {
+    directory = statSync(dataDir);
+    lastSeen.set(dataDir, { path: realpathSync.native(dataDir), uid: directory.uid });
+  } catch (error) {
+    if (hasCode(error, "ENOENT")) return [];
+    const seen = lastSeen.get(dataDir);
+    if (seen === undefined || !hasCode(error, "EIO")) throw error;
+    return listOnFailedDisk(seen);
+  }
   let seenByOwner: ReadonlySet<number> | null = null;
   return pids().flatMap((pid) => {
     const place = join(PROC, String(pid), "cwd");
@@ -163,6 +173,34 @@ export function listByDataDir(dataDir: string): DataDirProcess[] {
       if (belongs === null && staysFor(pid, directory.uid, ENDS_MS))
         throw new Error(unseen(pid, dataDir), { cause: error });
       if (!belongs) return [];
+    }
+    const stat = readStat(pid);
+    return stat !== null && runs(stat) ? [{ pid, startTicks: stat.startTicks, parent: stat.parent }] : [];
+  });
+}
+
+interface SeenDirectory {
+  /** Without symbolic links, as the kernel reports a working directory. */
+  readonly path: string;
+  readonly uid: number;
+}
+
+/** Each data directory as of the last successful `stat`. */
+const lastSeen = new Map<string, SeenDirectory>();
+
+/**
+ * XFS fails every `stat` with EIO once it has shut down, but the kernel still reports the path of a working directory. The
+ * same path in another container is a different directory, and is recognized by being accessible.
+ */
+function listOnFailedDisk({ path, uid }: SeenDirectory): DataDirProcess[] {
+  return pids().flatMap((pid) => {
+    if (maybeOwnerOf(pid, uid) === null) return [];
+    const cwd = join(PROC, String(pid), "cwd");
+    try {
+      if (readlinkSync(cwd) !== path || existsSync(cwd)) return [];
+    } catch (error) {
+      if (isDenied(error) && staysFor(pid, uid, ENDS_MS)) throw new Error(unseen(pid, path), { cause: error });
+      return [];
     }
     const stat = readStat(pid);
     return stat !== null && runs(stat) ? [{ pid, startTicks: stat.startTicks, parent: stat.parent }] : [];

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { findPostmaster, PID_FILE, readPostmasterPid } from "../data_directory/postmaster_pid.js";
+import { knownPostmaster } from "../os/known_postmaster.js";
 import type { DataDirProcess, ProcessId } from "../os/proc_table.js";
 import { isRunning, listByDataDir, listChildren, signal } from "../os/proc_table.js";
 
@@ -33,7 +34,7 @@ export interface FenceOptions {
   readonly graceMs?: number;
   /** How long to wait until none is left; 10 s by default. */
   readonly deadlineMs?: number;
-  /** For an emergency: ended first, with its children, by the process table alone. */
+  /** Ended first, with its children, before any access to the disk. By default the one that this process last started or adopted. */
   readonly postmaster?: ProcessId | undefined;
 }
 
@@ -49,28 +50,38 @@ export async function fence(options: FenceOptions): Promise<FenceReport> {
   const startedAt = performance.now();
   const graceMs = options.graceMs ?? GRACE_MS;
   const known = new Map<number, ProcessId>();
-  const { postmaster } = options;
-  // Any look at the data directory waits for its disk, which may be what hangs.
-  if (postmaster !== undefined) kill([postmaster, ...listChildren(postmaster.pid)], [postmaster], new Set());
+  const hit = new Set<number>();
+  const postmaster = options.postmaster ?? knownPostmaster(options.dataDir);
+  // Any access to the data directory depends on its disk, which may have failed or may hang.
+  if (postmaster !== undefined && graceMs > 0 && isRunning(postmaster)) {
+    signal(postmaster, "SIGQUIT");
+    addFamily(postmaster, known);
+    await untilNoneRuns(known, startedAt + graceMs);
+  }
+  if (postmaster !== undefined && signal(postmaster, "SIGSTOP")) addFamily(postmaster, known);
+  if (postmaster !== undefined) kill([...known.values()], [postmaster], hit);
+  const graceIsUsed = known.size > 0;
   let processes = list(options.dataDir, known);
-  if (graceMs > 0 && known.size > 0) {
+  if (graceMs > 0 && !graceIsUsed && known.size > 0) {
     for (const root of roots(processes)) signal(root, "SIGQUIT");
     await untilNoneRuns(known, startedAt + graceMs);
     processes = list(options.dataDir, known);
   }
-  let killed = 0;
   const deadline = startedAt + (options.deadlineMs ?? DEADLINE_MS);
-  const hit = new Set<number>();
   for (;;) {
     const alive = [...known.values()].filter(isRunning);
     if (alive.length === 0) break;
-    killed += kill(alive, roots(processes), hit);
-    if (performance.now() > deadline) throw stuck(options, alive);
+    // After a stall of this process the deadline may have passed before the first SIGKILL.
+    if (kill(alive, roots(processes), hit) === 0 && performance.now() > deadline) throw stuck(options, alive);
     await untilNoneRuns(known, performance.now() + LIST_AGAIN_MS);
     // List again each time: the postmaster may have started another process before it got the signal.
     processes = list(options.dataDir, known);
   }
-  return { ended: known.size, killed, tookMs: performance.now() - startedAt };
+  return { ended: known.size, killed: hit.size, tookMs: performance.now() - startedAt };
+}
+
+function addFamily(postmaster: ProcessId, known: Map<number, ProcessId>): void {
+  for (const process of [postmaster, ...listChildren(postmaster.pid)]) known.set(process.pid, process);
 }
 
 /** Adds all running processes to `known`. */

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { findPostmaster, readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { writeFileDurably } from "../os/durable_files.js";
 import { hasCode } from "../os/error_code.js";
+import { rememberPostmaster } from "../os/known_postmaster.js";
 import { listByDataDir, type ProcessId } from "../os/proc_table.js";
 import { archiveCommandOf } from "./archiving.js";
 import type { SafeStartOptions } from "./start_options.js";
@@ -28,6 +29,7 @@ function pathOf(stateDir: string): string {
 export async function recordPostmaster(options: SafeStartOptions, { pid, startTicks }: ProcessId): Promise<void> {
   // Without /proc a process cannot be told from a later one with the same number. There no Postgres is adopted.
   if (startTicks === null) return;
+  rememberPostmaster(options.dataDir, { pid, startTicks });
   const record: PostmasterRecord = {
     pid,
     start_ticks: startTicks,
@@ -53,6 +55,7 @@ export async function findOurPostmaster(options: SafeStartOptions): Promise<Proc
   const record = await readRecord(options.stateDir);
   const same = record?.pid === postmaster.pid && record.start_ticks === postmaster.startTicks;
   if (record === null || !same || record.boot_id !== (await bootId())) return "no sidecar of this node started it";
+  rememberPostmaster(options.dataDir, postmaster);
   if (record.started_with !== digest(options) && record.started_with !== digestWithLines(options))
     return "the configuration or the version of Postgres has changed since its start";
   const file = await readPostmasterPid(options.dataDir);

@@ -1,18 +1,29 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { copyFile, mkdir, readFile, writeFile } from "node:fs/promises";
+import { copyFile, mkdir, readFile, rename, symlink, writeFile } from "node:fs/promises";
 import { constants, uptime } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { Fuse, type FuseOptions, previousFuse } from "../../../src/postgres/fuse/fuse.js";
 import { FUSE_ARGUMENTS } from "../../../src/postgres/fuse/fuse_script.js";
-import { HAS_PROC } from "../../../src/postgres/os/proc_table.js";
+import { rememberPostmaster } from "../../../src/postgres/os/known_postmaster.js";
+import {
+  HAS_PROC,
+  identify,
+  isRunning,
+  listChildren,
+  type ProcessId,
+  signal,
+} from "../../../src/postgres/os/proc_table.js";
+import { fence } from "../../../src/postgres/server/fence.js";
 import { tempDir } from "../../temp_dir.js";
 
 const DEADLINE_MS = 20_000;
 const USER = { name: "nobody", uid: 0, gid: 0, drop: false };
 const started: ChildProcess[] = [];
+const families: ProcessId[] = [];
 afterEach(() => {
+  for (const process of families.splice(0)) signal(process, "SIGKILL");
   for (const child of started.splice(0)) child.kill("SIGKILL");
 });
 
@@ -22,6 +33,20 @@ async function postgresIn(dataDir: string): Promise<ChildProcess> {
   const program = join(await tempDir(), "postgres");
   await copyFile("/bin/sleep", program);
   return start(program, ["1000"], dataDir);
+}
+
+/** A postmaster and a backend that ignore SIGQUIT, in a directory on which `stat` then fails, as on a failed disk. */
+async function onFailedDisk(dataDir: string): Promise<readonly [ProcessId, ProcessId]> {
+  await mkdir(dataDir);
+  const program = join(await tempDir(), "postgres");
+  await copyFile("/bin/bash", program);
+  const { pid = 0 } = start(program, ["--norc", "-c", "trap '' QUIT; exec 3<&0; read -u 3 & read"], dataDir);
+  await expect.poll(() => listChildren(pid), { interval: 5, timeout: DEADLINE_MS }).toHaveLength(1);
+  const family = [identify(pid), listChildren(pid)[0]] as [ProcessId, ProcessId];
+  families.push(...family);
+  await rename(dataDir, `${dataDir}.failed`);
+  await symlink(dataDir, dataDir);
+  return family;
 }
 
 function start(program: string, args: readonly string[], cwd: string): ChildProcess {
@@ -57,6 +82,53 @@ async function ignores({ pid }: ChildProcess, signal: number): Promise<boolean> 
 function runs(child: ChildProcess): boolean {
   return child.exitCode === null && child.signalCode === null;
 }
+
+describe.skipIf(!HAS_PROC)("fencing when the data directory is inaccessible", { timeout: DEADLINE_MS }, () => {
+  const gone = (family: readonly ProcessId[]) =>
+    expect.poll(() => family.filter(isRunning), { interval: 5, timeout: DEADLINE_MS }).toEqual([]);
+
+  it.each(["before", "after"])("the watchdog kills a postmaster that was started %s it", async (when) => {
+    const [stateDir, dataDir] = [await tempDir(), join(await tempDir(), "pgdata")];
+    const family = await onFailedDisk(dataDir);
+    const elsewhere = await postgresIn(join(await tempDir(), "pgdata"));
+    const options = optionsOf(dataDir, stateDir);
+    if (when === "before") rememberPostmaster(dataDir, family[0]);
+    const lit = await Fuse.start(options, { allowanceMs: 100_000, graceMs: 0, left: null });
+    rememberPostmaster(dataDir, family[0]);
+    lit.renew({ allowanceMs: 50, graceMs: 0, left: null }, options.nowMs());
+    await gone(family);
+    lit.stop();
+    expect(runs(elsewhere)).toBe(true);
+  });
+
+  it("the watchdog spares a later process with the postmaster's pid", async () => {
+    const dataDir = join(await tempDir(), "pgdata");
+    const family = await onFailedDisk(dataDir);
+    const child = fuse(dataDir, 100_000);
+    child.stdin?.write(`postmaster ${family[0].pid}:1\n${line(0)}\n`);
+    expect(await exitOf(child)).toBe(0);
+    expect(family.filter(isRunning)).toEqual(family);
+  });
+
+  it("the watchdog fences although its log cannot be written", async () => {
+    const dataDir = join(await tempDir(), "pgdata");
+    const family = await onFailedDisk(dataDir);
+    const args = [dataDir, "/dev/null", ...line(100_000).split(" "), `${family[0].pid}:${family[0].startTicks}`];
+    const child = spawn("bash", [...FUSE_ARGUMENTS, ...args], { stdio: ["pipe", "ignore", "pipe"] });
+    started.push(child);
+    child.stderr.destroy();
+    child.stdin.end(`${line(50)}\n`);
+    await gone(family);
+  });
+
+  it.each([0, 20])("the sidecar kills with a grace of %i ms, and does not report a complete fence", async (graceMs) => {
+    const dataDir = join(await tempDir(), "pgdata");
+    const family = await onFailedDisk(dataDir);
+    rememberPostmaster(dataDir, family[0]);
+    await expect(fence({ dataDir, graceMs })).rejects.toMatchObject({ code: "ELOOP" });
+    await gone(family);
+  });
+});
 
 describe.skipIf(!HAS_PROC)("the fuse", () => {
   it(
