@@ -241,7 +241,8 @@ async function stopAll(parts: Parts, asked: Ending): Promise<void> {
     await endpoints.close();
     await transport.close();
     certificates?.close();
-    await ground.lock.release();
+    // The next sidecar recognizes a lock that is left behind as dead.
+    await ground.lock.release().catch((err: unknown) => log.logger.warn({ err }, "could not remove the lock file"));
     log.flush();
   }
 }

@@ -15,6 +15,8 @@ export interface RunningSidecar {
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
+const DISK_FAILURES: ReadonlySet<string> = new Set(["EIO", "EROFS"]);
+
 const EXAMPLES = `
 Examples:
   quorate run -c quorate.yaml --node n1
@@ -89,7 +91,14 @@ async function runUntilStopped(
     broken.then((reason) => ({ reason })),
   ]);
   const atSignal = { SIGTERM: atTerm, SIGHUP: "hand_over", SIGINT: "fence" } as const;
-  await sidecar.stop("signal" in end ? atSignal[end.signal] : "fence");
+  await sidecar.stop("signal" in end ? atSignal[end.signal] : "fence").catch((error: NodeJS.ErrnoException) => {
+    if (!DISK_FAILURES.has(error.code ?? "")) throw error;
+    const cause = "reason" in end ? ` The sidecar was stopping because ${end.reason}.` : "";
+    throw new CommandFailed(
+      EXIT.failed,
+      `could not shut down cleanly: ${error.message}.${cause} Hint: check the disk of data_dir (dmesg).`,
+    );
+  });
   if ("reason" in end)
     throw new CommandFailed(EXIT.failed, `the sidecar stopped, and fenced its Postgres: ${end.reason}`);
   context.exitWith(end.signal === "SIGINT" ? EXIT.interrupted : EXIT.done);
