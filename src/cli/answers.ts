@@ -17,8 +17,8 @@ export interface Answer {
   readonly certificateUntilMs: number | null;
 }
 
-export function ask(config: ClusterConfig, tls: TlsMaterial | null): Promise<Answer[]> {
-  return Promise.all(config.nodes.map((node) => askNode(config, node, tls)));
+export function ask(config: ClusterConfig, tls: TlsMaterial | null, signal?: AbortSignal): Promise<Answer[]> {
+  return Promise.all(config.nodes.map((node) => askNode(config, node, tls, signal)));
 }
 
 export async function askNode(

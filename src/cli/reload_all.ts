@@ -11,6 +11,7 @@ import { CommandFailed } from "./context.js";
 import { EXIT } from "./exit_codes.js";
 import { refusalJson } from "./order_outcome.js";
 import type { ReloadAllJson } from "./order_schemas.js";
+import { orderTo } from "./order_target.js";
 import { awayIn, pendingOf, pendingText } from "./pending_settings.js";
 import { BACK_WITHIN_MS, servesAgain } from "./serves_again.js";
 
@@ -69,11 +70,11 @@ function nothing({ id }: NodeConfig): Reloaded {
 }
 
 async function reloadOne({ config, tls, force, cause, tell }: ReloadAsked, node: NodeConfig): Promise<Reloaded> {
-  const { id, host, port, data_dir: dataDir } = node;
+  const { id } = node;
   const before = await configurationOf(config, node, tls);
   const { status } = await askNode(config, node, tls);
   const pidBefore = status?.nodes.find((one) => one.id === id)?.postmaster_pid ?? null;
-  const to = { id, host, port, dataDir, cluster: config.cluster, deadlineMs: ANSWER_WITHIN_MS, tls };
+  const to = { ...orderTo(config, node, tls), deadlineMs: ANSWER_WITHIN_MS };
   const reply = await giveOrder(to, SIDECAR_ORDERS.reload, { force, cause });
   if (!reply.ok) return { ...nothing(node), reason: reply.reason === ORDER_UNKNOWN ? older(node) : reply.reason };
   if (reply.result.kind === "refused") return { ...nothing(node), refusal: refusalJson(reply.result.refusal) };

@@ -11,6 +11,7 @@ import { type CliContext, CommandFailed } from "./context.js";
 import { refusedByEarlier } from "./earlier_leader.js";
 import { EXIT } from "./exit_codes.js";
 import { refusalJson, refusedText, withNextStep } from "./order_outcome.js";
+import { orderTo } from "./order_target.js";
 import { pause } from "./polling.js";
 import { type Answerer, terminalAnswerer } from "./question.js";
 import { rejoinShown } from "./rejoin_text.js";
@@ -113,7 +114,7 @@ async function watched(
   leader: NodeConfig,
   interrupts: Interrupts,
 ): Promise<OrderReply<ChangeResult> | null> {
-  const to = { ...leader, dataDir: leader.data_dir, cluster: config.cluster, tls };
+  const to = orderTo(config, leader, tls);
   const over = new AbortController();
   const reply = replyUnlessInterrupted({
     context,
@@ -125,7 +126,8 @@ async function watched(
   let said = "";
   while (!over.signal.aborted) {
     await pause(LOOK_AGAIN_MS, over.signal);
-    const text = over.signal.aborted ? "" : progressOf(best(await ask(config, tls)), joins);
+    const status = over.signal.aborted ? null : best(await ask(config, tls, over.signal));
+    const text = over.signal.aborted ? "" : progressOf(status, joins);
     if (text !== "" && text !== said) context.stderr.write(`${text}\n`);
     said = text;
   }

@@ -23,7 +23,7 @@ interface Cluster {
 }
 
 /** Two sidecars that give this answer to each order. n1 leads, unless `leads` is false. */
-async function cluster(answer: HandoverResult, leads = true): Promise<Cluster> {
+async function cluster(answer: HandoverResult | "dies", leads = true): Promise<Cluster> {
   const ports = await freePorts(2);
   const nodes = ports.map(
     (port, i) => `  n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }`,
@@ -45,6 +45,13 @@ async function cluster(answer: HandoverResult, leads = true): Promise<Cluster> {
       deliver: (arrival) => {
         if (arrival.kind === "switchover" || arrival.kind === "failover") {
           orders.push(`${id} ${arrival.kind} ${arrival.request.to}`);
+          if (answer === "dies") {
+            // The other node reports the dead leader for a while yet.
+            setTimeout(() => {
+              now = { term: 3, leader: "n2", established: true };
+            }, 1_000);
+            return void node.transport.close();
+          }
           if (answer.kind === "done") now = { term: Number(answer.term), leader: answer.leader, established: true };
           node.transport.answer({ kind: "answer_handover", call: arrival.call, result: answer });
         } else if (arrival.kind === "set_pause") {
@@ -70,6 +77,12 @@ describe("quorate switchover and failover", () => {
     expect(stdout).toMatch(/^n2 leads term 3, after \d+ ms\n$/);
     expect(stderr).toContain("asking n1 for a switchover from n1 to n2\n");
   });
+
+  test("a leader that dies during a switchover is not reported as the leader afterwards", async () => {
+    const { file } = await cluster("dies");
+    const { code, stdout } = await run("switchover", "-c", file, "-o", "json");
+    expect([code, JSON.parse(stdout)]).toMatchObject([1, { ok: false, refusal: null, leader: "n2", term: 3 }]);
+  }, 20_000);
 
   test("a failover asks a follower; with -o json stdout holds JSON alone", async () => {
     const { file, orders } = await cluster(DONE);
