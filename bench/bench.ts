@@ -1,4 +1,5 @@
 import { availableParallelism } from "node:os";
+import { resolve } from "node:path";
 import { DETECT_DEFAULT_MS } from "../src/config/derive.js";
 import type { Policy } from "../src/core/ruleset/policy.js";
 import { LocalCluster } from "../src/demo/cluster.js";
@@ -60,10 +61,11 @@ export async function runBench<T>(
   }
 }
 
-/** The first Postgres that is found, or the first of this major version. */
+/** The first Postgres that is found, the first of this major version, or the one in this directory. */
 async function chooseBinaries(major: string): Promise<Binaries> {
   const user = await chooseOsUser({});
   if (major === "") return findBinaries({ user });
+  if (major.includes("/")) return findBinaries({ user, configured: resolve(major) });
   const seen: string[] = [];
   for (const source of ["path", "distribution", "npm"] as const) {
     const binaries = await findBinaries({ user, sources: [source] }).catch(() => null);

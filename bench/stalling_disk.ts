@@ -21,6 +21,7 @@ export class StallingDisks {
   /** In the order in which they were mounted. */
   readonly #mounted: string[] = [];
   readonly #below = new Map<string, string>();
+  readonly #resumes: (() => Promise<unknown>)[] = [];
 
   /** @param files an existing directory for the files. */
   constructor(files: string) {
@@ -48,6 +49,25 @@ export class StallingDisks {
       stdio: "ignore",
     });
     await once(child, "exit");
+  }
+
+  /** Stops the storage until `resume` is called or this process exits. Resolves when it has stopped. */
+  async hang(path: string): Promise<void> {
+    const below = this.#below.get(path);
+    if (below === undefined) throw new Error(`${path} is not a mount point of these disks`);
+    const script = 'fsfreeze -f "$0" || exit; echo frozen; read line; fsfreeze -u "$0"';
+    const child = spawn("sh", ["-c", script, below], { detached: true, stdio: ["pipe", "pipe", "inherit"] });
+    const exited = once(child, "exit");
+    this.#resumes.push(() => {
+      child.stdin.destroy();
+      return exited;
+    });
+    const frozen = await Promise.race([once(child.stdout, "data").then(() => true), exited.then(() => false)]);
+    if (!frozen) throw new Error(`could not freeze ${below}`);
+  }
+
+  async resume(): Promise<void> {
+    for (const resume of this.#resumes.splice(0)) await resume();
   }
 
   /** No process may use them any more, but the last ones may still be ending: after a kill, those below Postgres end last. */

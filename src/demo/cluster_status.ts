@@ -2,7 +2,7 @@ import * as z from "zod";
 import { statusShape } from "../cli/schemas.js";
 import { follows } from "../core/status/cluster_state.js";
 import { fetchStatus } from "../transport/admin_client.js";
-import { type ClusterPlan, HOST } from "./plan.js";
+import { HOST } from "./plan.js";
 
 const phases = z.looseObject({
   term: z.number(),
@@ -36,8 +36,20 @@ export type NodePhases = z.output<typeof phases>;
 
 const DEADLINE_MS = 1000;
 
+interface SidecarAddress {
+  readonly id: string;
+  /** Loopback if absent. */
+  readonly host?: string;
+  readonly port: number;
+}
+
+interface Asked {
+  readonly cluster: string;
+  readonly nodes: readonly SidecarAddress[];
+}
+
 /** The status of the best-informed sidecar; null if none answers. */
-export async function askCluster(plan: ClusterPlan): Promise<DemoStatus | null> {
+export async function askCluster(plan: Asked): Promise<DemoStatus | null> {
   const answers = await Promise.all(plan.nodes.map((node) => askNode(plan.cluster, node)));
   const given = answers.flatMap((answer) => answer ?? []);
   // The highest term first; among equals the leader, which knows most.
@@ -54,10 +66,10 @@ function rank({ id, status }: Answer): number {
   return (status.term ?? 0) * 4 + (status.leader === id ? 2 : 0) + (status.established ? 1 : 0);
 }
 
-async function askNode(cluster: string, node: { readonly id: string; readonly port: number }): Promise<Answer | null> {
+async function askNode(cluster: string, node: SidecarAddress): Promise<Answer | null> {
   const reply = await fetchStatus({
     node: node.id,
-    host: HOST,
+    host: node.host ?? HOST,
     port: node.port,
     cluster,
     deadlineMs: DEADLINE_MS,

@@ -1,0 +1,214 @@
+import { join } from "node:path";
+import type pg from "pg";
+import { type ProcEntry, readEntry, sendSignal } from "../../src/demo/proc_files.js";
+import { pause, until } from "../../src/demo/waiting.js";
+import { historyFileName, parseHistoryFile } from "../../src/postgres/data_directory/history_file.js";
+import type { Bench } from "../bench.js";
+import { longestPause, rounded } from "../statistics.js";
+import { CREATE_BULK_TABLE, fillWal, MB, redoLsn, startBulkLoad } from "./bulk_load.js";
+import { type Commit, ReconnectingClient, ROLE } from "./clients.js";
+import { firstRow, lsnOf, type Node, RtoCluster } from "./cluster.js";
+import { ensure, FAULTS } from "./faults.js";
+import type { Column, Measurement, Row } from "./matrix.js";
+import { backlogOf, positionsOf, type Sample, sampleReplay } from "./replay_sampler.js";
+
+const CLIENTS = 3;
+const CLIENT_EVERY_MS = 20;
+const WRITE_BEFORE_MS = 1000;
+/** A second interruption within this time after the first commit counts as downtime too. */
+const WRITE_AFTER_MS = 1000;
+const FIRST_COMMIT_MS = 30_000;
+/** Wide rows make WAL with little CPU time. Narrower ones make WAL that takes longer to replay. */
+const ROW_BYTES = { heavy: 4000, lag: 1000 };
+
+export interface CellOptions {
+  readonly program: string;
+  readonly walBytes: number;
+  readonly lagBytes: number;
+  readonly megabytesPerSecond: number;
+  readonly limitMs: number;
+  /** Where to keep the sidecars' logs, or null. */
+  readonly logs: string | null;
+}
+
+/** Measures one fault in a new cluster, so that no cell depends on an earlier one. */
+export async function measureCell(bench: Bench, row: Row, column: Column, options: CellOptions): Promise<Measurement> {
+  const cluster = await RtoCluster.create(bench);
+  const cell = new Cell(bench, cluster, options);
+  try {
+    return await cell.measure(row, column);
+  } catch (error) {
+    if (!bench.signal.aborted) bench.say(await cluster.logTails());
+    throw error;
+  } finally {
+    await cell.stopClients();
+    await (options.logs === null ? Promise.resolve() : cluster.copyLogs(options.logs)).finally(() => cluster.destroy());
+  }
+}
+
+class Cell {
+  /** The clients whose downtime is measured. Each inserts rows with its index and the number of the statement. */
+  readonly #writers: ReconnectingClient[] = [];
+  readonly #bulkLoads: ReconnectingClient[] = [];
+  readonly #finished = new AbortController();
+
+  constructor(
+    private readonly bench: Bench,
+    private readonly cluster: RtoCluster,
+    private readonly options: CellOptions,
+  ) {}
+
+  async measure(row: Row, column: Column): Promise<Measurement> {
+    const { cluster } = this;
+    const { signal } = this.bench;
+    const { program, limitMs } = this.options;
+    const leader = await cluster.start(program, row === "disk");
+    const followers = cluster.nodes.filter((node) => node !== leader);
+    const primary = await cluster.session(leader);
+    const standbys = await Promise.all(followers.map((node) => cluster.session(node)));
+    await primary.query(`create role ${ROLE} login; create table written (client int, number int);
+      grant insert on written to ${ROLE}; ${CREATE_BULK_TABLE}`);
+
+    const stoppedReplay = await this.#prepare(column, primary, standbys);
+    const before = await this.#startClients(column);
+    ensure(before.node === leader, "the leader changed before the fault");
+    const state = await this.#verifyColumn(column, primary, standbys);
+
+    let faultMs = Number.NaN;
+    const sampling = new Map<Node | undefined, Promise<readonly Sample[]>>();
+    const begin = () => {
+      faultMs = performance.now();
+      if (stoppedReplay !== null) sendSignal(stoppedReplay, "SIGCONT");
+      for (const [i, standby] of standbys.entries())
+        sampling.set(followers[i], sampleReplay(standby, this.#finished.signal));
+    };
+    const clients = [...this.#writers, ...this.#bulkLoads];
+    const verify = await FAULTS[row]({ cluster, leader, primary, standbys, clients, limitMs, signal, begin });
+
+    const resumed = await this.#commit("on a new primary", limitMs, ({ timeline }) => timeline > before.timeline);
+    ensure(resumed.atMs > faultMs, "the leader changed before the fault");
+    const last = await this.#commit("after the failover", limitMs, ({ atMs }) => atMs > resumed.atMs + WRITE_AFTER_MS);
+    await this.stopClients();
+    const moments = this.#commits().map(({ atMs }) => Math.max(atMs, faultMs));
+
+    const newPrimary = await cluster.session(last.node);
+    const switchPoint = await endOfTimeline(newPrimary, before.timeline, last.timeline);
+    await verify({ newPrimary: last.node, switchPoint });
+    const backlog = backlogOf((await sampling.get(last.node)) ?? [], switchPoint);
+    return {
+      ...state,
+      downtime_ms: rounded(longestPause(moments, faultMs, last.atMs), 0),
+      new_primary: last.node.id,
+      backlog_bytes: backlog.bytes,
+      backlog_ms: rounded(backlog.ms, 0),
+      acked: moments.length,
+      lost: await this.#countLost(newPrimary),
+    };
+  }
+
+  async stopClients(): Promise<void> {
+    this.#finished.abort();
+    await Promise.all([...this.#writers, ...this.#bulkLoads].map((client) => client.stop()));
+  }
+
+  /** Writes the WAL of a column. Resolves with the startup process that it has stopped, if any. */
+  async #prepare(column: Column, primary: pg.Client, standbys: readonly pg.Client[]): Promise<ProcEntry | null> {
+    // Completes any checkpoint that the bootstrap has left running.
+    await primary.query("checkpoint");
+    if (column === "idle") return null;
+    const { signal, say } = this.bench;
+    const bytes = column === "heavy" ? this.options.walBytes : this.options.lagBytes;
+    say(`  writing ${rounded(bytes / MB, 0)} MB of WAL`);
+    // The first standby lags, because it would win a tie that is broken by name.
+    const [first, ...rest] = standbys;
+    const stopped = column === "lag" && first !== undefined ? await stopReplay(primary, first, signal) : null;
+    await fillWal({
+      primary,
+      replaying: stopped === null ? standbys : rest,
+      bytes,
+      rowBytes: ROW_BYTES[column],
+      signal,
+    });
+    const end = await lsnOf(primary, "pg_current_wal_flush_lsn()");
+    for (const standby of standbys) {
+      const received = async () => (await positionsOf(standby)).received >= end || null;
+      await until(received, { what: "a standby to receive the bulk load", deadlineMs: this.options.limitMs, signal });
+    }
+    return stopped;
+  }
+
+  /** Resolves with a commit, once the clients have been writing for a while. */
+  async #startClients(column: Column): Promise<Commit> {
+    const { nodes } = this.cluster;
+    for (let i = 0; i < CLIENTS; i++) {
+      const hosts = [...nodes.slice(i), ...nodes.slice(0, i)];
+      const insert = (number: number) => `insert into written values (${i}, ${number})`;
+      this.#writers.push(new ReconnectingClient(hosts, insert, CLIENT_EVERY_MS));
+    }
+    if (column === "heavy")
+      this.#bulkLoads.push(startBulkLoad(nodes, this.options.megabytesPerSecond, ROW_BYTES.heavy));
+    const first = await this.#commit("before the fault", FIRST_COMMIT_MS, () => true);
+    // The random part keeps the fault from always meeting the same phase of the sidecars' timers.
+    await pause(WRITE_BEFORE_MS * (1 + Math.random() / 2), this.bench.signal);
+    return first;
+  }
+
+  async #verifyColumn(column: Column, primary: pg.Client, standbys: readonly pg.Client[]) {
+    const end = await lsnOf(primary, "pg_current_wal_flush_lsn()");
+    const redo = await Promise.all([primary, ...standbys].map(redoLsn));
+    const lags = (await Promise.all(standbys.map(positionsOf))).map(({ received, replayed }) => received - replayed);
+    const state = { wal_bytes: end - Math.max(...redo), lag_bytes: Math.max(0, ...lags) };
+    if (column === "heavy") {
+      ensure(state.wal_bytes >= this.options.walBytes, `only ${state.wal_bytes} bytes of WAL since a checkpoint`);
+      const recent = ({ atMs }: Commit) => atMs > performance.now() - WRITE_BEFORE_MS;
+      ensure(
+        this.#bulkLoads.some(({ commits }) => commits.some(recent)),
+        "the bulk load was not running",
+      );
+    }
+    if (column === "lag")
+      ensure(state.lag_bytes >= this.options.lagBytes, `the replay lag was ${state.lag_bytes} bytes`);
+    return state;
+  }
+
+  #commits(): readonly Commit[] {
+    return this.#writers.flatMap(({ commits }) => commits).sort((a, b) => a.atMs - b.atMs);
+  }
+
+  #commit(when: string, deadlineMs: number, wanted: (commit: Commit) => boolean): Promise<Commit> {
+    const what = () => `a commit ${when} (last client error: ${this.#writers[0]?.lastError})`;
+    return until(() => this.#commits().find(wanted), { what, deadlineMs, signal: this.bench.signal });
+  }
+
+  async #countLost(primary: pg.Client): Promise<number> {
+    const { rows } = await primary.query<{ key: string }>("select client || '/' || number as key from written");
+    const present = new Set(rows.map(({ key }) => key));
+    const acked = this.#writers.flatMap(({ commits }, i) => commits.map(({ number }) => `${i}/${number}`));
+    return acked.filter((key) => !present.has(key)).length;
+  }
+}
+
+/** Stops the startup process while it is idle and holds no lock. The walreceiver keeps receiving. */
+async function stopReplay(primary: pg.Client, standby: pg.Client, signal: AbortSignal): Promise<ProcEntry> {
+  const end = await lsnOf(primary, "pg_current_wal_flush_lsn()");
+  const replayed = async () => (await positionsOf(standby)).replayed >= end || null;
+  await until(replayed, { what: "the standby to replay the schema", deadlineMs: FIRST_COMMIT_MS, signal });
+  const { pid } = await firstRow<{ pid: number }>(
+    standby,
+    "select pid from pg_stat_activity where backend_type = 'startup'",
+  );
+  const startup = readEntry(pid);
+  if (startup === null) throw new Error(`the startup process ${pid} has exited`);
+  sendSignal(startup, "SIGSTOP");
+  return startup;
+}
+
+async function endOfTimeline(primary: pg.Client, old: number, current: number): Promise<number> {
+  const path = join("pg_wal", historyFileName(BigInt(current)));
+  const { bytes } = await firstRow<{ bytes: Buffer }>(primary, `select pg_read_binary_file('${path}') as bytes`);
+  const file = parseHistoryFile(BigInt(current), bytes);
+  const ancestors = file.kind === "history" ? file.history.ancestors : [];
+  const end = ancestors.find(({ timeline }) => timeline === BigInt(old))?.end;
+  if (end === undefined) throw new Error(`${path} does not contain timeline ${old}`);
+  return Number(end);
+}

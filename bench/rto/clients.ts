@@ -1,0 +1,94 @@
+import { setTimeout as delay } from "node:timers/promises";
+import type pg from "pg";
+import { connect, hangUp, voidsAcknowledgement } from "../../src/demo/client.js";
+import { type Node, PG_PORT } from "./cluster.js";
+
+/** Not a superuser, so that abandoned sessions cannot take the reserved connection slots. */
+export const ROLE = "app";
+
+const CONNECT_TIMEOUT_MS = 500;
+const QUERY_TIMEOUT_MS = 1000;
+const RETRY_MS = 50;
+
+/** Null on a standby. The first eight digits of a segment's name are the timeline. */
+const TIMELINE = `select case when not pg_is_in_recovery()
+  then ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int end as timeline`;
+
+export interface Commit {
+  /** Counts the statements of one client, failed ones included. */
+  readonly number: number;
+  readonly atMs: number;
+  readonly node: Node;
+  readonly timeline: number;
+}
+
+/**
+ * Runs one statement after another on the primary. After an error or a timeout it tries the hosts in order, as a driver does
+ * with `target_session_attrs=read-write`.
+ */
+export class ReconnectingClient {
+  readonly commits: Commit[] = [];
+  lastError = "none";
+  readonly #running: Promise<void>;
+  #number = 0;
+  #stopped = false;
+  #reconnect = false;
+
+  constructor(
+    private readonly nodes: readonly Node[],
+    private readonly statement: (number: number) => string,
+    private readonly everyMs: number,
+  ) {
+    this.#running = this.#run();
+  }
+
+  /** Closes the connection after the current statement, as a pool does when a connection reaches its maximum age. */
+  reconnect(): void {
+    this.#reconnect = true;
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    await this.#running;
+  }
+
+  async #run(): Promise<void> {
+    while (!this.#stopped) {
+      for (const node of this.nodes) {
+        if (this.#stopped) return;
+        await this.#writeTo(node).catch((error: unknown) => {
+          this.lastError = `${node.id}: ${String(error)}`;
+        });
+      }
+      await delay(RETRY_MS);
+    }
+  }
+
+  async #writeTo(node: Node): Promise<void> {
+    this.#reconnect = false;
+    const client = await connect({ host: node.host.address, port: PG_PORT, user: ROLE }, CONNECT_TIMEOUT_MS);
+    try {
+      const timeline = (await query<{ timeline: number | null }>(client, TIMELINE)).rows[0]?.timeline ?? null;
+      if (timeline === null) return;
+      let cancelled = false;
+      client.on("notice", (notice) => {
+        cancelled ||= voidsAcknowledgement(notice);
+      });
+      while (!this.#stopped && !this.#reconnect) {
+        const number = this.#number++;
+        const nextMs = performance.now() + this.everyMs;
+        await query(client, this.statement(number));
+        if (cancelled) throw new Error("the wait for synchronous replication was cancelled");
+        this.commits.push({ number, atMs: performance.now(), node, timeline });
+        await delay(Math.max(0, nextMs - performance.now()));
+      }
+    } finally {
+      hangUp(client);
+    }
+  }
+}
+
+function query<T extends pg.QueryResultRow>(client: pg.Client, text: string): Promise<pg.QueryResult<T>> {
+  const limited = { text, query_timeout: QUERY_TIMEOUT_MS };
+  return client.query<T>(limited);
+}

@@ -1,0 +1,186 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { cp, open, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type pg from "pg";
+import { stringify } from "yaml";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
+import { askCluster, type DemoStatus, isHealthy, trouble } from "../../src/demo/cluster_status.js";
+import { endDemo } from "../../src/demo/ending.js";
+import { type DemoHome, makeHome } from "../../src/demo/home.js";
+import { SMALL } from "../../src/demo/plan.js";
+import type { ProcEntry } from "../../src/demo/proc_files.js";
+import { HOME_VARIABLE } from "../../src/demo/processes.js";
+import { logFile, logTail } from "../../src/demo/sidecars.js";
+import { until } from "../../src/demo/waiting.js";
+import { releaseSharedMemory } from "../../src/postgres/server/fence.js";
+import { killAll, listNode } from "../../test/pg/cluster/processes.js";
+import type { Bench } from "../bench.js";
+import { StallingDisks } from "../stalling_disk.js";
+import { Host, SUBNET } from "./network.js";
+
+export const CLUSTER = "rto";
+export const PG_PORT = 5432;
+export const SIDECAR_PORT = 7432;
+
+const FORM_MS = 120_000;
+const LOG_LINES = 12;
+
+const SETTINGS = {
+  ...SMALL,
+  shared_buffers: "128MB",
+  max_wal_size: "64GB",
+  checkpoint_timeout: "60min",
+  // No segment is recycled in a new cluster. Filling each with zeros first would double the disk writes.
+  wal_init_zero: "off",
+};
+
+export interface Node {
+  readonly id: string;
+  readonly host: Host;
+  readonly dataDir: string;
+}
+
+/** Three nodes with default timings, each on a host of its own. The first one bootstraps the cluster and leads it. */
+export class RtoCluster {
+  readonly nodes: Node[] = [];
+  readonly disks: StallingDisks;
+  readonly #sidecarPids = new Map<Node, number>();
+  readonly #sessions: pg.Client[] = [];
+
+  private constructor(
+    private readonly bench: Bench,
+    private readonly home: DemoHome,
+  ) {
+    this.disks = new StallingDisks(home.dir);
+  }
+
+  static async create(bench: Bench): Promise<RtoCluster> {
+    return new RtoCluster(bench, await makeHome(join(bench.home.dir, "cell")));
+  }
+
+  /** Resolves with the leader once the cluster is healthy. */
+  async start(program: string, leaderDiskCanHang: boolean): Promise<Node> {
+    const { home, nodes } = this;
+    for (const number of [1, 2, 3])
+      nodes.push({
+        id: `n${number}`,
+        host: await Host.create(home.dir, number),
+        dataDir: join(home.dir, `n${number}`),
+      });
+    const first = this.node("n1");
+    if (leaderDiskCanHang) await this.disks.mount(first.dataDir);
+    const members = nodes.map(({ id, host }) => [
+      id,
+      { host: host.address, port: SIDECAR_PORT, data_dir: id, postgres: { port: PG_PORT } },
+    ]);
+    const postgres = { bin_dir: this.bench.binaries.binDir, settings: SETTINGS, hba: [`host all all ${SUBNET} trust`] };
+    const config = {
+      cluster: CLUSTER,
+      policy: "majority",
+      insecure: true,
+      nodes: Object.fromEntries(members),
+      postgres,
+    };
+    await writeFile(home.config, stringify(config));
+    for (const node of nodes) await this.#startSidecar(node, program);
+    const { leader } = await this.healthy();
+    if (leader !== first.id) throw new Error(`${leader} leads the new cluster instead of ${first.id}`);
+    return first;
+  }
+
+  node(id: string): Node {
+    const found = this.nodes.find((node) => node.id === id);
+    if (found === undefined) throw new Error(`${id} is not a node of this cluster`);
+    return found;
+  }
+
+  healthy(): Promise<DemoStatus> {
+    const nodes = this.nodes.map(({ id, host }) => ({ id, host: host.address, port: SIDECAR_PORT }));
+    let last: DemoStatus | null = null;
+    const what = () => `a healthy cluster: ${trouble(last)}`;
+    return until(
+      async () => {
+        if (this.#sidecarPids.size < nodes.length) throw new Error("a sidecar has exited");
+        last = await askCluster({ cluster: CLUSTER, nodes });
+        return last !== null && isHealthy(last) ? last : null;
+      },
+      { what, deadlineMs: FORM_MS, everyMs: 200, signal: this.bench.signal },
+    );
+  }
+
+  /** A superuser session that lasts until `destroy`. */
+  async session({ id, host }: Node): Promise<pg.Client> {
+    let last = "";
+    const attempt = () =>
+      connect({ host: host.address, port: PG_PORT }, CONNECT_PATIENTLY_MS).catch((error: unknown) => {
+        last = String(error);
+        return null;
+      });
+    const what = () => `a connection to ${id}: ${last}`;
+    const client = await until(attempt, { what, deadlineMs: CONNECT_PATIENTLY_MS, signal: this.bench.signal });
+    this.#sessions.push(client);
+    return client;
+  }
+
+  sidecarPid(node: Node): number | null {
+    return this.#sidecarPids.get(node) ?? null;
+  }
+
+  processesOf(node: Node): readonly ProcEntry[] {
+    return listNode({ sidecarPid: this.sidecarPid(node), dataDir: node.dataDir });
+  }
+
+  async logTails(): Promise<string> {
+    const tails = this.nodes.map(async ({ id }) => `${id}:\n${await logTail(this.home, id, LOG_LINES)}`);
+    return (await Promise.all(tails)).join("\n");
+  }
+
+  async copyLogs(dir: string): Promise<void> {
+    await cp(this.home.logs, dir, { recursive: true });
+  }
+
+  /** Kills the nodes: a clean shutdown would write a checkpoint of data that is about to be removed. */
+  async destroy(): Promise<void> {
+    for (const client of this.#sessions) hangUp(client);
+    await this.disks.resume();
+    await killAll(() => this.nodes.flatMap((node) => this.processesOf(node)));
+    for (const { dataDir } of this.nodes) await releaseSharedMemory(join(dataDir, "pgdata"));
+    await this.disks.unmount();
+    for (const { host } of this.nodes) await host.remove();
+    const left = await endDemo(this.home);
+    if (left.length > 0) throw new Error(`could not remove the cluster: ${left.join("; ")}`);
+  }
+
+  async #startSidecar(node: Node, program: string): Promise<void> {
+    const { home } = this;
+    const log = await open(logFile(home, node.id), "a");
+    try {
+      const command = node.host.enter(process.execPath, program, "run", "-c", home.config, "--node", node.id);
+      const env = { ...process.env, [HOME_VARIABLE]: home.dir };
+      const child = spawn("nsenter", command, {
+        cwd: home.dir,
+        detached: true,
+        stdio: ["ignore", log.fd, log.fd],
+        env,
+      });
+      await once(child, "spawn");
+      child.once("exit", () => this.#sidecarPids.delete(node));
+      if (child.pid !== undefined) this.#sidecarPids.set(node, child.pid);
+    } finally {
+      await log.close();
+    }
+  }
+}
+
+/** The first row of a query. */
+export async function firstRow<T extends pg.QueryResultRow>(client: pg.Client, sql: string): Promise<T> {
+  const [row] = (await client.query<T>(sql)).rows;
+  if (row === undefined) throw new Error(`query returned no row: ${sql}`);
+  return row;
+}
+
+/** Evaluates an expression of type pg_lsn, as a number of bytes. */
+export async function lsnOf(client: pg.Client, expression: string): Promise<number> {
+  return (await firstRow<{ lsn: number }>(client, `select ((${expression}) - '0/0')::float8 as lsn`)).lsn;
+}

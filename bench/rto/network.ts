@@ -1,0 +1,72 @@
+import { execFile } from "node:child_process";
+import { readlink, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { UsageError } from "../options.js";
+
+const run = promisify(execFile);
+
+const BRIDGE = "br0";
+const PREFIX = "10.43.0";
+export const SUBNET = `${PREFIX}.0/24`;
+
+/** Creates the bridge that connects the hosts with this process. Refuses to change the network of the machine itself. */
+export async function createBridge(): Promise<void> {
+  const [own, parent] = await Promise.all([process.pid, process.ppid].map((pid) => readlink(`/proc/${pid}/ns/net`)));
+  const { stdout: addresses } = await run("ip", ["-oneline", "address"]);
+  if (own === parent || addresses !== "")
+    throw new UsageError("this benchmark needs an empty network namespace. Hint: run `npm run bench:rto` as root.");
+  await run("ip", ["link", "add", BRIDGE, "type", "bridge"]);
+  await run("ip", ["address", "add", `${PREFIX}.254/24`, "dev", BRIDGE]);
+  for (const device of ["lo", BRIDGE]) await run("ip", ["link", "set", device, "up"]);
+}
+
+/** A network namespace on the bridge. Its faults drop packets silently: no peer receives a reset. */
+export class Host {
+  private constructor(
+    readonly address: string,
+    private readonly namespace: string,
+    private readonly port: string,
+  ) {}
+
+  /** @param number from 1 to 253. */
+  static async create(dir: string, number: number): Promise<Host> {
+    const host = new Host(`${PREFIX}.${number}`, join(dir, `net${number}`), `port${number}`);
+    await writeFile(host.namespace, "");
+    await run("unshare", [`--net=${host.namespace}`, "true"]);
+    await run("ip", ["link", "add", host.port, "type", "veth", "peer", "name", "eth0", "netns", host.namespace]);
+    await run("ip", ["link", "set", host.port, "master", BRIDGE, "up"]);
+    await host.run("ip", "address", "add", `${host.address}/24`, "dev", "eth0");
+    for (const device of ["lo", "eth0"]) await host.run("ip", "link", "set", device, "up");
+    return host;
+  }
+
+  /** The arguments of `nsenter` that run a command on this host. */
+  enter(...command: readonly string[]): string[] {
+    return [`--net=${this.namespace}`, ...command];
+  }
+
+  /** Drops all packets from and to these addresses or subnets. */
+  async block(peers: readonly string[]): Promise<void> {
+    const chain = (hook: string, match: string) =>
+      `chain ${hook} { type filter hook ${hook} priority 0; ${match} { ${peers.join(", ")} } counter drop; }`;
+    const chains = [chain("input", 'iifname "eth0" ip saddr'), chain("output", 'oifname "eth0" ip daddr')];
+    await this.run("nft", `table ip fault { ${chains.join("; ")}; }`);
+  }
+
+  async droppedPackets(): Promise<number> {
+    const rules = await this.run("nft", "list table ip fault");
+    return [...rules.matchAll(/packets (\d+)/g)].reduce((sum, [, packets]) => sum + Number(packets), 0);
+  }
+
+  async remove(): Promise<void> {
+    await run("ip", ["link", "delete", this.port]);
+    await run("umount", [this.namespace]);
+    // The next host with this address has another MAC address.
+    await run("ip", ["neighbour", "flush", "dev", BRIDGE]);
+  }
+
+  private async run(...command: readonly string[]): Promise<string> {
+    return (await run("nsenter", this.enter(...command))).stdout;
+  }
+}
