@@ -1,13 +1,15 @@
 /**
- * Kills, freezes and cuts off nodes at random, under load. `npm run -s nemesis` runs it for QUORATE_NEMESIS_MINUTES (10
+ * Kills and freezes nodes and cuts their power at random, under load. `npm run -s nemesis` runs it for QUORATE_NEMESIS_MINUTES (10
  * by default); `npm test` leaves it out. It prints the seed of its choices, QUORATE_NEMESIS_SEED. The same seed repeats
  * the choices, and not the exact timing of real processes.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { describe, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { sendSignal } from "../../src/demo/proc_files.js";
 import { Rng } from "../sim/world/prng.js";
 import type { TestCluster } from "./cluster/cluster.js";
+import { controlFilesAfterCut, whyNoPowerCuts, withTemporaryDisk } from "./cluster/loop_disk.js";
+import { type CutPower, onLoopDisks } from "./cluster/power.js";
 import { loadOn, ownCluster } from "./cluster/scenarios.js";
 
 const MINUTES = Number(process.env.QUORATE_NEMESIS_MINUTES ?? 10);
@@ -17,7 +19,11 @@ const ROUND_DEADLINE_MS = 10 * 60_000;
 /** Each cluster is founded during faults, and then lives through so many rounds of them. */
 const ROUNDS_OF_A_CLUSTER = 4;
 
-type Stroke = (cluster: TestCluster, ids: readonly string[], forMs: number) => Promise<void>;
+const NO_POWER_CUTS = await whyNoPowerCuts();
+if (NO_POWER_CUTS !== null)
+  process.stderr.write(`power cuts only kill the processes and drop no unsynced data: ${NO_POWER_CUTS}\n`);
+
+type Stroke = (cluster: TestCluster, ids: readonly string[], forMs: number, cutPower: CutPower) => Promise<void>;
 
 const STROKES: Readonly<Record<string, Stroke>> = {
   "loses its postmaster": async (cluster, [id = ""]) => {
@@ -33,9 +39,9 @@ const STROKES: Readonly<Record<string, Stroke>> = {
     await delay(forMs);
     cluster.start(id);
   },
-  "loses its power": (cluster, [id = ""], forMs) => powerCut(cluster, [id], forMs),
-  "and another lose their power": (cluster, ids, forMs) => powerCut(cluster, ids.slice(0, 2), forMs),
-  "and all others lose their power": (cluster, ids, forMs) => powerCut(cluster, ids, forMs),
+  "loses its power": powerCutOf(1),
+  "and another lose their power": powerCutOf(2),
+  "and all others lose their power": powerCutOf(Number.POSITIVE_INFINITY),
   "has its sidecar frozen": async (cluster, [id = ""], forMs) => {
     const sidecar = cluster.sidecarOf(id);
     sendSignal(sidecar, "SIGSTOP");
@@ -50,13 +56,16 @@ const STROKES: Readonly<Record<string, Stroke>> = {
   },
 };
 
-async function powerCut(cluster: TestCluster, ids: readonly string[], forMs: number): Promise<void> {
-  await cluster.killNodes(ids);
-  await delay(forMs);
-  for (const id of ids) cluster.start(id);
+function powerCutOf(nodes: number): Stroke {
+  return async (cluster, ids, forMs, cutPower) => {
+    const cut = ids.slice(0, nodes);
+    await cutPower(cut);
+    await delay(forMs);
+    for (const id of cut) cluster.start(id);
+  };
 }
 
-async function strike(cluster: TestCluster, rng: Rng, strokes: number): Promise<void> {
+async function strike(cluster: TestCluster, cutPower: CutPower, rng: Rng, strokes: number): Promise<void> {
   for (let left = strokes; left > 0; left--) {
     const pauseMs = rng.between(0, rng.pick([50, 500, 3_000]));
     const [name, stroke] = rng.pick(Object.entries(STROKES));
@@ -65,21 +74,28 @@ async function strike(cluster: TestCluster, rng: Rng, strokes: number): Promise<
     const forMs = rng.between(0, rng.pick([20, 1_000, 4_000]));
     await delay(pauseMs);
     process.stdout.write(`  ${pauseMs} ms later ${ids[0]} ${name}, ${forMs} ms\n`);
-    await stroke(cluster, ids, forMs);
+    await stroke(cluster, ids, forMs, cutPower);
   }
 }
 
 describe(`strokes of seed ${SEED}, ${MINUTES} minutes`, () => {
+  test("control: a power cut keeps a synced file and drops an unsynced one", async ({ skip }) => {
+    skip(NO_POWER_CUTS !== null, NO_POWER_CUTS ?? "");
+    const { synced, unsynced } = await withTemporaryDisk(controlFilesAfterCut);
+    expect([synced, unsynced ?? ""]).toEqual(["synced", ""]);
+  });
+
   for (let round = 0; performance.now() < UNTIL_MS && round < 10 * MINUTES; round++)
     test(`cluster ${round}`, { timeout: ROUND_DEADLINE_MS }, async (context) => {
       if (performance.now() > UNTIL_MS) return context.skip();
       const rng = new Rng(SEED + round, "nemesis");
       const cluster = await ownCluster(context);
+      const cutPower: CutPower = NO_POWER_CUTS === null ? await onLoopDisks(cluster) : (ids) => cluster.killNodes(ids);
       cluster.startAll();
-      await strike(cluster, rng, rng.between(1, 3));
+      await strike(cluster, cutPower, rng, rng.between(1, 3));
       for (let i = 0; i < ROUNDS_OF_A_CLUSTER; i++) {
         const load = await loadOn(cluster);
-        await strike(cluster, rng, rng.between(1, 5));
+        await strike(cluster, cutPower, rng, rng.between(1, 5));
         await load.settle();
       }
     });

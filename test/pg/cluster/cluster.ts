@@ -42,6 +42,9 @@ export class TestCluster {
   /** Programs that start the sidecar of a node in surroundings of its own, where hosts have other names. */
   readonly starters = new Map<string, string>();
 
+  /** What `destroy` runs before it removes the directory, such as unmounting. */
+  readonly beforeRemoval: (() => Promise<void>)[] = [];
+
   /** The homes of nodes that were added later, each with its own configuration. */
   readonly #homes = new Map<string, DemoHome>();
 
@@ -338,6 +341,7 @@ export class TestCluster {
     for (const id of this.ids) for (const entry of this.processesOf(id)) sendSignal(entry, "SIGCONT");
     const keep = process.env.QUORATE_TEST_LOGS;
     if (keep) await cp(this.home.logs, join(keep, basename(this.home.dir)), { recursive: true });
+    for (const release of this.beforeRemoval) await release();
     expect(await endDemo(this.home)).toEqual([]);
     expect(await stat(this.home.dir).catch(() => null)).toBeNull();
   }

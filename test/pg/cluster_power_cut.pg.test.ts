@@ -1,0 +1,42 @@
+/** The power cuts of the nemesis are real: they drop what was not synced. */
+import { execFileSync } from "node:child_process";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { beforeEach, expect, test } from "vitest";
+import { controlFilesAfterCut, LoopDisk, whyNoPowerCuts, withTemporaryDisk } from "./cluster/loop_disk.js";
+import { onLoopDisks } from "./cluster/power.js";
+import { loadOn, ownCluster } from "./cluster/scenarios.js";
+
+const UNAVAILABLE = await whyNoPowerCuts();
+if (UNAVAILABLE !== null) process.stderr.write(`tests of power cuts are skipped: ${UNAVAILABLE}\n`);
+beforeEach(({ skip }) => skip(UNAVAILABLE !== null, UNAVAILABLE ?? ""));
+
+test("a power cut keeps a synced file and drops an unsynced one", async () => {
+  const { synced, unsynced } = await withTemporaryDisk(controlFilesAfterCut);
+  expect([synced, unsynced ?? ""]).toEqual(["synced", ""]);
+});
+
+test("another file system at the mount point is not shut down", () =>
+  withTemporaryDisk(async (outer) => {
+    // Both file systems belong to this test, so a broken guard harms nothing else.
+    const inner = await LoopDisk.create(join(outer.path, "inner"));
+    await inner.unmount();
+    execFileSync("mount", ["--bind", outer.path, inner.path]);
+    try {
+      await expect(inner.cutPower()).rejects.toThrow(/refusing to shut down/);
+      await writeFile(join(outer.path, "still_writable"), "", { flush: true });
+    } finally {
+      execFileSync("umount", [inner.path]);
+    }
+  }));
+
+test("all nodes lose power under load, seconds after the bootstrap: no acknowledged row is lost", async (context) => {
+  const cluster = await ownCluster(context);
+  const cutPower = await onLoopDisks(cluster);
+  cluster.startAll();
+  const load = await loadOn(cluster);
+  await load.goesOn();
+  await cutPower(cluster.ids);
+  cluster.startAll();
+  await load.settle();
+});
