@@ -59,6 +59,14 @@ groups:
           summary: "{{ $labels.member }} of {{ $labels.cluster }} lacks {{ $value | humanize1024 }}B of the leader's log"
           action: "Look at its disk and at the network; a follower that is behind helps no commit."
 
+      - alert: QuorateSlowFailoverExpected
+        expr: max by (cluster) (quorate_expected_failover_seconds) > 30
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A failover of {{ $labels.cluster }} would take about {{ $value | humanizeDuration }}"
+          action: "The standby that would be elected is behind in replay; `quorate status` names it. Check its disk, its CPU, and queries that conflict with recovery."
+
       - alert: QuorateDiskFillsUp
         expr: quorate_free_bytes < 1073741824 or predict_linear(quorate_free_bytes[1h], 14400) < 0
         for: 5m

@@ -15,6 +15,7 @@ import type { State } from "../core/state/state.js";
 import { statusOf } from "../core/status/status.js";
 import { isExpectedBack, knownLeader } from "../core/view/leaders.js";
 import { enoughToGoOn, spareFollowers, survivable } from "./enough.js";
+import { failoverEstimateJson, type ReplayRates, replayJson } from "./failover_estimate.js";
 import type { KnownPlace } from "./snapshot_parts.js";
 import {
   changeJson,
@@ -37,7 +38,7 @@ export interface SnapshotOptions {
   readonly superuser: string;
 }
 
-export function snapshot(state: State, options: SnapshotOptions) {
+export function snapshot(state: State, options: SnapshotOptions, rates: ReplayRates) {
   const places = placesOf(state, options.places);
   const seen = seenNodes(state, places);
   const leader = seenLeader(state, seen);
@@ -45,6 +46,16 @@ export function snapshot(state: State, options: SnapshotOptions) {
   const rules = inForce(rulesets);
   const term = leader?.term ?? highest(seen);
   const full = new Set([...seen.keys()].filter((id) => lacksRoom(seen.get(id)?.status)));
+  const survives =
+    rules === undefined
+      ? []
+      : survivable(
+          rules.rulesInForce,
+          copying(rules, seen),
+          // While elections are paused, no node replaces a leader.
+          (id) => state.durable.pause.paused && seen.get(id)?.status?.role === "leader",
+          full,
+        );
   return {
     schema: "quorate.status/1",
     cluster: options.cluster,
@@ -57,22 +68,14 @@ export function snapshot(state: State, options: SnapshotOptions) {
     quorum_lsn: lsnText(leader?.quorumLsn ?? null),
     ruleset: rules === undefined ? null : rulesetJson(rules),
     enforced_by: rules === undefined ? null : "native",
-    survives:
-      rules === undefined
-        ? []
-        : survivable(
-            rules.rulesInForce,
-            copying(rules, seen),
-            // While elections are paused, no node replaces a leader.
-            (id) => state.durable.pause.paused && seen.get(id)?.status?.role === "leader",
-            full,
-          ),
+    survives,
+    failover_estimate: estimateOf(state, seen, leader, rules, survives, rates),
     enforced: leader?.enforced ?? null,
     change: changeJson(leader),
     orders: ordersJson(state),
     poolers: state.volatile.poolers.map(({ name }) => ({ name })),
     spare: rules === undefined || leader === null ? [] : spareFollowers(rules, leader.node, copying(rules, seen), full),
-    nodes: places.map((place) => nodeJson(state, place, seen.get(place.id), leader, rules)),
+    nodes: places.map((place) => nodeJson(state, place, seen.get(place.id), leader, rules, rates)),
     timeline: timelineJson(state, leader),
     lease: leaseJson(state),
     blocked: blockedJson(state, seen, leader, rules),
@@ -181,20 +184,47 @@ function copying(rules: InForce, seen: Map<NodeId, Seen>): NodeId[] {
   });
 }
 
+/** The leader's Postgres learns a follower's position before the sidecars exchange it. */
+function flushLsnOf(state: State, id: NodeId, status: NodeStatus | null): Lsn | null {
+  const sender = lookUp(state.volatile.leading?.senders, id);
+  const told = status?.flushLsn ?? null;
+  return sender !== undefined && (told === null || sender.flushLsn > told) ? sender.flushLsn : told;
+}
+
+/** Null if no failover would follow the loss of the leader. */
+function estimateOf(
+  state: State,
+  seen: Map<NodeId, Seen>,
+  leader: NodeStatus | null,
+  rules: InForce | undefined,
+  survives: readonly (readonly NodeId[])[],
+  rates: ReplayRates,
+) {
+  const established = leader?.established === true;
+  if (rules === undefined || (established && !survives.some((lost) => lost.includes(leader.node)))) return null;
+  // A leader that is not established yet has been elected already.
+  const ids = leader === null || established ? voting(rules, seen) : [leader.node];
+  const candidates = ids.flatMap((id) => {
+    const status = seen.get(id)?.status;
+    const mayLead = memberOf(rules.newest, id)?.eligible === true && !(established && id === leader.node);
+    return status != null && mayLead ? [{ status, flushLsn: flushLsnOf(state, id, status) }] : [];
+  });
+  return failoverEstimateJson({ candidates, established, detectMs: state.config.timings.detectMs }, rates);
+}
+
 function nodeJson(
   state: State,
   place: KnownPlace,
   entry: Seen | undefined,
   leader: NodeStatus | null,
   rules: InForce | undefined,
+  rates: ReplayRates,
 ) {
   const status = entry?.status ?? null;
   const { member, isStranger } = seatOf(place.id, status, rules);
   const sender = lookUp(state.volatile.leading?.senders, place.id);
   const reachable = entry?.reachable ?? false;
-  // The leader's Postgres learns a follower's position before the sidecars exchange it.
-  const told = status?.flushLsn ?? null;
-  const flushLsn = sender !== undefined && (told === null || sender.flushLsn > told) ? sender.flushLsn : told;
+  const flushLsn = flushLsnOf(state, place.id, status);
   return {
     id: place.id,
     role: roleOf(reachable ? status : null, rules, member !== undefined && !isStranger),
@@ -211,6 +241,7 @@ function nodeJson(
     flush_lsn: lsnText(flushLsn),
     replay_lsn: lsnText(status?.replayLsn ?? null),
     lag_bytes: lag(leader, flushLsn),
+    ...replayJson(reachable ? status : null, rates),
     ack_age_ms: sender === undefined ? null : Math.max(0, Math.round(state.volatile.nowMs - sender.changedMs)),
     seen_age_ms: entry?.ageMs ?? null,
     streaming: status?.streaming ?? false,

@@ -107,6 +107,11 @@ const statusNode = z.looseObject({
   flush_lsn: lsn.nullable(),
   replay_lsn: lsn.nullable(),
   lag_bytes: count.nullable(),
+  /** Of a standby: WAL that it has flushed and not replayed, and the estimated time to replay it. */
+  replay_lag_bytes: count.nullable().optional(),
+  replay_lag_ms: ms.nullable().optional(),
+  /** Null until the node has been seen to replay a backlog: estimates then assume a default rate. */
+  replay_bytes_per_s: count.nullable().optional(),
   ack_age_ms: ms.nullable(),
   seen_age_ms: ms.nullable(),
   voter: z.boolean(),
@@ -167,6 +172,20 @@ export const statusShape = z.looseObject({
   enforced_by: z.enum(["native", "relay"]).nullable(),
   /** Sets of nodes. If all nodes of any one set are lost, the cluster goes on by itself. */
   survives: z.array(z.array(id)),
+  /** The expected failover time, or the replay that an election is waiting for. Null if neither applies. */
+  failover_estimate: z
+    .looseObject({
+      candidate: id,
+      /** `replay_ms`, plus the failure detection timeout while a leader is established. */
+      total_ms: ms,
+      replay_ms: ms,
+      replay_bytes: count,
+      rate_measured: z.boolean(),
+      /** Null while a leader is established. */
+      replay_percent: count.nullable(),
+    })
+    .nullable()
+    .optional(),
   /** `synchronous_standby_names` in force. While the rules change they may be stricter than the rules: not `exact`. */
   enforced: z.looseObject({ names: z.string(), exact: z.boolean() }).nullable().optional(),
   /** A change of the rules under way. */

@@ -7,11 +7,13 @@ import { copiesText } from "./copies.js";
 import { orderLines } from "./orders_shown.js";
 import type { Paint } from "./paint.js";
 import { restartNext, settingLines, troubleLines } from "./pending_settings.js";
-import { rejoinShown } from "./rejoin_text.js";
+import { leftText, megabytes, rejoinShown } from "./rejoin_text.js";
 import { renderFields, renderTable } from "./render.js";
 import type { StatusJson } from "./schemas.js";
 
 const PAUSED = "PAUSED: a leader that dies is not replaced; next: quorate resume";
+/** A shorter replay does not change the displayed time. */
+const REPLAY_SHOWN_MS = 50;
 
 export function stateOf(status: StatusJson, answers: readonly Answer[], paint: Paint): string {
   if (answers.every((a) => a.status === null)) return paint.red("no sidecar answers");
@@ -39,6 +41,20 @@ function timelineFields({ timeline }: StatusJson): [string, string][] {
   const { id, parent, switch_lsn } = timeline;
   const left = parent === null || switch_lsn === null ? "" : `, which left timeline ${parent} at ${switch_lsn}`;
   return [["restore to", `timeline ${id}${left}`]];
+}
+
+function failoverFields({ failover_estimate: estimate }: StatusJson): [string, string][] {
+  if (estimate == null) return [];
+  const { candidate, total_ms, replay_ms, replay_bytes, replay_percent, rate_measured } = estimate;
+  const time = total_ms < 10_000 ? `${(total_ms / 1000).toFixed(1)} s` : leftText(total_ms);
+  const rate = rate_measured ? "" : " (replay rate not measured yet)";
+  const backlog = megabytes(replay_bytes);
+  if (replay_percent !== null)
+    return [
+      ["failover", `${candidate} is replaying WAL: ${replay_percent} %, ${backlog} and about ${time} left${rate}`],
+    ];
+  const replay = replay_ms < REPLAY_SHOWN_MS ? "" : `, ${candidate} has ${backlog} to replay${rate}`;
+  return [["expected failover", `about ${time}${replay}`]];
 }
 
 function poolerFields({ poolers = [] }: StatusJson): [string, string][] {
@@ -76,6 +92,7 @@ export function factsOf(status: StatusJson): (readonly [string, string])[] {
           : "nothing"
         : survives.map((s) => s.join(" and ")).join(", or "),
     ],
+    ...failoverFields(status),
     ...(copies === null ? [] : ([["copies of the data", copies]] as const)),
     ...changeFields(status),
     ...timelineFields(status),
@@ -133,10 +150,14 @@ export function render(status: StatusJson, answers: readonly Answer[], paint: Pa
     n.timeline === null ? "-" : String(n.timeline),
     n.flush_lsn ?? "-",
     n.lag_bytes === null ? "-" : `${n.lag_bytes} B`,
+    n.replay_lag_bytes == null ? "-" : megabytes(n.replay_lag_bytes),
     freeText(n),
     reasonOf(n, answers),
   ]);
-  const table = renderTable(["node", "role", "postgres", "address", "timeline", "flushed", "behind", "free", ""], rows);
+  const table = renderTable(
+    ["node", "role", "postgres", "address", "timeline", "flushed", "behind", "replay lag", "free", ""],
+    rows,
+  );
   // A pause is easily forgotten: it stands above everything else.
   const [first, ...others] = adviceOf(status, paint);
   const above = status.paused && first !== undefined ? `${first}\n\n` : "";

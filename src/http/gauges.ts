@@ -157,7 +157,20 @@ function clusterSamples(view: View): readonly Sample[] {
   const seen = view.cluster();
   const { ruleset, blocked } = seen;
   const leads = view.own.leads;
+  const own = seen.nodes.find(({ id }) => id === view.own.id);
   return [
+    ["quorate_replay_lag_bytes", "WAL that this standby has flushed and not replayed", own?.replay_lag_bytes ?? null],
+    ["quorate_replay_lag_seconds", "Estimated time to replay that WAL", seconds(own?.replay_lag_ms ?? null)],
+    [
+      "quorate_replay_bytes_per_second",
+      "Replay rate of this node, measured when it last had a backlog",
+      own?.replay_bytes_per_s ?? null,
+    ],
+    [
+      "quorate_expected_failover_seconds",
+      "Leader only: failure detection timeout plus the replay time of the node that would be elected",
+      leads ? seconds(seen.failover_estimate?.total_ms ?? null) : null,
+    ],
     [
       "quorate_leader_known",
       "1 if this node sees an established leader",
@@ -195,6 +208,12 @@ function clusterSamples(view: View): readonly Sample[] {
             labels,
           ],
           ["quorate_member_lag_bytes", "WAL of the leader that the member has not flushed", node.lag_bytes, labels],
+          [
+            "quorate_member_replay_lag_bytes",
+            "WAL that the member has flushed and not replayed",
+            node.replay_lag_bytes,
+            labels,
+          ],
           [
             "quorate_member_ack_age_seconds",
             "Leader only: time since the member last acknowledged more WAL",

@@ -24,7 +24,7 @@ export function callbacksOf({ config, node, loop, clock, logger }: CallbacksOpti
   const commands = node.callbacks;
   const roleNow = (): Role | null => {
     const { own } = viewOf(loop.state, { nowMs: clock.nowMs(), observedAgoMs: 0 }, () =>
-      snapshot(loop.state, snapshotOptions(config)),
+      snapshot(loop.state, snapshotOptions(config), loop.replay),
     );
     if (own.leads && own.doorOpen) return "primary";
     const { leading, following } = loop.state.volatile;

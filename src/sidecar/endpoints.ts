@@ -71,7 +71,11 @@ export class Endpoints {
     const { logger, node, config } = options;
     const warn = (text: string) => logger.warn(text);
     const turns = new Turns();
-    this.source = new LoopSource({ ...options, turns, snapshot: (state) => snapshot(state, snapshotOptions(config)) });
+    this.source = new LoopSource({
+      ...options,
+      turns,
+      snapshot: (state) => snapshot(state, snapshotOptions(config), options.loop.replay),
+    });
     this.kept = new KeptAnswers({ turns, nowMs: () => options.clock.nowMs() });
     this.manager = new ServiceManager({ env: process.env, pid: process.pid, warn });
     this.watchdog = new Watchdog(this.manager, () => this.line(), warn);

@@ -177,7 +177,7 @@ function openLog({ cluster }: ClusterConfig, { id: node, log: { level } }: NodeC
 }
 
 function seenBy({ loop }: Link, config: ClusterConfig) {
-  return loop === null ? null : snapshot(loop.state, snapshotOptions(config));
+  return loop === null ? null : snapshot(loop.state, snapshotOptions(config), loop.replay);
 }
 
 /** Whoever finds that the sidecar cannot go on says why, once. */
@@ -254,7 +254,7 @@ function slownessTo({ tell }: TroubleBoard, { timings }: ClusterConfig): Slownes
 function latelyOf(link: Link, config: ClusterConfig, log: () => Promise<LeadershipLog>): Lately {
   return new Lately({
     standing: () => (link.loop?.settled === true ? standingOf(link.loop.state) : null),
-    look: () => (link.loop === null ? null : snapshot(link.loop.state, snapshotOptions(config))),
+    look: () => seenBy(link, config),
     terms: async () => {
       const read = await log();
       return link.loop === null ? [] : historyAnswer(link.loop.state, read, config.cluster).terms;

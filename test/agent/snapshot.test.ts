@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
+import { ReplayMeter } from "../../src/agent/replay_meter.js";
 import { snapshot } from "../../src/agent/snapshot.js";
 import type { NodeStatus } from "../../src/core/messages/nodes.js";
 import type { RulesetRecord } from "../../src/core/ruleset/ruleset.js";
@@ -13,12 +14,13 @@ interface Heard {
   readonly heardMsAgo?: number;
   readonly rulesets?: readonly RulesetRecord[];
   readonly observers?: readonly string[];
+  readonly rates?: ReplayMeter;
 }
 
 /** What n1 shows, by what the others told and by the rules that n1 has. */
 function seenFrom(
   told: Readonly<Record<string, Partial<NodeStatus> | null>>,
-  { heardMsAgo = 0, rulesets = [], observers = [] }: Heard = {},
+  { heardMsAgo = 0, rulesets = [], observers = [], rates = new ReplayMeter() }: Heard = {},
 ) {
   const ids = ["n1", ...Object.keys(told)];
   const config = {
@@ -47,7 +49,7 @@ function seenFrom(
   const postgres = { ...state.volatile.postgres, rulesets };
   const places = ids.map((id) => ({ id, host: id, postgresPort: 1, labels: {}, dataDir: "data" }));
   const seen = { ...state, volatile: { ...state.volatile, peers, heardMs, postgres } };
-  return snapshot(seen, { cluster: "shop", places, superuser: "postgres" });
+  return snapshot(seen, { cluster: "shop", places, superuser: "postgres" }, rates);
 }
 
 /** What n1 says of n2. */
@@ -130,4 +132,64 @@ test("a witness that this sidecar has not heard yet is known by the rules: nothi
     [false, undefined],
     [true, null],
   ]);
+});
+
+describe("replay lag and the expected failover time", () => {
+  const MB = 2 ** 20;
+  const at = (flushed: number, replayed: number) => ({
+    flushLsn: BigInt(flushed * MB),
+    replayLsn: BigInt(replayed * MB),
+  });
+
+  /** n2 leads n3 and n4, and the observer n1 reports. */
+  function shown(change: Record<string, Partial<NodeStatus>>, rates = new ReplayMeter(), notEligible = "") {
+    const cohort = ["n2", "n3", "n4"].map((id) => ({
+      id,
+      incarnation: `${id}-a`,
+      labels: {},
+      eligible: id !== notEligible,
+    }));
+    const ruleset = { policy: "majority", cohort } as const;
+    const rulesets = [{ number: { term: 2n, subterm: 0 }, state: "proposed", ruleset, writtenBy: "n2" }] as const;
+    const told = cohort.map(({ id, incarnation }) => {
+      const role = id === "n2" ? {} : { role: "follower", established: false, streaming: true };
+      return [id, { incarnation, term: 2n, leader: "n2", rulesets, ...role, ...change[id] }];
+    });
+    return seenFrom(Object.fromEntries(told), { rulesets, rates });
+  }
+
+  test("a lagging standby does not delay a failover while another has the same log", () => {
+    const { nodes, failover_estimate } = shown({ n3: at(1001, 1), n4: at(1000, 1000) });
+    expect(nodes.map((node) => node.replay_lag_bytes)).toEqual([null, null, 1000 * MB, 0]);
+    expect(nodes[2]).toMatchObject({ replay_lag_ms: 20_000, replay_bytes_per_s: null });
+    expect(failover_estimate).toMatchObject({ candidate: "n4", total_ms: 1500, replay_percent: null });
+  });
+
+  test("it does if it has the newest log, or if no other node may lead", () => {
+    const slow = { candidate: "n3", total_ms: 21_500, rate_measured: false };
+    expect(shown({ n3: at(1001, 1), n4: at(900, 900) }).failover_estimate).toMatchObject(slow);
+    expect(shown({ n3: at(1001, 1), n4: at(1001, 1001) }, undefined, "n4").failover_estimate).toMatchObject(slow);
+  });
+
+  test("there is no estimate if the cluster would not survive the loss of the leader", () => {
+    expect(shown({ n3: at(9, 9), n4: { ...at(9, 9), voter: false } }).failover_estimate).toBeNull();
+  });
+
+  test("an election shows the progress of replay at the measured rate", () => {
+    const rates = new ReplayMeter();
+    rates.record("n3", at(1000, 0), 0);
+    rates.record("n3", at(1000, 250), 2000);
+    const none = { role: "none", term: 0n, leader: null, established: false, streaming: false } as const;
+    const electing = (replayed: number) =>
+      shown({ n2: none, n3: { ...none, ...at(1000, replayed) }, n4: { ...none, ...at(1000, 100) } }, rates);
+    expect(electing(250).failover_estimate).toEqual({
+      candidate: "n3",
+      total_ms: 6000,
+      replay_ms: 6000,
+      replay_bytes: 750 * MB,
+      rate_measured: true,
+      replay_percent: 25,
+    });
+    expect(electing(1000).failover_estimate).toBeNull();
+  });
 });

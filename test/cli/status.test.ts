@@ -60,6 +60,29 @@ describe("quorate status", () => {
     expect(stdout).toContain("next: wait until n1 has founded the cluster");
   });
 
+  test("shows replay lag, the expected failover time, and the progress of the next primary's replay", () => {
+    const replay_bytes = 600 * 2 ** 20;
+    const shown = (total_ms: number, replay_percent: number | null, rate_measured: boolean) => {
+      const failover_estimate = {
+        candidate: "n2",
+        total_ms,
+        replay_ms: 6000,
+        replay_bytes,
+        replay_percent,
+        rate_measured,
+      };
+      return render(
+        statusOf({ failover_estimate }, { n2: { replay_lag_bytes: replay_bytes } }),
+        [],
+        paintFor({}, false),
+      );
+    };
+    expect(shown(7500, null, true)).toMatch(/^n2 .* 0 B +600 MB /m);
+    expect(shown(7500, null, true)).toMatch(/^expected failover +about 7.5 s, n2 has 600 MB to replay$/m);
+    expect(shown(7500, null, false)).toContain("replay rate not measured yet");
+    expect(shown(6000, 40, true)).toMatch(/^failover +n2 is replaying WAL: 40 %, 600 MB and about 6.0 s left$/m);
+  });
+
   test("shows the leader's lease, and the followers that did not renew it", () => {
     const shown = (lease: StatusJson["lease"]) => render(statusOf({ lease }), [], paintFor({}, false));
     expect(shown({ left_ms: 812, lacks: ["n3"] })).toMatch(

@@ -67,9 +67,9 @@ beforeAll(async () => {
 });
 
 describe("deploy/quorate.rules.yml", () => {
-  test("has eleven alerts, each under a name of its own", () => {
-    expect(rules).toHaveLength(11);
-    expect(new Set(rules.map(({ alert }) => alert)).size).toBe(11);
+  test("has twelve alerts, each under a name of its own", () => {
+    expect(rules).toHaveLength(12);
+    expect(new Set(rules.map(({ alert }) => alert)).size).toBe(12);
   });
 
   test("the parser of expressions reports mistakes", () => {

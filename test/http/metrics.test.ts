@@ -47,6 +47,23 @@ describe("gauges", () => {
     expect(compat).not.toHaveProperty("patroni_xlog_replayed_location");
   });
 
+  test("of replay: each standby reports its own lag, and the leader the expected failover time", async () => {
+    const lagging = row("n2", { replay_lag_bytes: 9000, replay_lag_ms: 4500, replay_bytes_per_s: 2000 });
+    const cluster = { nodes: [row("n1"), lagging] };
+    const [ofLeader, ofStandby] = [await gauges(leader({}, cluster)), await gauges(follower({}, cluster))];
+    expect(ofLeader).toMatchObject({
+      quorate_expected_failover_seconds: 1.5,
+      'quorate_member_replay_lag_bytes member="n2"': 9000,
+    });
+    expect(ofLeader).not.toHaveProperty("quorate_replay_lag_bytes");
+    expect(ofStandby).toMatchObject({
+      quorate_replay_lag_bytes: 9000,
+      quorate_replay_lag_seconds: 4.5,
+      quorate_replay_bytes_per_second: 2000,
+    });
+    expect(ofStandby).not.toHaveProperty("quorate_expected_failover_seconds");
+  });
+
   test("of a leader", async () => {
     expect(await gauges(leader())).toMatchObject({
       quorate_loop_fresh: 1,

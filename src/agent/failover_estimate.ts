@@ -1,0 +1,64 @@
+/** The replay lag of each node and the expected failover time, for `status` and metrics: docs/monitoring.md#replay-lag */
+
+import { LSN_ZERO, maxLsn } from "../core/log/lsn.js";
+import type { NodeStatus } from "../core/messages/nodes.js";
+import type { ReplayMeter } from "./replay_meter.js";
+
+/** Assumed until a node's rate has been measured. */
+export const DEFAULT_REPLAY_BYTES_PER_S = 50 * 2 ** 20;
+/** Streaming standbys report at different moments, so a small lead does not show which will have the newest log. */
+const EQUAL_WITHIN_BYTES = 16n * 2n ** 20n;
+
+export type ReplayRates = Pick<ReplayMeter, "bytesPerSecond" | "replayedBytes">;
+
+/** WAL that a standby has flushed and not replayed; null for a primary, a witness and a stopped server. */
+function replayLag(status: NodeStatus | null): number | null {
+  if (status?.flushLsn == null || status.replayLsn === null || status.postgres !== "running") return null;
+  return Math.max(0, Number(status.flushLsn - status.replayLsn));
+}
+
+function replayMs(bytes: number, bytesPerS: number | null): number {
+  return Math.round((bytes / (bytesPerS ?? DEFAULT_REPLAY_BYTES_PER_S)) * 1000);
+}
+
+/** @param status null if the node is unreachable. */
+export function replayJson(status: NodeStatus | null, rates: ReplayRates) {
+  const lag = replayLag(status);
+  const rate = status === null ? null : rates.bytesPerSecond(status.node);
+  return { replay_lag_bytes: lag, replay_bytes_per_s: rate, replay_lag_ms: lag === null ? null : replayMs(lag, rate) };
+}
+
+export interface FailoverFacts {
+  /** The reachable voters that may lead, with their flush LSN as far as it is known here. */
+  readonly candidates: readonly { readonly status: NodeStatus; readonly flushLsn: bigint | null }[];
+  /** False while there is no established leader: the failure has been detected already. */
+  readonly established: boolean;
+  readonly detectMs: number;
+}
+
+/**
+ * A failover waits for the failure detection timeout and for the replay of one node: the one with the newest log, and among
+ * equal logs the one that has replayed most. Null without a candidate, and during an election that waits for no replay.
+ */
+export function failoverEstimateJson({ candidates, established, detectMs }: FailoverFacts, rates: ReplayRates) {
+  const standbys = candidates.flatMap(({ status, flushLsn }) => {
+    const lag = replayLag(status);
+    return lag === null ? [] : [{ id: status.node, flushLsn: flushLsn ?? LSN_ZERO, lag }];
+  });
+  const newest = standbys.map(({ flushLsn }) => flushLsn).reduce(maxLsn, LSN_ZERO);
+  const [next] = standbys
+    .filter(({ flushLsn }) => newest - flushLsn <= EQUAL_WITHIN_BYTES)
+    .sort((a, b) => a.lag - b.lag);
+  if (next === undefined || (!established && next.lag === 0)) return null;
+  const rate = rates.bytesPerSecond(next.id);
+  const replayed = rates.replayedBytes(next.id);
+  const replay_ms = replayMs(next.lag, rate);
+  return {
+    candidate: next.id,
+    total_ms: (established ? detectMs : 0) + replay_ms,
+    replay_ms,
+    replay_bytes: next.lag,
+    rate_measured: rate !== null,
+    replay_percent: established ? null : Math.floor((replayed / (replayed + next.lag)) * 100),
+  };
+}
