@@ -1,5 +1,7 @@
 /** The file that the configuration of PgBouncer includes: where its databases are. The agent alone writes it. */
-import { rename, stat, writeFile } from "node:fs/promises";
+
+import { open, rename, stat, writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
 import type { Place } from "./heard.js";
 
 export interface Targets {
@@ -42,15 +44,18 @@ const escaped = (value: string): string => value.replaceAll("'", "''");
 /**
  * Replaces the file at once, so that PgBouncer never reads half of it. Its mode stays. Debian's folder belongs to root, and only the
  * file to PgBouncer's user: then the file is written in place, and the RELOAD that follows makes good for a reader in between.
+ * The file is synced: after a reboot PgBouncer starts from it, and the agent learns from it that a migration has cut over.
  */
 export async function writeHosts(path: string, text: string): Promise<void> {
   const mode = (await stat(path).catch(() => null))?.mode ?? 0o644;
   const fresh = `${path}.new`;
   try {
-    await writeFile(fresh, text, { mode: mode & 0o777 });
+    await writeFile(fresh, text, { mode: mode & 0o777, flush: true });
     await rename(fresh, path);
+    const directory = await open(dirname(path), "r");
+    await directory.sync().finally(() => directory.close());
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EACCES") throw error;
-    await writeFile(path, text);
+    await writeFile(path, text, { flush: true });
   }
 }

@@ -10,7 +10,7 @@ import { realDataDir } from "../postgres/data_directory/data_dir.js";
 import { durableCodec } from "../store/durable_codec.js";
 import { placeOf } from "../store/place.js";
 import type { Reserve } from "../store/reserve.js";
-import { RENAMED, StateFile } from "../store/state_file.js";
+import { RENAMED, StateFile, syncDirectory } from "../store/state_file.js";
 
 const IDENTITY_BYTES = 8;
 
@@ -49,7 +49,10 @@ export async function openState(config: ClusterConfig, node: NodeConfig, directo
   const durable = { ...kept, cluster, ...(isHome && place !== undefined ? { place } : {}) };
   if (read.kind !== "ok" || durable.place !== kept.place || kept.cluster !== cluster) await write(durable);
   // What an operator says counts once.
-  for (const said of [onlyCopy, join(directory, RENAMED)]) await rm(said, { force: true });
+  for (const marker of [onlyCopy, join(directory, RENAMED)].filter((path) => existsSync(path))) {
+    await rm(marker, { force: true });
+    await syncDirectory(directory);
+  }
   const persist = (next: Durable, done: (error: Error | null) => void) => {
     write(next).then(
       () => done(null),

@@ -1,5 +1,5 @@
 import { constants, existsSync, fsync, open as openFile } from "node:fs";
-import { type FileHandle, mkdir, open, readFile, rename, rm } from "node:fs/promises";
+import { type FileHandle, mkdir, open, readFile, realpath, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import type { StateIdentity } from "./identity.js";
@@ -63,6 +63,7 @@ export class StateFile<T> {
         return refuse("unreadable", `${this.path} cannot be read (${(error as Error).message}); ${todo}`);
       }
       await this.#prepareDirectory();
+      await syncParents(this.#options.directory);
       return { kind: "absent" };
     }
     const parsed = parseState(this.path, bytes, this.#options.codec);
@@ -104,10 +105,8 @@ export class StateFile<T> {
   }
 
   async #prepareDirectory(): Promise<void> {
-    const created = await mkdir(this.#options.directory, { recursive: true, mode: 0o700 });
+    await mkdir(this.#options.directory, { recursive: true, mode: 0o700 });
     await rm(this.#temp, { force: true });
-    // Without an fsync of its parent, a power cut can remove the new directory, and the first promise with it.
-    if (created !== undefined) await syncUpwards(this.#options.directory, dirname(created));
     this.#mayWrite = true;
   }
 
@@ -139,11 +138,19 @@ export class StateFile<T> {
   }
 }
 
-/** Every directory from `from` up to `top`, both included. */
-async function syncUpwards(from: string, top: string): Promise<void> {
-  for (let directory = from; ; directory = dirname(directory)) {
-    await syncDirectory(directory);
-    if (directory === top || directory === dirname(directory)) return;
+/**
+ * Syncs all parents on the same file system. Any of them may have been created moments ago, also by another process, and a power
+ * failure would then remove the directory together with the first promise.
+ */
+async function syncParents(directory: string): Promise<void> {
+  const { dev } = await stat(directory);
+  for (let child = await realpath(directory); child !== dirname(child); child = dirname(child)) {
+    const parent = dirname(child);
+    if ((await stat(parent)).dev !== dev) return;
+    await syncDirectory(parent).catch((error: NodeJS.ErrnoException) => {
+      // This user may pass through the directory but not open it, or the file system cannot sync directories.
+      if (error.code !== "EACCES" && error.code !== "EINVAL") throw error;
+    });
   }
 }
 

@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { mkdir, open, readFile, rename } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { issue, newAuthority, type Pair } from "./authority.js";
 import type { Identity } from "./identity.js";
 
@@ -53,13 +53,15 @@ export class FolderRefused extends Error {
  */
 export async function writeFolder(options: FolderOptions): Promise<FolderResult> {
   const { dir, cluster, nowMs } = options;
-  await mkdir(dir, { recursive: true, mode: PRIVATE_FOLDER });
+  const created = await mkdir(dir, { recursive: true, mode: PRIVATE_FOLDER });
   const paths = { cert: join(dir, "ca.crt"), key: join(dir, "ca.key") };
   const found = await readPair(paths);
   const authority = found ?? (await newAuthority(cluster, nowMs));
   if (found === null) await writePair(paths, authority, "wx");
   const members: Written[] = [];
   for (const member of options.members) members.push(await writeMember(options, authority, member));
+  for (const written of new Set([...members.map(({ folder }) => dirname(folder)), dir])) await syncDirectory(written);
+  if (created !== undefined) await syncDirectory(dirname(created));
   return { authority: { ...paths, written: found === null, notAfterMs: endOf(authority) }, members };
 }
 
@@ -84,6 +86,7 @@ async function writeMember(
     await replaceFile(paths.key, pair.key, SECRET);
     await replaceFile(paths.cert, pair.cert, PUBLIC);
   }
+  await syncDirectory(folder);
   return { identity, folder, written: true, notAfterMs: endOf(pair) };
 }
 
@@ -121,6 +124,11 @@ async function replaceFile(path: string, text: string, mode: number): Promise<vo
   const temp = `${path}.new`;
   await writeNew(temp, text, mode, "w");
   await rename(temp, path);
+}
+
+async function syncDirectory(path: string): Promise<void> {
+  const handle = await open(path, "r");
+  await handle.sync().finally(() => handle.close());
 }
 
 async function writeNew(path: string, text: string, mode: number, flags: "w" | "wx"): Promise<void> {

@@ -3,15 +3,15 @@
  * never fenced: nothing of it may be lost, and until it is promoted it can go back to what it was.
  */
 
-import { constants, copyFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { findPostmaster, readPostmasterPid } from "../data_directory/postmaster_pid.js";
-import { syncDirectory } from "../os/durable_files.js";
+import { writeFileDurably } from "../os/durable_files.js";
 import { hasCode } from "../os/error_code.js";
+import { exists } from "../os/exists.js";
 import { explain } from "../os/explain.js";
-import { giveTo } from "../os/os_user.js";
 import { listByDataDir, signal, title } from "../os/proc_table.js";
 import { ensureSlots } from "../replication/slots.js";
 import { stopFast } from "../server/fence.js";
@@ -84,12 +84,11 @@ async function stop(dataDir: string): Promise<void> {
 /** Kept once: a later copy would be of what the sidecar wrote. */
 async function keepAutoConf({ dataDir, user }: AdoptionOptions["start"]): Promise<void> {
   const kept = join(dataDir, AUTO_CONF_BEFORE);
+  if (await exists(kept)) return;
   try {
-    await copyFile(join(dataDir, "postgresql.auto.conf"), kept, constants.COPYFILE_EXCL);
-    await giveTo(user, kept);
-    await syncDirectory(dataDir);
+    await writeFileDurably({ path: kept, content: await readFile(join(dataDir, "postgresql.auto.conf")), user });
   } catch (error) {
-    if (!hasCode(error, "EEXIST", "ENOENT")) throw error;
+    if (!hasCode(error, "ENOENT")) throw error;
   }
 }
 

@@ -16,7 +16,7 @@ import {
 import { basename, dirname, join } from "node:path";
 import { type UsualConfig, usualConfig } from "../adoption/usual_config.js";
 import { OURS, readAutoConf, writeAutoConf } from "../data_directory/auto_conf.js";
-import { syncDirectory } from "../os/durable_files.js";
+import { syncDirectory, syncFile } from "../os/durable_files.js";
 import { hasCode } from "../os/error_code.js";
 import { explain } from "../os/explain.js";
 import type { OsUser } from "../os/os_user.js";
@@ -141,6 +141,7 @@ async function rewrite(file: FileHandle, copied: string, edit: (text: string) =>
     if (after === before) return null;
     const copy = keptName(copied);
     await writeFile(copy, before, { mode: NEW_FILE_MODE, flag: "wx", flush: true });
+    await syncDirectory(dirname(copy));
     const { bytesWritten } = await file.write(after, 0);
     await file.truncate(bytesWritten);
     await file.sync();
@@ -158,6 +159,7 @@ async function keepCopy(path: string): Promise<readonly string[]> {
   const copy = keptName(path);
   try {
     await copyFile(path, copy, constants.COPYFILE_EXCL);
+    await syncFile(copy);
     return [copy];
   } catch (error) {
     if (hasCode(error, "ENOENT")) return [];

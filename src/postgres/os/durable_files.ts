@@ -14,9 +14,15 @@ export async function syncDirectory(path: string): Promise<void> {
   }
 }
 
+/** Syncs a file that was written by other means, such as a copy, and then its name. */
+export async function syncFile(path: string): Promise<void> {
+  await syncDirectory(path);
+  await syncDirectory(dirname(path));
+}
+
 export interface DurableFile {
   readonly path: string;
-  readonly content: string;
+  readonly content: string | Uint8Array;
   readonly user: OsUser;
   /**
    * What is there after a power cut. `directory`, the default: the new text. `file`: the old text or the new one.

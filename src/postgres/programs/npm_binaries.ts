@@ -5,11 +5,13 @@ import { createRequire } from "node:module";
 import { homedir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { syncDirectory } from "../os/durable_files.js";
 import { hasCode } from "../os/error_code.js";
 import type { OsUser } from "../os/os_user.js";
 import { closedDirectory } from "../os/os_user.js";
 
 const SHARED_CACHE_DIR = "/var/cache/quorate";
+const SYNCS_AT_ONCE = 16;
 
 interface NpmOptions {
   readonly packageRoot?: string;
@@ -107,6 +109,8 @@ async function copyToCache({ root, version, cacheDir, user }: CopyOptions): Prom
       await cp(join(root, "native"), join(temporary, "native"), { recursive: true, verbatimSymlinks: true });
       await openForReading(temporary);
       await makeReady(temporary);
+      // Later starts use the copy because its name exists.
+      await syncTree(temporary);
       await rename(temporary, copy).catch(async (error: unknown) => {
         // Another sidecar of this host was faster; its copy is as good.
         if (!hasCode(error, "ENOTEMPTY", "EEXIST") || !(await isOurs(copy))) throw error;
@@ -116,6 +120,14 @@ async function copyToCache({ root, version, cacheDir, user }: CopyOptions): Prom
     }
   }
   return copy;
+}
+
+async function syncTree(directory: string): Promise<void> {
+  const entries = await readdir(directory, { withFileTypes: true });
+  for (const entry of entries) if (entry.isDirectory()) await syncTree(join(directory, entry.name));
+  const files = entries.filter((entry) => entry.isFile()).map(({ name }) => join(directory, name));
+  const paths = [...files, directory];
+  while (paths.length > 0) await Promise.all(paths.splice(0, SYNCS_AT_ONCE).map(syncDirectory));
 }
 
 /** The sidecar would run this copy, and one that another user made could be any program. */

@@ -78,12 +78,15 @@ export function holdsAnEnd(file: string, history: History, segmentBytes: bigint)
 /** Marks files as archived, whatever their mark was. Postgres would archive a file without one at some checkpoint. */
 export async function markDone(dataDir: string, user: OsUser, files: readonly string[]): Promise<void> {
   const done = new Set(await filesMarked(dataDir, "done"));
+  let created = false;
   for (const file of files) {
     if (done.has(file) || (await markAgain(dataDir, [file], "ready", "done")) > 0) continue;
     const mark = join(folderOf(dataDir), `${file}.done`);
     await writeFile(mark, "", { mode: 0o600 });
     await giveTo(user, mark);
+    created = true;
   }
+  if (created) await syncDirectory(folderOf(dataDir));
 }
 
 /**
