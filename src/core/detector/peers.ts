@@ -4,6 +4,7 @@
  */
 
 import { TERM_REAL_MAX } from "../limits.js";
+import { TERM_NONE } from "../log/position.js";
 import { lookUp, withEntry } from "../look_up.js";
 import type { NodeStatus, PromiseMade, Seen } from "../messages/nodes.js";
 import { BOOT_UNKNOWN } from "../messages/nodes.js";
@@ -14,6 +15,7 @@ import { hasForgotten } from "../state/durable.js";
 import type { Peer } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { mayCoordinate, rulesKnown } from "../view/membership.js";
+import { isAwaited } from "../view/patience.js";
 
 /**
  * A node that no ruleset in force names is an observer, or was removed. It follows and promises like a member, but it
@@ -51,8 +53,11 @@ export function rememberCluster(ctx: StepContext, status: NodeStatus): void {
 /** Stores the status of a peer, and the last promise that the peer ever showed. */
 export function hearPeer(ctx: StepContext, id: NodeId, status: NodeStatus): void {
   const known = lookUp(ctx.volatile.peers, id) ?? neverHeard(ctx, id);
+  // The time in which a coordinator waits for this node does not count against it: it needs time to use the answer.
   const isNews =
-    known.status?.electing !== status.electing || (ctx.config.witness === true && catchesUp(known.status, status));
+    known.status?.electing !== status.electing ||
+    (status.electing > TERM_NONE && isAwaited(ctx)) ||
+    (ctx.config.witness === true && catchesUp(known.status, status));
   const isReal = known.seen !== null && known.seen.term <= TERM_REAL_MAX;
   const seen = isReal && known.seen?.incarnation === status.incarnation ? known.seen : null;
   const forgot = seen !== null && isForgotten(status, seen);

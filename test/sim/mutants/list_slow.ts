@@ -75,6 +75,14 @@ export const SLOW_MUTANTS: readonly Mutant[] = [
     script: "progress_busy_followers.txt",
   },
   {
+    name: "outbids-right-after-its-late-answer",
+    file: "src/core/detector/peers.ts",
+    find: "    (status.electing > TERM_NONE && isAwaited(ctx)) ||\n",
+    replace: "",
+    why: "The time in which a coordinator waits for this node does not count against it (docs/protocol.md#ask-first)",
+    script: "late_answer_is_used.txt",
+  },
+  {
     name: "settling-leader-leaves",
     file: "src/core/leader/progress.ts",
     find: "return !hasPassed(ctx, establishedMs, Math.min(",
