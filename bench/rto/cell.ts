@@ -10,7 +10,7 @@ import { type Commit, ReconnectingClient, ROLE } from "./clients.js";
 import { firstRow, lsnOf, type Node, RtoCluster } from "./cluster.js";
 import { ensure, FAULTS } from "./faults.js";
 import type { Column, Measurement, Row } from "./matrix.js";
-import { backlogOf, positionsOf, type Sample, sampleReplay } from "./replay_sampler.js";
+import { backlogOf, positionsOf, readyAfterMs, type Sample, sampleReplay } from "./replay_sampler.js";
 
 const CLIENTS = 3;
 const CLIENT_EVERY_MS = 20;
@@ -95,12 +95,14 @@ class Cell {
     const switchPoint = await endOfTimeline(newPrimary, before.timeline, last.timeline);
     await verify({ newPrimary: last.node, switchPoint });
     const backlog = backlogOf((await sampling.get(last.node)) ?? [], switchPoint);
+    const readyMs = (await Promise.all(sampling.values())).map((samples) => readyAfterMs(samples, switchPoint));
     return {
       ...state,
       downtime_ms: rounded(longestPause(moments, faultMs, last.atMs), 0),
       new_primary: last.node.id,
       backlog_bytes: backlog.bytes,
       backlog_ms: rounded(backlog.ms, 0),
+      unavoidable_ms: rounded(Math.min(backlog.ms, ...readyMs), 0),
       acked: moments.length,
       lost: await this.#countLost(newPrimary),
     };

@@ -28,6 +28,8 @@ export interface Measurement {
   /** What the new primary had received and not replayed at the fault, and how long it took to replay. */
   readonly backlog_bytes: number;
   readonly backlog_ms: number;
+  /** The part of `backlog_ms` during which no other standby had replayed the same WAL. The targets exclude it. */
+  readonly unavoidable_ms: number;
   /** Before the fault: the least WAL since a checkpoint or restartpoint on any node, and the largest replay lag. */
   readonly wal_bytes: number;
   readonly lag_bytes: number;
@@ -53,7 +55,7 @@ export interface Miss {
 /** The limit applies to the worst round. The comparison with the idle cell, if that was measured, uses medians. */
 export function missedTargets(cells: readonly Cell[]): readonly Miss[] {
   const netMs = (cell: Cell | undefined, share: number) =>
-    quantile(cell?.rounds.map(({ downtime_ms, backlog_ms }) => downtime_ms - backlog_ms) ?? [], share);
+    quantile(cell?.rounds.map(({ downtime_ms, unavoidable_ms }) => downtime_ms - unavoidable_ms) ?? [], share);
   return cells.flatMap((cell) => {
     const { row, column } = cell;
     const misses: Miss[] = cell.errors.map((detail) => ({ row, column, code: "failed", detail }));
@@ -77,7 +79,7 @@ export function describeMeasurement(m: Measurement): string {
   return [
     `${seconds(m.downtime_ms)} of write downtime`,
     `${m.lost} of ${m.acked} rows lost`,
-    `new primary ${m.new_primary} replayed ${megabytes(m.backlog_bytes)} in ${seconds(m.backlog_ms)}`,
+    `new primary ${m.new_primary} replayed ${megabytes(m.backlog_bytes)} in ${seconds(m.backlog_ms)} (${seconds(m.unavoidable_ms)} unavoidable)`,
     `${megabytes(m.wal_bytes)} since the checkpoint`,
     `largest replay lag ${megabytes(m.lag_bytes)}`,
   ].join(", ");

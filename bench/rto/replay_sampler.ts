@@ -43,3 +43,9 @@ export function backlogOf(samples: readonly Sample[], switchPoint: number): { by
   const last = samples.findLast(({ replayed }) => replayed < end) ?? first;
   return { bytes: Math.max(0, end - first.replayed), ms: last.atMs - first.atMs };
 }
+
+/** How long after its first sample a standby had replayed the whole old timeline; infinite if it was not seen to. */
+export function readyAfterMs(samples: readonly Sample[], switchPoint: number): number {
+  const ready = samples.find(({ replayed }) => replayed >= switchPoint);
+  return ready === undefined ? Number.POSITIVE_INFINITY : ready.atMs - (samples[0]?.atMs ?? 0);
+}
