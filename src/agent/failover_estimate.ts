@@ -1,13 +1,11 @@
 /** The replay lag of each node and the expected failover time, for `status` and metrics: docs/monitoring.md#replay-lag */
 
-import { LSN_ZERO, maxLsn } from "../core/log/lsn.js";
+import { LSN_ZERO, type Lsn, maxLsn } from "../core/log/lsn.js";
 import type { NodeStatus } from "../core/messages/nodes.js";
 import type { ReplayMeter } from "./replay_meter.js";
 
 /** Assumed until a node's rate has been measured. */
 export const DEFAULT_REPLAY_BYTES_PER_S = 50 * 2 ** 20;
-/** Streaming standbys report at different moments, so a small lead does not show which will have the newest log. */
-const EQUAL_WITHIN_BYTES = 16n * 2n ** 20n;
 
 export type ReplayRates = Pick<ReplayMeter, "bytesPerSecond" | "replayedBytes">;
 
@@ -29,26 +27,25 @@ export function replayJson(status: NodeStatus | null, rates: ReplayRates) {
 }
 
 export interface FailoverFacts {
-  /** The reachable voters that may lead, with their flush LSN as far as it is known here. */
-  readonly candidates: readonly { readonly status: NodeStatus; readonly flushLsn: bigint | null }[];
+  /** The reachable voters other than an established leader, with their flush LSN as far as it is known here. */
+  readonly voters: readonly { readonly status: NodeStatus; readonly flushLsn: Lsn; readonly eligible: boolean }[];
   /** False while there is no established leader: the failure has been detected already. */
   readonly established: boolean;
   readonly detectMs: number;
 }
 
 /**
- * A failover waits for the failure detection timeout and for the replay of one node: the one with the newest log, and among
- * equal logs the one that has replayed most. Null without a candidate, and during an election that waits for no replay.
+ * A failover waits for the failure detection timeout, and until the node that has replayed most has replayed the newest flushed
+ * WAL. Null without a candidate, and during an election that waits for no replay.
  */
-export function failoverEstimateJson({ candidates, established, detectMs }: FailoverFacts, rates: ReplayRates) {
-  const standbys = candidates.flatMap(({ status, flushLsn }) => {
+export function failoverEstimateJson({ voters, established, detectMs }: FailoverFacts, rates: ReplayRates) {
+  const newest = voters.map(({ flushLsn }) => flushLsn).reduce(maxLsn, LSN_ZERO);
+  const candidates = voters.flatMap(({ status, flushLsn, eligible }) => {
     const lag = replayLag(status);
-    return lag === null ? [] : [{ id: status.node, flushLsn: flushLsn ?? LSN_ZERO, lag }];
+    // Not the newest LSN minus the replay LSN: under load the leader has more recent flush LSNs than replay LSNs.
+    return lag === null || !eligible ? [] : [{ id: status.node, lag: lag + Number(newest - flushLsn) }];
   });
-  const newest = standbys.map(({ flushLsn }) => flushLsn).reduce(maxLsn, LSN_ZERO);
-  const [next] = standbys
-    .filter(({ flushLsn }) => newest - flushLsn <= EQUAL_WITHIN_BYTES)
-    .sort((a, b) => a.lag - b.lag);
+  const [next] = candidates.sort((a, b) => a.lag - b.lag);
   if (next === undefined || (!established && next.lag === 0)) return null;
   const rate = rates.bytesPerSecond(next.id);
   const replayed = rates.replayedBytes(next.id);

@@ -204,12 +204,13 @@ function estimateOf(
   if (rules === undefined || (established && !survives.some((lost) => lost.includes(leader.node)))) return null;
   // A leader that is not established yet has been elected already.
   const ids = leader === null || established ? voting(rules, seen) : [leader.node];
-  const candidates = ids.flatMap((id) => {
+  const voters = ids.flatMap((id) => {
     const status = seen.get(id)?.status;
-    const mayLead = memberOf(rules.newest, id)?.eligible === true && !(established && id === leader.node);
-    return status != null && mayLead ? [{ status, flushLsn: flushLsnOf(state, id, status) }] : [];
+    if (status == null || (established && id === leader.node)) return [];
+    const eligible = memberOf(rules.newest, id)?.eligible === true;
+    return [{ status, eligible, flushLsn: flushLsnOf(state, id, status) ?? LSN_ZERO }];
   });
-  return failoverEstimateJson({ candidates, established, detectMs: state.config.timings.detectMs }, rates);
+  return failoverEstimateJson({ voters, established, detectMs: state.config.timings.detectMs }, rates);
 }
 
 function nodeJson(

@@ -159,15 +159,19 @@ describe("replay lag and the expected failover time", () => {
   }
 
   test("a lagging standby does not delay a failover while another has the same log", () => {
-    const { nodes, failover_estimate } = shown({ n3: at(1001, 1), n4: at(1000, 1000) });
+    const { nodes, failover_estimate } = shown({ n3: at(1001, 1), n4: at(1001, 1001) });
     expect(nodes.map((node) => node.replay_lag_bytes)).toEqual([null, null, 1000 * MB, 0]);
     expect(nodes[2]).toMatchObject({ replay_lag_ms: 20_000, replay_bytes_per_s: null });
     expect(failover_estimate).toMatchObject({ candidate: "n4", total_ms: 1500, replay_percent: null });
   });
 
-  test("it does if it has the newest log, or if no other node may lead", () => {
+  test("the candidate also has to replay the WAL that only another standby has flushed", () => {
+    const estimate = shown({ n3: at(1001, 1), n4: at(901, 901) }).failover_estimate;
+    expect(estimate).toMatchObject({ candidate: "n4", replay_bytes: 100 * MB, total_ms: 3500 });
+  });
+
+  test("a lagging standby delays a failover if no other node may lead", () => {
     const slow = { candidate: "n3", total_ms: 21_500, rate_measured: false };
-    expect(shown({ n3: at(1001, 1), n4: at(900, 900) }).failover_estimate).toMatchObject(slow);
     expect(shown({ n3: at(1001, 1), n4: at(1001, 1001) }, undefined, "n4").failover_estimate).toMatchObject(slow);
   });
 
