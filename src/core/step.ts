@@ -25,6 +25,7 @@ import { noteServed, noteStream, onReport } from "./keeper/reports.js";
 import { onCancelOrder } from "./leader/change/cancel.js";
 import { onChangeRules } from "./leader/change/cohort.js";
 import { callFollowers, onFollowResult, sendFollow } from "./leader/follow_calls.js";
+import { onProbed, watchProbes } from "./leader/health.js";
 import {
   advanceLeader,
   establish,
@@ -35,7 +36,7 @@ import {
   watchMembers,
 } from "./leader/leader.js";
 import { keepLease, keepLeaseWithoutChange, leaveIfLeftOut } from "./leader/lease.js";
-import { onAnswered, onUnanswered, watchProgress } from "./leader/progress.js";
+import { leaveIfUnhealthy, onAnswered, onUnanswered, watchProgress } from "./leader/progress.js";
 import { onRecordsSeen } from "./leader/records.js";
 import { onFollowersSet } from "./leader/slots.js";
 import { withEntry } from "./look_up.js";
@@ -43,6 +44,7 @@ import type { Effect } from "./messages/effects.js";
 import type { Event, Stamp } from "./messages/events.js";
 import type { NodeStatus } from "./messages/nodes.js";
 import type { PostgresReport } from "./messages/postgres.js";
+import type { ProbeReport } from "./messages/probes.js";
 import { observePace } from "./observe_pace.js";
 import { onAdopt } from "./orders/adopt.js";
 import { concludeLeaderTransfer, onFailover } from "./orders/failover.js";
@@ -82,6 +84,8 @@ const CALLS: readonly ((ctx: StepContext) => void)[] = [
   keepLeaseWithoutChange,
   keepLease,
   watchLeaving,
+  watchProbes,
+  leaveIfUnhealthy,
   watchProgress,
   establish,
   leaveIfLeftOut,
@@ -218,7 +222,7 @@ const ENDS_NO_OPERATION: ReadonlySet<string> = new Set<PostgresReport["kind"]>([
 ]);
 
 /** A report ends the operation that it belongs to. A report of an older operation is stale and changes nothing. */
-function onPostgres(ctx: StepContext, report: PostgresReport): void {
+function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): void {
   if (report.kind === "observed") {
     const { observation } = report;
     const stands = ctx.postgres.finalPosition !== null;
@@ -260,6 +264,8 @@ function onPostgres(ctx: StepContext, report: PostgresReport): void {
       return onRecordsSeen(ctx, report.records);
     case "unanswered":
       return onUnanswered(ctx, report.ms);
+    case "probed":
+      return onProbed(ctx, report);
     case "followers_set":
       return onFollowersSet(ctx);
     case "passwords_changed":

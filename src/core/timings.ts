@@ -54,6 +54,11 @@ export interface Timings extends LeaseTimings {
    * watched.
    */
   readonly demandEveryMs: number;
+  /**
+   * A primary that does not respond, accepts no connection or flushes no WAL for this long is unhealthy. A stall of 2 s is
+   * tolerated with any `detect`.
+   */
+  readonly stallMs: number;
   /** A leader that gave up a term because its quorum stood still does not do so again within this long. */
   readonly stallAgainMs: number;
   /** A failed operation on Postgres is tried again after this long; it doubles up to four `detect`. */
@@ -108,6 +113,7 @@ export function timingsFrom(detectMs: number, { leases = false, progress = false
     followAgainMs: Math.max(100, Math.floor(detectMs / 5)),
     // Rare enough that 16 MB of archive last for days, since a record is some 100 bytes.
     demandEveryMs: progress ? Math.max(60_000, detectMs * 20) : 0,
+    stallMs: Math.max(1000, detectMs) + 2000,
     stallAgainMs: Math.max(60_000, detectMs * 20),
     retryMs: 200,
     restartDelayMs: 800,

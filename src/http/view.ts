@@ -9,6 +9,7 @@ import type { NodeId } from "../core/ruleset/ruleset.js";
 import type { State } from "../core/state/state.js";
 import { statusOf } from "../core/status/status.js";
 import { mustFenceWithinMs } from "../core/term/lease_limits.js";
+import { isUnhealthy } from "../core/view/health.js";
 import { knownLeader } from "../core/view/leaders.js";
 import { isHandingOver } from "../core/view/office.js";
 
@@ -17,7 +18,7 @@ export interface Own {
   readonly id: NodeId;
   /** This node is the established leader of the highest term that it knows, holds its lease, and is not being stopped. */
   readonly leads: boolean;
-  /** Postgres runs, and has answered lately. */
+  /** Postgres runs, has answered lately, and passes its health probes. */
   readonly alive: boolean;
   /** Postgres lets clients in. */
   readonly doorOpen: boolean;
@@ -74,7 +75,7 @@ export function viewOf(state: State, { nowMs, observedAgoMs }: Moment, cluster: 
         !stopping &&
         known?.leader === self &&
         (leaseLeftMs === null || leaseLeftMs > 0),
-      alive: postgres.process === "running" && observedAgoMs <= observedMaxMs(state),
+      alive: postgres.process === "running" && observedAgoMs <= observedMaxMs(state) && !isUnhealthy(state),
       // In a handover the door is being shut before Postgres reports it.
       doorOpen: postgres.door === "open" && !isHandingOver(state),
       standby:

@@ -2,6 +2,7 @@ import type { MadeCredentials } from "../agent/ports.js";
 import type { MoveNotes } from "../core/messages/move_notes.js";
 import type { FoundPostgres, KeeperReport, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
 import type { BootData, Trouble } from "../core/messages/postgres_facts.js";
+import type { ProbeReport } from "../core/messages/probes.js";
 import type { Incarnation, NodeId } from "../core/ruleset/ruleset.js";
 import type { KeptSlot } from "../core/status/kept_slots.js";
 import type { TermEvidence } from "../core/status/term_evidence.js";
@@ -52,6 +53,12 @@ export interface LocalPostgresOptions {
   readonly placeOf: (node: string) => Place | null;
   /** The other members whose sidecars say that their Postgres runs: whether this one could follow them is looked at. */
   readonly running?: () => readonly NodeId[];
+  /** Absent: the server gets no health probes. */
+  readonly health?: {
+    /** The role in which the server is probed now; null: it is not. */
+    readonly probedAs: () => "primary" | "standby" | null;
+    readonly report: (report: ProbeReport) => void;
+  };
   /** The major version that a node runs; null: not known. */
   readonly versionOf?: (node: string) => number | null;
   readonly idAt: (place: Place) => string | null;

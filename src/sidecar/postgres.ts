@@ -10,8 +10,10 @@ import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { REWIND_FROM_BYTES } from "../core/limits.js";
 import { lookUp } from "../core/look_up.js";
 import type { Durable } from "../core/state/durable.js";
+import type { State } from "../core/state/state.js";
 import { keptSlots } from "../core/status/kept_slots.js";
 import { termEvidence } from "../core/status/term_evidence.js";
+import { probedAs } from "../core/view/health.js";
 import { runningMembers } from "../core/view/membership.js";
 import type { Fuse } from "../postgres/fuse/fuse.js";
 import { LocalPostgres } from "../postgres/local_postgres.js";
@@ -80,7 +82,11 @@ export function localPostgres({ config, node, ground, link, log }: Wiring): Loca
     troubles: link.troubles.tell,
     said: (text) => log.logger.info({ mark: "said" }, text),
     fitPrograms: (major) => ground.programs.fit(major),
-    running: () => (link.loop === null ? [] : runningMembers(link.loop.state)),
+    running: () => (link.loop === null ? [] : acceptingConnections(link.loop.state)),
+    health: {
+      probedAs: () => (link.loop === null ? null : probedAs(link.loop.state)),
+      report: (report) => link.loop?.deliver({ kind: "postgres", report }),
+    },
     versionOf: (id) => {
       const version = lookUp(link.loop?.state.volatile.peers, id)?.status?.facts.postgresVersion ?? null;
       return version === null ? null : Number.parseInt(version, 10);
@@ -106,6 +112,11 @@ export function localPostgres({ config, node, ground, link, log }: Wiring): Loca
       config.nodes.find((n) => n.id !== node.id && n.host === host && n.postgres.port === at)?.id ?? null,
     placeOf: placeOf(config, link),
   });
+}
+
+/** A node that cannot connect to its own server reports that itself: the network is not the cause. */
+function acceptingConnections(state: State): readonly string[] {
+  return runningMembers(state).filter((id) => lookUp(state.volatile.peers, id)?.status?.cannotConnect !== true);
 }
 
 /** Where the Postgres of another node is. */

@@ -13,6 +13,7 @@ import { nodeLine } from "./node_line.js";
 import { adoptFrom, orderFrom } from "./order_text.js";
 import { poolersSay, routeLine } from "./poolers.js";
 import { RULESETS_DROPPED } from "./postgres_table.js";
+import { probeFrom } from "./probe_text.js";
 import { moveTo, sayOnlyCopy, switchOnOld } from "./second_copy.js";
 import { simulate } from "./simulate.js";
 import { lookAgain, writeBefore } from "./unadopted.js";
@@ -42,6 +43,7 @@ import { World } from "./world.js";
  *   freeze N · thaw N · clock N RATE           sidecar and Postgres stand still; how fast its clock runs (before `start`)
  *   detect N MS                                `detect` in the configuration of its next start
  *   unanswered N MS                            its Postgres has not answered an observation for so long
+ *   probe N connect|flush ok|hangs|fails ERROR   the result of a health probe of N
  *   gone N                                     the last process of a killed Postgres has ended
  *   cut A-B · cut A->B · heal                  silence, in both directions or one
  *   hold KIND A->B · release [KIND A->B]       KIND: recruit promote catch_up follow answer any status ack, wal (no
@@ -383,6 +385,9 @@ export class Script {
         return world.settle();
       case "unanswered":
         first().loop?.deliver({ kind: "postgres", report: { kind: "unanswered", ms: Number(args[1]) } });
+        return world.settle();
+      case "probe":
+        first().loop?.deliver({ kind: "postgres", report: probeFrom(args.slice(1)) });
         return world.settle();
       case "had-promised": {
         const disk = world.durableOf(first());

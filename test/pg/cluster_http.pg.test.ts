@@ -1,10 +1,12 @@
-import { readFile } from "node:fs/promises";
+import { readFile, rename } from "node:fs/promises";
+import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { connect, hangUp } from "../../src/demo/client.js";
 import { HOST } from "../../src/demo/plan.js";
 import { hasCode } from "../../src/postgres/os/error_code.js";
 import { NotifySocket } from "../systemd/notify_socket.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
+import { quorate } from "./cluster/command.js";
 import { findHaproxy, startHaproxy } from "./cluster/haproxy.js";
 import { Prober, probe } from "./cluster/probe.js";
 import { sharedCluster } from "./cluster/scenarios.js";
@@ -89,6 +91,30 @@ describe("what a cluster tells other programs", () => {
     } finally {
       await prober.stop();
     }
+  });
+
+  test("a primary that accepts no new connection reports it, and steps down once another node may lead", async () => {
+    const cluster = shared();
+    const { leader: old } = await cluster.healed();
+    const { dataDir, httpPort } = cluster.node(old);
+    const file = join(dataDir, "pgdata", "global", "pg_filenode.map");
+    const order = async (verb: string) => expect((await quorate([verb, "-c", cluster.home.config])).code).toBe(0);
+    await order("pause");
+    await rename(file, `${file}.away`);
+    try {
+      await waitFor("/primary to fail", HEAL_MS, async () => (await probe(httpPort, "HEAD /primary")).code === 503);
+      const { stdout } = await quorate(["status", "-c", cluster.home.config, "-o", "json"]);
+      const status = JSON.parse(stdout) as { leader: string; nodes: { id: string; troubles?: unknown[] }[] };
+      expect(status.leader).toBe(old);
+      expect(status.nodes.find(({ id }) => id === old)?.troubles).toContainEqual(
+        expect.objectContaining({ code: "cannot_connect", text: expect.stringContaining("58P01") }),
+      );
+      await order("resume");
+      expect(await cluster.untilLed([old])).not.toBe(old);
+    } finally {
+      await rename(`${file}.away`, file);
+    }
+    await cluster.healed();
   });
 
   test("systemd hears that a sidecar serves, lives and stops; its Postgres cannot speak for it", async () => {

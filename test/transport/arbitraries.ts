@@ -461,6 +461,7 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
   withoutSettings.map((status) => ({ ...status, unreached: ["n2", "constructor"] })),
   withoutSettings.map((status) => ({ ...status, takesAnyName: true, takesAnyRules: true, knowsGivenUp: true })),
   withoutSettings.map((status) => ({ ...status, receiverBusy: true })),
+  withoutSettings.map((status) => ({ ...status, cannotConnect: true, cannotFlush: true })),
   fc
     .tuple(withoutSettings, orNull(lsn))
     .map(([status, from]) => ({ ...status, knowsWitnesses: true, witness: { from } })),

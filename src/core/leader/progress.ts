@@ -1,10 +1,10 @@
 /**
  * A leader watches itself: does its quorum LSN advance when there is demand?
  *
- * Demand is WAL that no quorum has yet. An idle leader writes a small record now and then to make some. This one signal
- * shows a hanging disk, a stuck walsender, and a cut between the leader and its followers alone. A Postgres that hangs
- * shows no WAL at all, so a look at it is demand as well, and its answer is progress. A leader without progress gives
- * up its term if the other nodes could elect a successor, and then leaves the election to them for a while.
+ * Demand is WAL that no quorum has yet. An idle leader writes a small record now and then to make some. This signal shows
+ * a stuck walsender, and a partition between the leader and its followers alone. A server that hangs shows no WAL at all, so
+ * an unanswered query counts as well, and so does a failed health probe (`health.ts`). A leader without progress steps down
+ * if the other nodes could elect a successor, and then leaves the election to them for a while.
  */
 
 import { formatLsn } from "../log/lsn.js";
@@ -20,17 +20,34 @@ import type { Answer } from "../state/election.js";
 import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/office.js";
+import { PROBE_KINDS, troubleOf } from "../view/health.js";
 import { isConnected } from "../view/office.js";
 import { giveUpChange } from "./lease.js";
 
 const SETTLING_TIMES = 4;
 
+/** Steps down if a health probe of the primary keeps failing, and another node passes its own. */
+export function leaveIfUnhealthy(ctx: StepContext): void {
+  for (const probe of PROBE_KINDS) {
+    const { leading, progress } = ctx.volatile;
+    const failure = progress.probes[probe];
+    if (failure?.confirmed !== true || leading === null) continue;
+    // An overload moves with the clients: a node that has stepped down recently tolerates a longer stall.
+    const { stallMs, detectMs } = ctx.config.timings;
+    const mayBeLoad = failure.error === null && !hasPassed(ctx, progress.mustLeadUntilMs);
+    if (mayBeLoad && !hasPassed(ctx, failure.sinceMs, stallMs + detectMs)) continue;
+    yieldIfOthersCan(ctx, leading, troubleOf(probe, failure).text, { isUnhealthy: true });
+  }
+}
+
 export function watchProgress(ctx: StepContext): void {
   const { leading, progress } = ctx.volatile;
-  const { demandEveryMs, detectMs } = ctx.config.timings;
+  const { demandEveryMs, detectMs, stallMs } = ctx.config.timings;
   if (demandEveryMs === 0 || leading === null || leading.stage !== "established") return;
   const { silentSinceMs } = progress;
-  if (silentSinceMs !== null && hasPassed(ctx, silentSinceMs, detectMs)) {
+  if (silentSinceMs !== null) {
+    // Meanwhile the quorum LSN is unknown.
+    if (!hasPassed(ctx, silentSinceMs, stallMs)) return;
     const silentMs = Math.round(ctx.nowMs - silentSinceMs);
     return yieldIfOthersCan(ctx, leading, `its Postgres has not answered for ${silentMs} ms`);
   }
@@ -42,7 +59,9 @@ export function watchProgress(ctx: StepContext): void {
   }
   if (progress.demandedMs !== null) {
     if (hasPassed(ctx, progress.demandedMs, detectMs * (isSettling(ctx, leading) ? SETTLING_TIMES : 1)))
-      yieldIfOthersCan(ctx, leading, stalled(leading, ctx.nowMs - progress.demandedMs), takesBackAChange);
+      yieldIfOthersCan(ctx, leading, stalled(leading, ctx.nowMs - progress.demandedMs), {
+        helpsItself: takesBackAChange,
+      });
     return;
   }
   const idle = !owed && hasPassed(ctx, progress.advancedMs, demandEveryMs);
@@ -80,25 +99,35 @@ export function onUnanswered(ctx: StepContext, ms: number): void {
 
 export function onAnswered(ctx: StepContext): void {
   const { progress } = ctx.volatile;
-  if (progress.silentSinceMs !== null) ctx.set({ progress: { ...progress, silentSinceMs: null } });
+  const { silentSinceMs, demandedMs } = progress;
+  if (silentSinceMs === null) return;
+  // The time for which the server stalled does not count against its quorum.
+  const since = demandedMs === null ? null : Math.min(ctx.nowMs, demandedMs + ctx.nowMs - silentSinceMs);
+  ctx.set({ progress: { ...progress, silentSinceMs: null, demandedMs: since } });
 }
 
 function stalled({ quorumLsn }: Leading, ms: number): string {
   return `no quorum has gone beyond ${formatLsn(quorumLsn)} for ${Math.round(ms)} ms`;
 }
 
-/** @param helpsItself tries a remedy that keeps the term, and returns whether there was one. */
+interface Yielding {
+  /** Tries a remedy that keeps the term, and returns whether there was one. */
+  readonly helpsItself?: (ctx: StepContext, leading: Leading) => boolean;
+  /** The fault is known to be in this node's own server. */
+  readonly isUnhealthy?: boolean;
+}
+
 function yieldIfOthersCan(
   ctx: StepContext,
   leading: Leading,
   why: string,
-  helpsItself: (ctx: StepContext, leading: Leading) => boolean = () => false,
+  { helpsItself = () => false, isUnhealthy = false }: Yielding = {},
 ): void {
   const { progress, nowMs, election } = ctx.volatile;
   const { detectMs, stallAgainMs } = ctx.config.timings;
   // While elections are paused there would be no successor.
-  const stays = nowMs < progress.mustLeadUntilMs || ctx.durable.pause.paused;
-  const { successor, waitsForDisks } = stays ? NO_SUCCESSOR : successorWithout(ctx, leading);
+  const stays = (!isUnhealthy && nowMs < progress.mustLeadUntilMs) || ctx.durable.pause.paused;
+  const { successor, waitsForDisks } = stays ? NO_SUCCESSOR : successorWithout(ctx, leading, isUnhealthy);
   if (waitsForDisks) return ctx.set({ progress: { ...progress, disksBusyMs: nowMs } });
   // Disks that are quick again have yet to take what waited for them.
   if (progress.disksBusyMs !== null && !hasPassed(ctx, progress.disksBusyMs, detectMs)) return;
@@ -119,7 +148,7 @@ function yieldIfOthersCan(
 
 interface Successor {
   readonly successor: NodeId | null;
-  /** There is none, since the others are busy with their disks. */
+  /** There is none, since the others are busy with their disks or fail their health probes. */
   readonly waitsForDisks: boolean;
 }
 
@@ -127,19 +156,29 @@ const NO_SUCCESSOR: Successor = { successor: null, waitsForDisks: false };
 
 /**
  * The node that would be elected without this one, by the statuses. If the nodes that are heard are no quorum for this
- * leader, its own help counts too: where quorums differ from leader to leader, they may be one for another node.
+ * leader, its own help counts too: where quorums differ from leader to leader, they may be one for another node. An
+ * unhealthy server is no such help.
  */
-function successorWithout(ctx: StepContext, leading: Leading): Successor {
+function successorWithout(ctx: StepContext, leading: Leading, isUnhealthy: boolean): Successor {
   const reason = { term: leading.term, leader: ctx.self, firstHand: true, cause: "", sinceMs: ctx.nowMs };
   const all = answersFromStatuses(ctx.state(), reason);
   const rules = withLiveIncarnations(leading.rulesInForce, leading.liveIncarnations);
-  const busy = all.map(({ id }) => id).filter((id) => lookUp(ctx.volatile.peers, id)?.status?.receiverBusy === true);
-  const quick = new Set([ctx.self, ...all.map(({ id }) => id).filter((id) => !busy.includes(id))]);
+  const statusOf = (id: NodeId) => lookUp(ctx.volatile.peers, id)?.status;
+  // Under heavy writes a walreceiver is often busy. That explains a quorum that stands still, but no fault of the primary.
+  const isBusy = (id: NodeId) =>
+    statusOf(id)?.cannotFlush === true || (!isUnhealthy && statusOf(id)?.receiverBusy === true);
+  const others = all.map(({ id }) => id).filter((id) => id !== ctx.self);
+  const busy = others.filter(isBusy);
+  const quick = new Set([...(isUnhealthy ? [] : [ctx.self]), ...others.filter((id) => !isBusy(id))]);
   let waitsForDisks = false;
   const elected = (answers: readonly Answer[]): NodeId | null => {
     const decision = decide(answers, ctx.config.initial, byRank(ctx.state()));
     if (!decision.ok || decision.proposal.founding) return null;
     const { candidate } = decision.proposal;
+    if (statusOf(candidate)?.cannotConnect === true) {
+      waitsForDisks = true;
+      return null;
+    }
     // A leader that needs the copies of busy nodes would wait for the same disks.
     if (busy.length === 0 || (quick.has(candidate) && satisfiedAll(rules, candidate, quick))) return candidate;
     waitsForDisks = true;
@@ -148,6 +187,6 @@ function successorWithout(ctx: StepContext, leading: Leading): Successor {
   const without = elected(all.filter((a) => a.id !== ctx.self));
   const voters = all.filter((a) => a.voter && lookUp(leading.liveIncarnations, a.id) === a.incarnation);
   const heard = new Set([ctx.self, ...voters.map((a) => a.id)]);
-  const successor = without !== null || satisfiedAll(rules, ctx.self, heard) ? without : elected(all);
+  const successor = without !== null || isUnhealthy || satisfiedAll(rules, ctx.self, heard) ? without : elected(all);
   return { successor, waitsForDisks: successor === null && waitsForDisks };
 }

@@ -14,6 +14,7 @@ import type {
 import type { AdoptRequest, CancelRequest, HandoverRequest, RestartRequest, RulesOrder } from "./operators.js";
 import type { Pooler } from "./poolers.js";
 import type { FoundPostgres, PostgresReport } from "./postgres.js";
+import type { ProbeReport } from "./probes.js";
 
 /** The time, and a random number for jitter. The loop hands in both, since the core reads no clock. */
 export interface Stamp {
@@ -63,7 +64,7 @@ export type Event =
       readonly request: FollowRequest;
       readonly result: FollowResult | Unreachable;
     }
-  | { readonly kind: "postgres"; readonly report: PostgresReport }
+  | { readonly kind: "postgres"; readonly report: PostgresReport | ProbeReport }
   /** An operator wants another leader, with the help of the present one (switchover) or without it (failover). */
   | { readonly kind: "switchover" | "failover"; readonly call: string; readonly request: HandoverRequest }
   /** An operator wants a Postgres that ran before Quorate to become the first leader. */

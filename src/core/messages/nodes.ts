@@ -271,6 +271,9 @@ export interface NodeStatus extends Findings {
   readonly unreached?: readonly NodeId[];
   /** Of a follower: it takes no WAL because it is busy with what it has, mostly with its disk. */
   readonly receiverBusy?: boolean;
+  /** A health probe of this node's server fails or hangs, however briefly (docs/protocol.md#health-probes). */
+  readonly cannotConnect?: boolean;
+  readonly cannotFlush?: boolean;
   readonly facts: NodeFacts;
 }
 

@@ -13,6 +13,7 @@ import type { Answer } from "../state/election.js";
 import { remembered } from "../state/remembered.js";
 import type { State, Suspicion } from "../state/state.js";
 import { isAdopting } from "../view/adoption.js";
+import { isProbeFailing, reportsFailingProbe } from "../view/health.js";
 import { corroborates } from "../view/leaders.js";
 import { isMember, mayCoordinate, membersHeard, rulesKnown } from "../view/membership.js";
 import { isDoubted, isFresh } from "../view/peers.js";
@@ -73,19 +74,25 @@ function hasLaterLeader({ role, term, suspects }: NodeStatus, reason: Suspicion)
 }
 
 /**
- * The order in which nodes coordinate, and in which they lead among equal logs: first those with room on their disks that
- * all others could follow, then by readiness, by priority, and by name. All nodes judge by the same statuses, so they agree.
+ * The order in which nodes coordinate, and in which they lead among equal logs: first those that pass their health probes,
+ * have room on their disks and could be followed by all others, then by readiness, by priority, and by name. All nodes judge by the same statuses, so they agree.
  */
 export const byRank = remembered((state: State): ((a: NodeId, b: NodeId) => number) => {
   const { config, durable, volatile } = state;
   const own = { systemIdentifier: durable.systemIdentifier, postgres: postgresState(state) };
   const unreached = unreachedByMembers(state);
   const lostBy = (id: NodeId) => GRAVE * unreached.filter((other) => other === id).length;
+  const ownHealth = healthOf(isProbeFailing(state));
   // Read here and not at each comparison: later ones may come when the state is another one.
-  const readiness = new Map([[config.self, readinessOf(own) + roomOf(volatile.postgres) - lostBy(config.self)]]);
+  const readiness = new Map([
+    [config.self, readinessOf(own) + roomOf(volatile.postgres) + ownHealth - lostBy(config.self)],
+  ]);
   for (const [id, peer] of Object.entries(volatile.peers))
     if (id !== config.self && isFresh(state, peer))
-      readiness.set(id, readinessOf(peer.status) + roomOf(peer.status) - lostBy(id));
+      readiness.set(
+        id,
+        readinessOf(peer.status) + roomOf(peer.status) + healthOf(reportsFailingProbe(peer.status)) - lostBy(id),
+      );
   const ready = (id: NodeId) => readiness.get(id) ?? 0;
   const rules = inForce(volatile.postgres.rulesets)?.newest.cohort ?? config.initial.nodes;
   const priority = (id: NodeId) => priorityOf(rules.find((node) => node.id === id) ?? {});
@@ -98,6 +105,11 @@ const GRAVE = 3;
 /** A node without room may be unable to lead, or even to write its promise. */
 function roomOf(status: Parameters<typeof lacksRoom>[0]): number {
   return lacksRoom(status) ? 0 : GRAVE;
+}
+
+/** A node whose health probe fails may be unable to serve clients, or to write its promise. */
+function healthOf(isFailing: boolean): number {
+  return isFailing ? 0 : GRAVE;
 }
 
 /** Each node as often as another member could not follow it: as a leader it might never have a quorum. */

@@ -5,6 +5,7 @@ import type { Term } from "../log/position.js";
 import { TERM_NONE } from "../log/position.js";
 import type { CatchUpEnd, PromoteRequest } from "../messages/nodes.js";
 import type { OpId, SenderSeen } from "../messages/postgres.js";
+import type { ProbeKind } from "../messages/probes.js";
 import type { NodeId, Ruleset, RulesetNumber } from "../ruleset/ruleset.js";
 import type { RulesInOffice } from "./change.js";
 
@@ -59,6 +60,17 @@ export interface SenderState {
   readonly lagsSinceMs: number | null;
 }
 
+/** A health probe that fails, or has not finished. */
+export interface ProbeFailure {
+  readonly sinceMs: number;
+  /** The last error; null if the probe only hangs. */
+  readonly error: string | null;
+  /** The flush LSN of the server at `sinceMs`. */
+  readonly flushLsn: Lsn | null;
+  /** The failure has lasted for `stallMs`. */
+  readonly confirmed: boolean;
+}
+
 /** Whether a quorum keeps up with this leader, in ms of the leader's own clock. */
 export interface Progress {
   readonly term: Term;
@@ -68,6 +80,8 @@ export interface Progress {
   readonly demandedMs: number | null;
   /** Since when the leader's Postgres has not answered a query; null while it answers. */
   readonly silentSinceMs: number | null;
+  /** The health probes of the local server, also on a follower; null for one that succeeds. */
+  readonly probes: Readonly<Record<ProbeKind, ProbeFailure | null>>;
   /** When the followers were last too busy with their disks to take WAL; null: never. */
   readonly disksBusyMs: number | null;
   /** This node gave up its term for lack of progress, and leaves elections to the others until then. */
@@ -84,6 +98,7 @@ export const NO_PROGRESS: Progress = Object.freeze({
   advancedMs: 0,
   demandedMs: null,
   silentSinceMs: null,
+  probes: Object.freeze({ connect: null, flush: null }),
   disksBusyMs: null,
   standsDownUntilMs: 0,
   mustLeadUntilMs: 0,

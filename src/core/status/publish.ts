@@ -82,6 +82,7 @@ function isUnchangedButLease(cached: CachedStatus, { durable, volatile: v }: Sta
     was.postgres !== v.postgres ||
     was.leading !== v.leading ||
     was.following !== v.following ||
+    was.progress.probes !== v.progress.probes ||
     was.election !== v.election ||
     was.suspicion !== v.suspicion ||
     was.blocked !== v.blocked ||

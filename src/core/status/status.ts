@@ -15,6 +15,7 @@ import { grantOf } from "../term/lease_granted.js";
 import { askOf, awaitedMs } from "../term/lease_held.js";
 import { isCopied } from "../view/copied.js";
 import { GIVEN_UP_ADVICE } from "../view/given_up.js";
+import { healthTroubles } from "../view/health.js";
 import { suspectedTerm } from "../view/leaders.js";
 import { knownQuorumLsn } from "../view/office.js";
 import { allSeen } from "../view/peers.js";
@@ -120,6 +121,8 @@ export function makeStatus(state: State, before?: NodeStatus): NodeStatus {
   if (config.witness === true) status.witness = { from: postgres.walFrom };
   if (postgres.room !== null) status.room = postgres.room;
   if (postgres.unreached.length > 0) status.unreached = postgres.unreached;
+  if (volatile.progress.probes.connect !== null) status.cannotConnect = true;
+  if (volatile.progress.probes.flush !== null) status.cannotFlush = true;
   return Object.assign(status, findings);
 }
 
@@ -167,9 +170,9 @@ function configuredAs(config: State["config"]): Configured {
 }
 
 function troublesOf(state: State): readonly Trouble[] {
-  const ignored = rulesIgnored(state);
+  const own = [...healthTroubles(state), ...rulesIgnored(state)];
   const { troubles } = state.volatile.postgres;
-  return ignored.length === 0 ? troubles : [...ignored, ...troubles];
+  return own.length === 0 ? troubles : [...own, ...troubles];
 }
 
 function whyNot(state: State): string | null {

@@ -80,6 +80,8 @@ const PARTS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Comp
   unreached: { acted: (unreached) => unreached?.join("+") },
   // It changes with each look under load, and the next repetition comes in time.
   receiverBusy: GOES_ALONG,
+  cannotConnect: ACTED,
+  cannotFlush: ACTED,
   facts: {
     shown: ({ postmasterPid, phases, rejoin }) => [
       ...[postmasterPid, phases?.term, phases?.recruitMs, phases?.establishMs],

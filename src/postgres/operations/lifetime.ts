@@ -9,6 +9,7 @@ import type { Instance } from "../server/instance.js";
 import { LogKeeper } from "../server/log_files.js";
 import { placesOf } from "../server/places.js";
 import { startAccepted } from "../trial/start_accepted.js";
+import { startHealthProbes } from "../watch/health_probes.js";
 import { type InTurn, SettingsLook } from "../watch/settings_look.js";
 import type { FoundInstance } from "./find_running.js";
 
@@ -31,6 +32,8 @@ export class Lifetime extends EventEmitter<{ gone: [string]; over: []; heard: [b
     const ending = this.closing.signal;
     new LogKeeper({ ...options, logFile: placesOf(options.start.stateDir).logFile, ending });
     this.settings = new SettingsLook(options, { inTurn, ending, instance: () => this.running });
+    if (options.health !== undefined)
+      startHealthProbes({ ...options.health, warn: options.warn }, () => this.running, ending);
   }
 
   /** The Postgres that runs; null: none does, or it has just ended. */

@@ -18,6 +18,7 @@ const TIMES = 3;
 const CONNECT_MS = 5_000;
 /** Starting up, shutting down, too many connections: Postgres can be reached, and that passes. */
 const PASSES = new Set(["57P01", "57P02", "57P03", "53300"]);
+const REJECTED_BY_HBA = "28000";
 
 interface ReachOptions extends Pick<LocalPostgresOptions, "report" | "troubles"> {
   /** The other nodes whose sidecars say that their Postgres runs. */
@@ -27,7 +28,7 @@ interface ReachOptions extends Pick<LocalPostgresOptions, "report" | "troubles">
 }
 
 export class ReachLook {
-  private readonly failed = new Map<NodeId, { readonly times: number; readonly why: string }>();
+  private readonly failed = new Map<NodeId, Refusal & { readonly times: number }>();
   private told = "";
 
   constructor(
@@ -50,10 +51,10 @@ export class ReachLook {
     for (const node of this.failed.keys()) if (!others.includes(node)) this.failed.delete(node);
     for (const node of others) {
       if (this.ending.aborted) return;
-      const why = await this.options.tryOut(node).then(() => null, whyNot);
+      const refusal = await this.options.tryOut(node).then(() => null, whyNot);
       // Its Postgres may have ended meanwhile.
-      if (why === null || !this.options.others().includes(node)) this.failed.delete(node);
-      else this.failed.set(node, { times: (this.failed.get(node)?.times ?? 0) + 1, why });
+      if (refusal === null || !this.options.others().includes(node)) this.failed.delete(node);
+      else this.failed.set(node, { times: (this.failed.get(node)?.times ?? 0) + 1, ...refusal });
     }
     this.tell();
   }
@@ -62,10 +63,12 @@ export class ReachLook {
     const lasting = [...this.failed].filter(([, { times }]) => times >= TIMES);
     this.options.troubles(
       "reach",
-      lasting.map(([node, { why }]) => ({
+      lasting.map(([node, { why, byServer }]) => ({
         code: "could_not_follow",
         text: `this node could not follow ${node} if that led: its Postgres does not let it in (${why})`,
-        next: `open the port of Postgres on ${node} for this host, in its firewall and its hba file`,
+        next: byServer
+          ? `check the PostgreSQL log of ${node} for this error`
+          : `open the port of Postgres on ${node} for this host, in its firewall and its hba file`,
       })),
     );
     const unreached = lasting.map(([node]) => node).sort();
@@ -74,8 +77,15 @@ export class ReachLook {
   }
 }
 
-function whyNot(error: unknown): string | null {
-  return error instanceof DatabaseError && PASSES.has(error.code ?? "") ? null : explain(error);
+interface Refusal {
+  readonly why: string;
+  /** The server was reached, and its hba file is not the cause. */
+  readonly byServer: boolean;
+}
+
+function whyNot(error: unknown): Refusal | null {
+  if (!(error instanceof DatabaseError)) return { why: explain(error), byServer: false };
+  return PASSES.has(error.code ?? "") ? null : { why: explain(error), byServer: error.code !== REJECTED_BY_HBA };
 }
 
 /** Logs in as a follower does, and out again. */

@@ -133,5 +133,7 @@ export const status = message<NodeStatus>({
   knowsWitnesses: unlessZero(65, flag),
   witness: orAbsent(74, message<WitnessLog>({ from: orNull(1, lsn) })),
   receiverBusy: unlessZero(64, flag),
+  cannotConnect: unlessZero(66, flag),
+  cannotFlush: unlessZero(67, flag),
   unadopted: orAbsent(70, unadopted),
 });

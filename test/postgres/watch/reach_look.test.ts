@@ -54,3 +54,16 @@ test("a Postgres that starts or is busy is within reach, and one that has ended 
   await times(4);
   expect(reports).toEqual([]);
 });
+
+test("the firewall is blamed only if the server was not reached, or its hba file rejects this node", async () => {
+  const adviceFor = async (error: Error) => {
+    const { state, times } = world();
+    state.refuses.set("n3", error);
+    await times(3);
+    return state.troubles[0]?.next;
+  };
+  const byServer = (code: string) => Object.assign(new DatabaseError("refused", 0, "error"), { code });
+  expect(await adviceFor(CLOSED)).toContain("firewall");
+  expect(await adviceFor(byServer("28000"))).toContain("firewall");
+  expect(await adviceFor(byServer("42501"))).toContain("PostgreSQL log of n3");
+});

@@ -167,8 +167,8 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
   {
     name: "a-slow-postgres-is-given-up",
     file: "src/core/leader/progress.ts",
-    find: "  if (progress.silentSinceMs !== null) ctx.set(",
-    replace: "  if (false) ctx.set(",
+    find: "  if (silentSinceMs === null) return;\n",
+    replace: "  return;\n",
     why: "A leader whose Postgres answers again stays in office: it was only slow (docs/protocol.md#noticing-failure)",
     script: "progress_postgres_hangs.txt",
   },

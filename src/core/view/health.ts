@@ -1,0 +1,65 @@
+/** Which health probes this node runs, and what their results mean for clients: docs/protocol.md#health-probes */
+
+import { lookUp } from "../look_up.js";
+import type { NodeStatus } from "../messages/nodes.js";
+import type { Trouble } from "../messages/postgres_facts.js";
+import type { ProbeKind } from "../messages/probes.js";
+import type { ProbeFailure } from "../state/leading.js";
+import type { State } from "../state/state.js";
+import { isHandingOver } from "./office.js";
+
+export const PROBE_KINDS: readonly ProbeKind[] = ["connect", "flush"];
+
+/**
+ * The role in which the local server is probed; null if it is not. A primary is probed while it accepts clients. A standby is
+ * probed while a probe of its primary fails, so that the leader can tell whether a failover would help, and then until its own
+ * probes succeed.
+ */
+export function probedAs(state: State): "primary" | "standby" | null {
+  const { config, volatile } = state;
+  const { leading, following, postgres } = volatile;
+  if (config.timings.demandEveryMs === 0 || config.witness === true || postgres.process !== "running") return null;
+  if (leading !== null)
+    return leading.stage === "established" && postgres.door === "open" && !isHandingOver(state) ? "primary" : null;
+  if (isProbeFailing(state)) return "standby";
+  const leader = following === null ? null : lookUp(volatile.peers, following.leader)?.status;
+  return leader?.role === "leader" && reportsFailingProbe(leader) ? "standby" : null;
+}
+
+/** Whether a probe of this node fails or hangs, however briefly. */
+export function isProbeFailing({ volatile }: Pick<State, "volatile">): boolean {
+  const { connect, flush } = volatile.progress.probes;
+  return connect !== null || flush !== null;
+}
+
+/** The same for another node. */
+export function reportsFailingProbe({ cannotConnect, cannotFlush }: NodeStatus): boolean {
+  return cannotConnect === true || cannotFlush === true;
+}
+
+/** Whether a probe has failed for longer than a stall that is tolerated. Clients must then not be sent to this node. */
+export function isUnhealthy({ volatile }: Pick<State, "volatile">): boolean {
+  const { connect, flush } = volatile.progress.probes;
+  return connect?.confirmed === true || flush?.confirmed === true;
+}
+
+export function healthTroubles({ volatile }: Pick<State, "volatile">): readonly Trouble[] {
+  return PROBE_KINDS.flatMap((kind) => {
+    const failure = volatile.progress.probes[kind];
+    return failure?.confirmed === true ? [troubleOf(kind, failure)] : [];
+  });
+}
+
+export function troubleOf(kind: ProbeKind, { error }: ProbeFailure): Trouble {
+  return kind === "connect"
+    ? {
+        code: "cannot_connect",
+        text: `could not open a new connection to PostgreSQL: ${error ?? "the server does not respond"}`,
+        next: "check the PostgreSQL log and the data directory of this node",
+      }
+    : {
+        code: "cannot_flush",
+        text: `could not flush WAL: ${error ?? "the disk does not respond"}`,
+        next: "check the storage of this node, and its kernel log (dmesg)",
+      };
+}

@@ -1,0 +1,65 @@
+/** Opens a new connection to the local server, and tells a fault from a rejection that the configuration intends. */
+import { DatabaseError } from "pg";
+import { hasCode } from "../os/error_code.js";
+import { explain } from "../os/explain.js";
+import type { Instance } from "../server/instance.js";
+import { DATABASE_REFUSED } from "../session/entrance.js";
+import { Session } from "../session/session.js";
+import { probe } from "../session/startup_probe.js";
+
+export type Connected =
+  | { readonly kind: "connected"; readonly session: Session }
+  /** The server works, but the probe got no session. */
+  | { readonly kind: "rejected" }
+  | { readonly kind: "failed"; readonly error: string };
+
+const REJECTED: Connected = { kind: "rejected" };
+const TOO_MANY = "53300";
+/** hba lines, passwords and privileges. */
+const NOT_AUTHORIZED = ["28000", "28P01", "42501"];
+/** PostgreSQL uses the codes of a missing privilege or database for its files too. `lc_messages` is always C. */
+const OF_A_FILE = /^could not |subdirectory .* is missing|is not a valid data directory/m;
+/** The socket file was removed or cannot be accessed. That does not affect clients, which use TCP. */
+const NO_SOCKET = ["ENOENT", "EACCES", "ECONNREFUSED", "ENOTDIR"];
+const TCP_TIMEOUT_MS = 5_000;
+
+/** Never rejects, and never terminates a client to free a connection slot. */
+export async function connectProbe(instance: Instance): Promise<Connected> {
+  const { start, running, entrance } = instance;
+  const server = { socketDir: running.socketDir, port: start.port, major: start.binaries.major };
+  const attempt = async ({ role, database }: { role: string; database: string }): Promise<Connected> => {
+    try {
+      const session = await Session.open({ ...server, superuser: role, database });
+      return { kind: "connected", session };
+    } catch (error) {
+      const cause = error instanceof Error ? error.cause : error;
+      // The entrance then tries the next role or database.
+      if (isRejection(cause)) throw error;
+      return hasCode(cause, ...NO_SOCKET) ? overTcp(instance) : { kind: "failed", error: errorText(cause) };
+    }
+  };
+  return entrance.enter(attempt).catch(() => REJECTED);
+}
+
+/** Whether the server rejects a connection because of its configuration or catalogs, which a failover would not change. */
+export function isRejection(error: unknown): boolean {
+  // The driver refuses by itself to log in without a password, with an error that has no code.
+  if (!(error instanceof DatabaseError)) return !hasCode(error, ...NO_SOCKET) && /password/.test(explain(error));
+  if (hasCode(error, TOO_MANY)) return true;
+  const isOfAFile = OF_A_FILE.test(`${error.message}\n${error.detail ?? ""}`);
+  return hasCode(error, ...NOT_AUTHORIZED, ...DATABASE_REFUSED) && !isOfAFile;
+}
+
+function errorText(error: unknown): string {
+  if (!(error instanceof DatabaseError)) return explain(error);
+  return `${error.message}${error.detail === undefined ? "" : ` (${error.detail})`} (SQLSTATE ${error.code})`;
+}
+
+/** Goes as far as the request for a password: the sidecar's role cannot log in over TCP. */
+async function overTcp({ start }: Instance): Promise<Connected> {
+  const [address = "*"] = start.listenAddresses;
+  const host = address === "*" || address === "0.0.0.0" ? "127.0.0.1" : address === "::" ? "::1" : address;
+  const answer = await probe({ host, port: start.port }, TCP_TIMEOUT_MS);
+  if (answer.kind !== "unknown" || answer.reason.startsWith(TOO_MANY)) return REJECTED;
+  return { kind: "failed", error: answer.reason };
+}

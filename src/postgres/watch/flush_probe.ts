@@ -1,0 +1,43 @@
+/** Whether a primary has WAL to flush, and whether the disks of a standby accept writes. */
+import { randomUUID } from "node:crypto";
+import { open, unlink } from "node:fs/promises";
+import { join } from "node:path";
+import { type Lsn, parseLsn } from "../../core/log/lsn.js";
+import { oneRow, type SqlRunner } from "../session/runner.js";
+import { WAL_DEMAND, type WalDemandRow } from "../sql/wal_demand.js";
+
+export interface WalDemand {
+  readonly flushLsn: Lsn;
+  /** WAL is inserted and not flushed, or is about to be inserted. */
+  readonly pending: boolean;
+  readonly logsConnections: boolean;
+}
+
+/** The header of the first page of a segment. Other pages have a shorter one. */
+const PAGE_HEADER_MAX = 40n;
+
+export async function readWalDemand(session: SqlRunner): Promise<WalDemand> {
+  const row = await oneRow<WalDemandRow>(session, WAL_DEMAND);
+  const flushLsn = parseLsn(row.flush_lsn);
+  // At a page boundary, as after pg_switch_wal(), the insert LSN is ahead by the next page's header although no record follows.
+  const header = flushLsn % BigInt(row.wal_block_size) === 0n ? PAGE_HEADER_MAX : 0n;
+  return {
+    flushLsn,
+    pending: row.writer_waits || parseLsn(row.insert_lsn) > flushLsn + header,
+    // A boolean up to PostgreSQL 17, a list since 18.
+    logsConnections: !/^(|off|false|no|0)$/i.test(row.log_connections),
+  };
+}
+
+/** Writes and syncs a temporary file in this directory. Base backups and pg_rewind skip files with this prefix. */
+export async function syncProbeFile(directory: string): Promise<void> {
+  const path = join(directory, `pgsql_tmp_quorate_probe_${randomUUID()}`);
+  const file = await open(path, "wx", 0o600);
+  try {
+    await unlink(path);
+    await file.write("probe");
+    await file.datasync();
+  } finally {
+    await file.close();
+  }
+}

@@ -1,0 +1,173 @@
+/**
+ * Runs the health probes and reports their results; the core decides what follows: docs/protocol.md#health-probes
+ *
+ * They have their own timer and their own connections, because a hung disk may block the sessions that observe the server.
+ */
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import {
+  FLUSH_GRACE_MS,
+  PROBE_EVERY_MS,
+  PROBE_PENDING_MS,
+  type ProbeKind,
+  type ProbeResult,
+} from "../../core/messages/probes.js";
+import type { LocalPostgresOptions } from "../local_options.js";
+import { explain } from "../os/explain.js";
+import type { Instance } from "../server/instance.js";
+import type { Session } from "../session/session.js";
+import { WAL_MARK } from "../sql/wal_mark.js";
+import { connectProbe } from "./connect_probe.js";
+import { readWalDemand, syncProbeFile } from "./flush_probe.js";
+
+/** The interval between connections while each one is written to the server log: with `log_connections`, or as an error. */
+const LOGGED_EVERY_MS = 5_000;
+/** After this many failures in a row the core has confirmed the fault, unless `timings.detect` is unusually long. */
+const QUICK_FAILURES = 10;
+
+const OK: ProbeResult = { kind: "ok" };
+
+type Task = ProbeKind | "standing_in";
+type Options = NonNullable<LocalPostgresOptions["health"]> & Pick<LocalPostgresOptions, "warn">;
+
+/** Probes whichever server runs, in the role that the core asks for, until `ending` aborts. */
+export function startHealthProbes(options: Options, current: () => Instance | null, ending: AbortSignal): void {
+  let probes: HealthProbes | null = null;
+  const timer = setInterval(() => {
+    const instance = current();
+    const role = options.probedAs();
+    if (instance === null || role === null) {
+      probes = null;
+      return;
+    }
+    if (probes?.instance !== instance || probes.role !== role) {
+      const isCurrent = () => probes === started && current() === instance && options.probedAs() === role;
+      const started: HealthProbes = new HealthProbes(options, instance, role, () => !ending.aborted && isCurrent());
+      probes = started;
+    }
+    void probes.run();
+  }, PROBE_EVERY_MS).unref();
+  ending.addEventListener("abort", () => clearInterval(timer), { once: true });
+}
+
+/** The probes of one server in one role. At most one probe of each kind runs at a time. */
+export class HealthProbes {
+  private readonly running = new Set<Task>();
+  private nextConnectMs = 0;
+  private failures = 0;
+  private logsConnections = false;
+  private warned = "";
+
+  constructor(
+    private readonly options: Options,
+    readonly instance: Instance,
+    readonly role: "primary" | "standby",
+    private readonly isCurrent: () => boolean,
+  ) {}
+
+  /** Never rejects. */
+  async run(): Promise<void> {
+    const connecting = performance.now() < this.nextConnectMs ? null : this.connect();
+    if (this.role === "standby") {
+      await Promise.all([
+        connecting?.then((session) => this.close(session)),
+        this.alone("flush", () => this.syncDisks()),
+      ]);
+      return;
+    }
+    const fresh = await connecting;
+    try {
+      if (fresh === null) await this.alone("standing_in", () => this.flushWithoutNewSession());
+      else await this.alone("flush", () => this.flushIn(fresh));
+    } catch (error) {
+      // The session was terminated, for example. This is no evidence about the disk, and the next probe tries again.
+      const text = `could not probe whether WAL is flushed: ${explain(error)}`;
+      if (text !== this.warned && this.isCurrent()) this.options.warn(text, error);
+      this.warned = text;
+      this.report("flush", OK);
+    }
+    await this.close(fresh);
+  }
+
+  private async connect(): Promise<Session | null> {
+    return this.alone("connect", async () => {
+      const startedMs = performance.now();
+      const outcome = await this.reportingPending("connect", connectProbe(this.instance));
+      this.failures = outcome.kind === "failed" ? this.failures + 1 : 0;
+      const isLogged =
+        outcome.kind === "failed"
+          ? this.failures > QUICK_FAILURES
+          : outcome.kind === "rejected" || this.logsConnections;
+      this.nextConnectMs = isLogged ? startedMs + LOGGED_EVERY_MS - PROBE_EVERY_MS / 2 : 0;
+      this.report("connect", outcome.kind === "failed" ? outcome : OK);
+      return outcome.kind === "connected" ? outcome.session : null;
+    });
+  }
+
+  private async flushIn(session: Session): Promise<void> {
+    const probe = async () => ((await this.flushStandsStill(session)) ? session.query(WAL_MARK) : null);
+    await this.reportingPending("flush", probe());
+    this.report("flush", OK);
+  }
+
+  /** As at `max_connections`. The observer's session may be busy with other queries, so a slow read proves nothing here. */
+  private async flushWithoutNewSession(): Promise<void> {
+    const { observer } = this.instance;
+    if (this.running.has("flush") || !(await this.flushStandsStill(observer))) return;
+    await this.alone("flush", async () => {
+      const opened = this.logsConnections ? await this.connect() : null;
+      await this.reportingPending("flush", (opened ?? observer).query(WAL_MARK)).finally(() => this.close(opened));
+      this.report("flush", OK);
+    });
+  }
+
+  /**
+   * Whether WAL is pending and the flush LSN does not advance. That alone is no fault: nothing flushes the last records of an
+   * open transaction, and an asynchronous commit waits for the WAL writer. The caller commits a record, which must be flushed.
+   */
+  private async flushStandsStill(session: Session): Promise<boolean> {
+    const before = await readWalDemand(session);
+    this.logsConnections = before.logsConnections;
+    if (!before.pending) return false;
+    await delay(FLUSH_GRACE_MS);
+    const after = await readWalDemand(session);
+    return after.pending && after.flushLsn === before.flushLsn && this.isCurrent();
+  }
+
+  /** A new primary must write its state file and its WAL, which may be on different disks. */
+  private async syncDisks(): Promise<void> {
+    const { stateDir, dataDir } = this.instance.start;
+    const synced = syncProbeFile(stateDir).then(() => syncProbeFile(join(dataDir, "pg_wal")));
+    const failed = (error: unknown): ProbeResult => ({ kind: "failed", error: explain(error) });
+    this.report("flush", await this.reportingPending("flush", synced).then(() => OK, failed));
+  }
+
+  private async alone<T>(task: Task, run: () => Promise<T>): Promise<T | null> {
+    if (this.running.has(task)) return null;
+    this.running.add(task);
+    try {
+      return await run();
+    } finally {
+      this.running.delete(task);
+    }
+  }
+
+  /** The report is repeated, because the core drops it while the server is not probed, as during a failed switchover. */
+  private async reportingPending<T>(probe: ProbeKind, work: Promise<T>): Promise<T> {
+    const pending = () => this.report(probe, { kind: "pending", ms: PROBE_PENDING_MS });
+    const timer = setInterval(pending, PROBE_PENDING_MS).unref();
+    try {
+      return await work;
+    } finally {
+      clearInterval(timer);
+    }
+  }
+
+  private async close(session: Session | null): Promise<void> {
+    await session?.close().catch((error: unknown) => this.options.warn("could not close a probe's connection", error));
+  }
+
+  private report(probe: ProbeKind, result: ProbeResult): void {
+    if (this.isCurrent()) this.options.report({ kind: "probed", probe, result });
+  }
+}

@@ -1,0 +1,104 @@
+/** What the health probes report about a real primary. The decisions that follow are in the scripts `health_*`. */
+import { readdir, rename } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { parseLsn } from "../../src/core/log/lsn.js";
+import type { ProbeResult } from "../../src/core/messages/probes.js";
+import { socketFile } from "../../src/postgres/os/socket_dir.js";
+import { Instance as Postgres } from "../../src/postgres/server/instance.js";
+import { Session } from "../../src/postgres/session/session.js";
+import { readWalDemand } from "../../src/postgres/watch/flush_probe.js";
+import { HealthProbes } from "../../src/postgres/watch/health_probes.js";
+import { Instance, SUPERUSER, testBinaries } from "./harness/instance.js";
+
+const HEALTHY = { connect: { kind: "ok" }, flush: { kind: "ok" } };
+
+describe.each(testBinaries)("health probes on Postgres $version", (binaries) => {
+  let home: Instance;
+  let postgres: Postgres;
+  const warned: string[] = [];
+  const warn = (text: string) => void warned.push(text);
+
+  beforeAll(async () => {
+    home = await Instance.create(binaries);
+    const start = { ...home.startOptions(), userSettings: { autovacuum: "off" } };
+    postgres = await Postgres.start({ start, superuser: SUPERUSER, warn });
+    await home.promote(postgres.session);
+  });
+  afterAll(async () => {
+    await postgres?.fence();
+    await home?.destroy();
+  });
+
+  /** The last result of each probe in one round. */
+  async function probe(role: "primary" | "standby" = "primary"): Promise<Record<string, ProbeResult>> {
+    const results: Record<string, ProbeResult> = {};
+    const report = ({ probe, result }: { probe: string; result: ProbeResult }) => {
+      results[probe] = result;
+    };
+    await new HealthProbes({ report, warn, probedAs: () => role }, postgres, role, () => true).run();
+    expect(warned).toEqual([]);
+    return results;
+  }
+
+  async function without<T>(path: string, run: () => Promise<T>): Promise<T> {
+    await rename(path, `${path}.away`);
+    return run().finally(() => rename(`${path}.away`, path));
+  }
+
+  const connect = () =>
+    Session.open({
+      ...{ socketDir: postgres.running.socketDir, port: postgres.start.port, major: binaries.major },
+      ...{ superuser: SUPERUSER, synchronousCommit: "local" },
+    });
+  const nextXid = () => postgres.session.query("select pg_snapshot_xmax(pg_current_snapshot())::text as xid");
+
+  it("flush the last records of an open transaction, and commit nothing on an idle server", async () => {
+    const session = await connect();
+    await session.query("begin; create table public.left_open (n int)");
+    const [inserted] = await session.query<{ lsn: string }>("select pg_current_wal_insert_lsn()::text as lsn");
+    expect(await probe()).toEqual(HEALTHY);
+    expect((await readWalDemand(session)).flushLsn).toBeGreaterThanOrEqual(parseLsn(inserted?.lsn ?? ""));
+    await session.query("commit; select pg_switch_wal()");
+    await session.close();
+    const before = await nextXid();
+    expect(await probe()).toEqual(HEALTHY);
+    expect(await nextXid()).toEqual(before);
+  });
+
+  it("take max_connections for no fault, and end no client", async () => {
+    const clients: Session[] = [];
+    const refusal = await (async () => {
+      for (;;) clients.push(await connect());
+    })().catch((error: Error) => error.cause);
+    try {
+      expect(refusal).toMatchObject({ code: "53300" });
+      expect((await probe()).connect).toEqual({ kind: "ok" });
+      expect(clients.filter(({ alive }) => !alive)).toEqual([]);
+    } finally {
+      await Promise.all(clients.map((client) => client.close()));
+    }
+  });
+
+  it("report PostgreSQL's error if files are missing, also under the code of a missing database", async () => {
+    const { dataDir } = postgres.start;
+    const failed = (code: string) => ({ connect: { kind: "failed", error: expect.stringContaining(code) } });
+    expect(await without(join(dataDir, "global", "pg_filenode.map"), probe)).toMatchObject(failed("58P01"));
+    expect(await without(join(dataDir, "base", "5"), probe)).toMatchObject(failed("3D000"));
+    expect(await probe()).toEqual(HEALTHY);
+  });
+
+  it("go by TCP if the socket is gone, where the hba file's rejection is no fault", async () => {
+    const socket = socketFile(postgres.running.socketDir, postgres.start.port);
+    expect((await without(socket, probe)).connect).toEqual({ kind: "ok" });
+    const map = join(postgres.start.dataDir, "global", "pg_filenode.map");
+    expect((await without(socket, () => without(map, probe))).connect).toMatchObject({ kind: "failed" });
+  });
+
+  it("sync the disks of a standby, and leave no file", async () => {
+    expect(await probe("standby")).toEqual(HEALTHY);
+    const { stateDir, dataDir } = postgres.start;
+    const names = [...(await readdir(stateDir)), ...(await readdir(join(dataDir, "pg_wal")))];
+    expect(names.filter((name) => name.startsWith("pgsql_tmp"))).toEqual([]);
+  });
+});
