@@ -1,5 +1,6 @@
 import type { Machine } from "../world/machine.js";
 import type { World } from "../world/world.js";
+import { demandTimelyFailover } from "./failover_time.js";
 import { comesToRest } from "./rest.js";
 import { demandFewTerms, staySlow } from "./slow.js";
 
@@ -24,6 +25,8 @@ function heal(world: World, core: readonly Machine[]): void {
     machine.slowUntilUs = 0;
     if (world.config.slowAtTheEnd > 0) staySlow(machine);
     machine.diskHangsUntilUs = 0;
+    machine.storageHangsUntilUs = 0;
+    machine.postgres.probes.refusesUntilUs = 0;
     machine.diskFailsUntilUs = 0;
     machine.postgres.stalledUntilUs = 0;
     machine.thaw();
@@ -38,9 +41,22 @@ export function demandProgress(world: World, core: readonly Machine[]): void {
   world.say(`--- healed: ${core.map((m) => m.id).join(", ")}; the others are frozen`);
   heal(world, core);
   const slower = Math.max(1, world.config.slowAtTheEnd);
-  if (!comesToRest(world, core, slower * (BOUND_US + BOUND_DETECTS * world.config.detectMs * 1000))) return;
+  const boundUs = slower * (BOUND_US + BOUND_DETECTS * world.config.detectMs * 1000);
+  if (!comesToRest(world, core, boundUs)) return;
   world.mark("progress_after_healing");
   if (world.config.slowAtTheEnd > 0) demandFewTerms(world, core);
+  const [fault] = world.config.leaderFaults;
+  if (fault !== undefined && healAll(world, core, boundUs)) demandTimelyFailover(world, world.machines, fault);
+}
+
+/** A core often has no node to spare, so the frozen machines are restarted. Returns whether all have come to rest. */
+function healAll(world: World, core: readonly Machine[], boundUs: number): boolean {
+  const { machines } = world;
+  if (core.length === machines.length) return true;
+  world.say("--- all are healed");
+  for (const machine of machines) if (!core.includes(machine)) machine.postgres.kill("power");
+  heal(world, machines);
+  return comesToRest(world, machines, boundUs);
 }
 
 /** The reverse of I9: with too few machines no new write is acknowledged, however long they have. */

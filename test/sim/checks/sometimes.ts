@@ -1,3 +1,5 @@
+import { LEADER_FAULTS } from "../schedule/config.js";
+
 /**
  * States that a long run of the simulator must reach: notes of the core, codes of refusals, and counters of the world. A state
  * that is never reached is a blind spot, and fails the run.
@@ -58,6 +60,8 @@ const WORLD = [
   ...["found_undecided_finished_with_leases", "emergency_fence_asked", "fenced_behind_an_operation", "fuse_burnt"],
   ...["orphans_left", "fence_took_long", "stale_read", "stale_after_a_thaw", "stale_beyond_the_clocks_bound"],
   ...["action suspend", "action pause_postgres", "action clock_jump", "action disk_full", "change_of demote"],
+  ...["action storage_hangs", "action refuses_connections", "note probe_failed", "note probe_recovered"],
+  ...LEADER_FAULTS.map((fault) => `failover_in_time ${fault}`),
   ...["action names_lost", "request_without_an_address", "led_while_slow"],
   ...["witness_recruited", "witness_grants_a_lease", "caught_up_from_a_witness", "caught_up_from_an_ineligible"],
   ...["led_after_a_catch_up", "rewound", "rewind_interrupted", "rewind_refused", "note rewound", "note rewinding"],

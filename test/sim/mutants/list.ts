@@ -6,6 +6,7 @@ import { CHANGE_MUTANTS } from "./list_change.js";
 import { COORDINATOR_MUTANTS } from "./list_coordinator.js";
 import { COUNTED_MUTANTS } from "./list_counted.js";
 import { GIVE_UP_MUTANTS } from "./list_give_up.js";
+import { HEALTH_MUTANTS } from "./list_health.js";
 import { KEEPER_MUTANTS } from "./list_keeper.js";
 import { LEADER_MUTANTS } from "./list_leader.js";
 import { LEASE_MUTANTS } from "./list_lease.js";
@@ -29,6 +30,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MOVE_MUTANTS,
   ...COORDINATOR_MUTANTS,
   ...SLOW_MUTANTS,
+  ...HEALTH_MUTANTS,
   ...CATCH_UP_MUTANTS,
   ...LEADER_MUTANTS,
   ...COUNTED_MUTANTS,

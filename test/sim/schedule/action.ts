@@ -28,6 +28,8 @@ export type Action =
         | "pause_sidecar"
         | "pause_postgres"
         | "disk_hangs"
+        | "storage_hangs"
+        | "refuses_connections"
         | "disk_fails"
         | "disk_full"
         | "replay_stalls";

@@ -81,6 +81,8 @@ export interface SimConfig {
   readonly scenes: readonly SceneKind[];
   /** At the end, machines are up to so many times as slow as usual for good; 0: they are quick. */
   readonly slowAtTheEnd: number;
+  /** At most one: a lasting fault of the leader after the core has come to rest. The failover is timed (I12). */
+  readonly leaderFaults: readonly LeaderFault[];
   /** At the end, first heal a core that can elect a leader, or one that is too small for it; then heal all. */
   readonly ending: "core" | "too_few";
 }
@@ -129,7 +131,23 @@ const ROOM = ["disk_full"] as const;
 /** Names that do not resolve: drawn on top as well. */
 const NAMES = ["names_lost"] as const;
 
-export const FAULT_KINDS = [...SWARM_KINDS, ...LEASE_KINDS, ...ON_PURPOSE, ...STRANGERS, ...ROOM, ...NAMES] as const;
+/** What health probes detect: drawn on top as well. */
+const UNHEALTHY = ["storage_hangs", "refuses_connections"] as const;
+
+/** Faults of the leader that the other nodes detect, and those that only a leader that watches its progress does. */
+const CRASHES = ["postmaster_killed", "host_crashes", "partitioned"] as const;
+export const LEADER_FAULTS = [...CRASHES, ...UNHEALTHY, "postgres_frozen", "replication_cut"] as const;
+export type LeaderFault = (typeof LEADER_FAULTS)[number];
+
+export const FAULT_KINDS = [
+  ...SWARM_KINDS,
+  ...LEASE_KINDS,
+  ...ON_PURPOSE,
+  ...STRANGERS,
+  ...ROOM,
+  ...NAMES,
+  ...UNHEALTHY,
+] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
 const LEASE_SCENES = [
@@ -189,6 +207,8 @@ const MOST: Readonly<Record<FaultKind, number>> = {
   stranger: 20,
   disk_full: 6,
   names_lost: 3,
+  storage_hangs: 3,
+  refuses_connections: 3,
 };
 
 /** Kinds that take a vote away for good. They are rarer, or in most runs no node could lead in the end. */
@@ -232,7 +252,25 @@ function rare(rng: Rng, odds: number, most: number): number {
 /** Features that came later are drawn by generators of their own, so that older seeds still draw the same runs. */
 export function drawConfig(seed: number): SimConfig {
   const older = withStrangers(withData(withRestarts(withWitnesses(withLeases(withQuorumsPerLeader(drawBase(seed)))))));
-  return withSlowMachines(withoutNames(withFullDisks(withDataBefore(withAnyRules(older)))));
+  const slow = withSlowMachines(withoutNames(withFullDisks(withDataBefore(withAnyRules(older)))));
+  return withLeaderFault(withUnhealthyServers(slow));
+}
+
+/** In a third of the seeds whose leaders watch their progress, storage hangs or servers refuse new connections. */
+function withUnhealthyServers(config: SimConfig): SimConfig {
+  const rng = new Rng(config.seed, "unhealthy servers");
+  if (!config.progress || rng.below(3) !== 0) return config;
+  const faults = { ...config.faults };
+  for (const kind of UNHEALTHY) faults[kind] = rng.between(0, MOST[kind]);
+  return { ...config, faults };
+}
+
+/** The bound of a failover holds for quick machines, and for clocks that keep their bound. */
+function withLeaderFault(config: SimConfig): SimConfig {
+  const rng = new Rng(config.seed, "leader faults");
+  if (config.ending !== "core" || config.slowAtTheEnd > 0 || config.clocks === "beyond") return config;
+  if (config.progress) return { ...config, leaderFaults: [rng.pick(LEADER_FAULTS)] };
+  return rng.below(8) === 0 ? { ...config, leaderFaults: [rng.pick(CRASHES)] } : config;
 }
 
 /** In a quarter of the seeds names are gone for a while, and in most of these a sidecar restarts meanwhile. */
@@ -313,6 +351,7 @@ export const NOTHING_MORE = {
   anyRules: false,
   adopted: false,
   slowAtTheEnd: 0,
+  leaderFaults: [],
 } as const satisfies Partial<SimConfig>;
 
 function withLeases(config: SimConfig): SimConfig {

@@ -42,6 +42,7 @@ const ENDS_A_SIDECAR: ReadonlySet<string> = new Set([
     "all_die",
     "disk_fails",
     "disk_hangs",
+    "storage_hangs",
     "restored",
   ],
   ...["data_lost", "wiped", "state_torn"],
@@ -205,7 +206,11 @@ function applyLasting(world: World, machine: Machine, action: Lasting): void {
       return machine.pauseSidecar(forUs);
     case "disk_hangs":
       machine.diskHangsUntilUs = world.nowUs + forUs;
-      return;
+      return machine.postgres.probes.disturbed();
+    case "storage_hangs":
+      return machine.hangStorage(forUs);
+    case "refuses_connections":
+      return machine.postgres.refuseConnections(forUs);
     case "disk_fails":
       machine.diskFailsUntilUs = world.nowUs + forUs;
       return;

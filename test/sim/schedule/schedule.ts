@@ -7,6 +7,8 @@ import { FAULT_KINDS } from "./config.js";
 import { drawRuleChanges } from "./rules.js";
 import { drawScenes } from "./scenes.js";
 
+const UNHEALTHY_MAX_US = 10_000_000;
+
 /** Draws the schedule of a seed. */
 export function drawSchedule(config: SimConfig): Action[] {
   const actions: Action[] = [];
@@ -64,6 +66,10 @@ function drawFault(kind: FaultKind, rng: Rng, config: SimConfig): Action[] {
     case "disk_full":
     case "replay_stalls":
       return [{ at, kind, node, forUs }];
+    case "storage_hangs":
+    case "refuses_connections":
+      // Shorter and longer than the stall that a leader tolerates.
+      return [{ at, kind, node, forUs: rng.between(1_000, UNHEALTHY_MAX_US) }];
     case "slow":
       return [{ at, kind, node, factor: rng.between(2, 30), forUs }];
     case "cut":

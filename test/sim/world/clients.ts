@@ -124,5 +124,5 @@ export class Clients {
 }
 
 function admits(postgres: Postgres): boolean {
-  return postgres.running && postgres.machine.powered && postgres.door === "open";
+  return postgres.running && postgres.machine.powered && postgres.door === "open" && !postgres.probes.refuses;
 }

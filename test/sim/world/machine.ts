@@ -53,6 +53,8 @@ export class Machine {
   startedUs = 0;
   downUntilUs = 0;
   diskHangsUntilUs = 0;
+  /** Beyond `diskHangsUntilUs`: no operation on Postgres proceeds, and its killed processes do not end. */
+  storageHangsUntilUs = 0;
   diskFailsUntilUs = 0;
   slowUntilUs = 0;
   slowFactor = 1;
@@ -136,6 +138,13 @@ export class Machine {
     this.frozenUntilUs = Math.max(this.frozenUntilUs, this.world.nowUs + forUs);
     this.pauseSidecar(forUs);
     this.postgres.pause(forUs);
+  }
+
+  /** All storage of the machine stops responding. The sidecar's loop runs on until it must write its state file. */
+  hangStorage(forUs: number): void {
+    this.storageHangsUntilUs = Math.max(this.storageHangsUntilUs, this.world.nowUs + forUs);
+    this.diskHangsUntilUs = Math.max(this.diskHangsUntilUs, this.storageHangsUntilUs);
+    this.postgres.probes.disturbed();
   }
 
   get sleeps(): boolean {

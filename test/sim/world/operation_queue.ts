@@ -29,11 +29,19 @@ export abstract class OperationQueue {
     return this.postgres.machine.world;
   }
 
+  private get hasStandbySession(): boolean {
+    return this.postgres.running && this.postgres.primary === null;
+  }
+
   protected next(): void {
     if (this.current !== null) return;
     const next = this.queue.shift();
     if (next === undefined) return;
     this.current = next;
+    if (next.action.kind === "revoke" && this.postgres.probes.refuses && !this.hasStandbySession) {
+      this.step(1_000, () => this.fail("Postgres accepts no connection after its start"));
+      return;
+    }
     const { operationFails, operationSlow, detectMs } = this.world.config;
     const { rng } = this.postgres.machine;
     const calm = this.world.network.calm;
@@ -48,7 +56,9 @@ export abstract class OperationQueue {
 
   /** The next step of the operation under way. It happens only if the sidecar still lives. */
   protected step(us: number, run: () => void): void {
-    this.deadline(this.postgres.machine.slow(this.world.hurried ? us / 10 : us), run);
+    const { machine } = this.postgres;
+    const stuckUs = Math.max(0, machine.storageHangsUntilUs - this.world.nowUs);
+    this.deadline(stuckUs + machine.slow(this.world.hurried ? us / 10 : us), run);
   }
 
   /** The same for a timer, which does not take longer on a slow machine. */

@@ -4,6 +4,7 @@ import { Commits } from "./commits.js";
 import type { Machine } from "./machine.js";
 import { Observer } from "./observer.js";
 import { Operations } from "./operations.js";
+import { Probes } from "./probes.js";
 import { Replication } from "./replication.js";
 import { RewindJob } from "./rewind_job.js";
 import type { Tip } from "./wal.js";
@@ -35,6 +36,7 @@ export class Postgres {
   readonly operations: Operations;
   readonly replication: Replication;
   readonly observer: Observer;
+  readonly probes: Probes;
   readonly commits: Commits;
   readonly rewind: RewindJob;
   readonly astray: Astray;
@@ -74,6 +76,7 @@ export class Postgres {
     this.operations = new Operations(this);
     this.replication = new Replication(this);
     this.observer = new Observer(this);
+    this.probes = new Probes(this);
     this.commits = new Commits(this);
     this.rewind = new RewindJob(this);
     this.astray = new Astray(this);
@@ -100,6 +103,9 @@ export class Postgres {
   report(report: PostgresReport, boot: number): void {
     const { machine } = this;
     if (machine.boot !== boot) return;
+    // Processes in uninterruptible sleep serve no client after SIGKILL, but they remain until the storage responds.
+    const stuckUs = report.kind === "gone" ? machine.storageHangsUntilUs - machine.world.nowUs : 0;
+    if (stuckUs > 0) return void machine.world.after(stuckUs, () => this.report(report, boot));
     machine.whenAwake(() => {
       if (machine.boot !== boot) return;
       machine.deliver({ kind: "postgres", report });
@@ -167,9 +173,17 @@ export class Postgres {
     const { world } = this.machine;
     this.pausedUntilUs = Math.max(this.pausedUntilUs, world.nowUs + forUs);
     this.observer.frozen();
+    this.probes.disturbed();
     world.after(forUs, () => {
       if (world.nowUs >= this.pausedUntilUs) this.thaw();
     });
+  }
+
+  /** As when its files are not readable: new sessions fail, those of the sidecar after a start too. */
+  refuseConnections(forUs: number): void {
+    const { probes, machine } = this;
+    probes.refusesUntilUs = Math.max(probes.refusesUntilUs, machine.world.nowUs + forUs);
+    probes.disturbed();
   }
 
   thaw(): void {

@@ -1,0 +1,99 @@
+import { holdMs } from "../../../src/core/lease_bounds.js";
+import { FLUSH_GRACE_MS, PROBE_EVERY_MS } from "../../../src/core/messages/probes.js";
+import { timingsFrom } from "../../../src/core/timings.js";
+import type { LeaderFault } from "../schedule/config.js";
+import type { Machine } from "../world/machine.js";
+import type { World } from "../world/world.js";
+import { mustSucceed } from "./core.js";
+import { isSettled, leaderOf, lineOf } from "./rest.js";
+
+/** A client starts a write this often. */
+const WRITE_EVERY_US = 100_000;
+/** Longer than any run. */
+const FOREVER_US = 3_600_000_000;
+/** Delays that the earlier faults have planned are over after so many detection times, and this time. */
+const AFTERMATH_DETECTS = 8;
+const AFTERMATH_US = 10_000_000;
+/** The operations of one failover on quick machines, at their slowest (`standstill.ts`, `operations.ts`). */
+const OPERATIONS_US = 400_000;
+
+/** The longest time from a fault of the leader to the first acknowledged write on its successor, in microseconds. */
+export function failoverBoundUs(world: World, fault: LeaderFault, others: readonly Machine[]): number {
+  const { latencyUs, persistUs, flushUs, replayUs, namesLateUs } = world.config;
+  const t = timingsFrom(world.detectMs, world.config);
+  const leaseMs = holdMs(t.leaseMs);
+  // A leader that steps down may be unable to prove that it is fenced: its successor then waits for the lease.
+  const stepDownMs = t.heartbeatMs + leaseMs;
+  const probesMs = PROBE_EVERY_MS + FLUSH_GRACE_MS + t.stallMs + stepDownMs;
+  const noticeMs: Record<LeaderFault, number> = {
+    postmaster_killed: leaseMs,
+    host_crashes: t.detectMs,
+    partitioned: t.detectMs,
+    replication_cut: t.observeIdleMs + t.detectMs + stepDownMs,
+    postgres_frozen: probesMs,
+    storage_hangs: probesMs,
+    refuses_connections: probesMs,
+  };
+  const electMs = (others.length + 1) * t.rankDelayMs + t.askLateMs + t.graceMs;
+  const workUs = OPERATIONS_US + 20 * latencyUs[1] + 4 * (persistUs[1] + flushUs[1] + replayUs[1]) + 2 * namesLateUs;
+  return (noticeMs[fault] + electMs) * 1000 + workUs + 2 * WRITE_EVERY_US;
+}
+
+/** I12: after one lasting fault of the leader, while the others suffice and are healthy, writes resume within the bound. */
+export function demandTimelyFailover(world: World, core: readonly Machine[], fault: LeaderFault): void {
+  awaitCalm(world, core);
+  const leader = leaderOf(core);
+  const others = core.filter((m) => m !== leader);
+  if (leader === undefined || !isSettled(core) || !mustSucceed(world, others)) return;
+  world.say(`--- a single fault of ${leader.id}: ${fault}`);
+  inflict(world, leader, fault);
+  const faultUs = world.nowUs;
+  const writes: number[] = [];
+  const resumed = () => writes.some((write) => world.clients.ledger[write] === "acknowledged");
+  while (!resumed() && world.nowUs - faultUs <= failoverBoundUs(world, fault, others)) {
+    // The old leader has demand as well. A killed postmaster is started again, and its node may be elected.
+    world.clients.write((m) => m === leader && fault !== "postmaster_killed");
+    writes.push(world.clients.write((m) => others.includes(m) || (m === leader && fault === "postmaster_killed")));
+    world.run(world.nowUs + WRITE_EVERY_US, resumed);
+  }
+  if (resumed()) return world.mark(`failover_in_time ${fault}`);
+  const ms = Math.round((world.nowUs - faultUs) / 1000);
+  world.violate(
+    "I12",
+    `no write for ${ms} ms after ${fault} on ${leader.id}: ${core.map((m) => lineOf(m)).join("; ")}`,
+  );
+}
+
+/** Waits until the fault is the only one: no earlier delay is left, and the leader has not stepped down recently. */
+function awaitCalm(world: World, core: readonly Machine[]): void {
+  const { detectMs, chaosUs } = world.config;
+  const overUs = world.chaosFromUs + chaosUs + AFTERMATH_US + AFTERMATH_DETECTS * detectMs * 1000;
+  world.run(Math.max(world.nowUs, overUs));
+  const leader = leaderOf(core);
+  const { progress, leading } = leader?.loop?.state.volatile ?? {};
+  if (leader === undefined || progress === undefined || leading?.establishedMs == null) return;
+  const settledMs = 2 * leading.establishedMs - leading.startedMs;
+  const leftMs = Math.max(progress.mustLeadUntilMs, settledMs) - leader.nowMs();
+  world.run(world.nowUs + leader.realUs(Math.max(0, leftMs)) + world.rng("leader fault").below(detectMs * 1000));
+}
+
+function inflict(world: World, leader: Machine, fault: LeaderFault): void {
+  const own = 1 << leader.index;
+  const rest = 2 ** world.machines.length - 1 - own;
+  switch (fault) {
+    case "postmaster_killed":
+      return leader.postgres.killPostmaster();
+    case "host_crashes":
+      return leader.dieMachine(FOREVER_US);
+    case "partitioned":
+    case "replication_cut":
+      world.network.cut(fault === "partitioned" ? "all" : "wal", own, rest, 1);
+      return world.network.cut(fault === "partitioned" ? "all" : "wal", rest, own, 1);
+    case "postgres_frozen":
+      return leader.postgres.pause(FOREVER_US);
+    case "storage_hangs":
+      return leader.hangStorage(FOREVER_US);
+    case "refuses_connections":
+      return leader.postgres.refuseConnections(FOREVER_US);
+  }
+}
