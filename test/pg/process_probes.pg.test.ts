@@ -57,7 +57,8 @@ describe.each(testBinaries)("health probes on Postgres $version", (binaries) => 
     const session = await connect();
     await session.query("begin; create table public.left_open (n int)");
     const [inserted] = await session.query<{ lsn: string }>("select pg_current_wal_insert_lsn()::text as lsn");
-    expect(await probe()).toEqual(HEALTHY);
+    // The WAL writer flushes the full pages, and a round in which it does so commits nothing.
+    for (let round = 0; round < 4; round++) expect(await probe()).toEqual(HEALTHY);
     expect((await readWalDemand(session)).flushLsn).toBeGreaterThanOrEqual(parseLsn(inserted?.lsn ?? ""));
     await session.query("commit; select pg_switch_wal()");
     await session.close();
