@@ -48,8 +48,11 @@ describe.each(testBinaries)("health probes on Postgres $version", (binaries) => 
 
   const connect = () =>
     Session.open({
-      ...{ socketDir: postgres.running.socketDir, port: postgres.start.port, major: binaries.major },
-      ...{ superuser: SUPERUSER, synchronousCommit: "local" },
+      socketDir: postgres.running.socketDir,
+      port: postgres.start.port,
+      major: binaries.major,
+      superuser: SUPERUSER,
+      synchronousCommit: "local",
     });
   const nextXid = () => postgres.session.query("select pg_snapshot_xmax(pg_current_snapshot())::text as xid");
 
