@@ -7,9 +7,9 @@ import type { NodeId } from "../core/ruleset/ruleset.js";
 import { parseHistoryFile } from "../postgres/data_directory/history_file.js";
 import { hasCode } from "../postgres/os/error_code.js";
 import { slotName } from "../postgres/replication/slots.js";
-import { clientOf, rowOf } from "./leader_client.js";
+import { clientOf, rowOf } from "../postgres/wal_stream/leader_client.js";
+import { stream, WAL_REMOVED } from "../postgres/wal_stream/stream.js";
 import type { WitnessOptions } from "./options.js";
-import { stream, WAL_REMOVED } from "./stream.js";
 import { NotWritten, WalLog } from "./wal_log.js";
 
 /** An earlier version of the leader never tells the rules. */

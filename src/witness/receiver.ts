@@ -7,9 +7,9 @@ import type { NodeId } from "../core/ruleset/ruleset.js";
 import { hasCode } from "../postgres/os/error_code.js";
 import { explain } from "../postgres/os/explain.js";
 import { slotName } from "../postgres/replication/slots.js";
-import { clientOf, rowOf } from "./leader_client.js";
+import { clientOf, rowOf } from "../postgres/wal_stream/leader_client.js";
+import { stream, WAL_REMOVED } from "../postgres/wal_stream/stream.js";
 import type { WitnessOptions } from "./options.js";
-import { stream, WAL_REMOVED } from "./stream.js";
 import { NotWritten, type WalLog } from "./wal_log.js";
 
 const AGAIN_MS = 100;

@@ -1,7 +1,7 @@
 /** What a log says of the rules: `postgres/rulesets/wal_message.ts` writes it. */
 import type { RulesetRecord } from "../core/ruleset/ruleset.js";
+import type { Told } from "../postgres/data_directory/wal_walk.js";
 import { MESSAGE_PREFIX, RESTORE_POINT, readRulesText } from "../postgres/rulesets/wal_message.js";
-import type { Told } from "./wal_walk.js";
 
 /** As a witness keeps it beside its log. */
 export interface RulesKept {

@@ -5,13 +5,14 @@ import * as z from "zod";
 import type { History } from "../core/log/history.js";
 import { formatLsn, type Lsn } from "../core/log/lsn.js";
 import type { Position, Term } from "../core/log/position.js";
+import { historyAt } from "../postgres/data_directory/history_file.js";
 import type { Segment } from "../postgres/data_directory/segment_name.js";
+import { continuedBytes, PAGE_HEADER_LONG_BYTES, WalWalk } from "../postgres/data_directory/wal_walk.js";
 import { writeFileDurably } from "../postgres/os/durable_files.js";
 import { explain } from "../postgres/os/explain.js";
 import type { OsUser } from "../postgres/os/os_user.js";
 import { hearing, NO_RULES, type RulesKept } from "./rules_heard.js";
 import { SegmentFiles } from "./segment_files.js";
-import { continuedBytes, PAGE_HEADER_LONG_BYTES, WalWalk } from "./wal_walk.js";
 
 const FILE = "log.json";
 const READ_BYTES = 2 ** 20;
@@ -318,15 +319,6 @@ export class WalLog {
     this.keeping = turn.catch(() => undefined);
     return turn;
   }
-}
-
-/** The history up to the timeline on which this byte was written. */
-function historyAt(history: History, at: Lsn): History {
-  const index = history.ancestors.findIndex(({ end }) => at < end);
-  const ancestor = history.ancestors[index];
-  return ancestor === undefined
-    ? history
-    : { timeline: ancestor.timeline, ancestors: history.ancestors.slice(0, index) };
 }
 
 function written({ timeline, ancestors }: History): Pick<Kept, "timeline" | "ancestors"> {

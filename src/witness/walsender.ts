@@ -6,9 +6,9 @@ import { createServer, type Server, type Socket } from "node:net";
 import { formatLsn, type Lsn, parseLsn } from "../core/log/lsn.js";
 import type { Term } from "../core/log/position.js";
 import { formatHistoryFile, historyFileName } from "../postgres/data_directory/history_file.js";
+import { passed } from "../postgres/wal_stream/socket_memory.js";
 import { dataRow, description, done, Frames, failure, frame, table } from "./frames.js";
 import { ScramServer } from "./scram_server.js";
-import { passed } from "./socket_memory.js";
 import type { WalLog } from "./wal_log.js";
 
 const SSL_REQUEST = 80877103;

@@ -4,6 +4,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import type { Lsn } from "../../src/core/log/lsn.js";
 import { parseLsn } from "../../src/core/log/lsn.js";
 import type { Ruleset } from "../../src/core/ruleset/ruleset.js";
+import { type Told, WalWalk } from "../../src/postgres/data_directory/wal_walk.js";
 import { OneAtATime } from "../../src/postgres/os/one_at_a_time.js";
 import type { OsUser } from "../../src/postgres/os/os_user.js";
 import type { LeaderView } from "../../src/postgres/replication/observe.js";
@@ -13,7 +14,6 @@ import type { SqlRunner } from "../../src/postgres/session/runner.js";
 import { NewWitnessLogs } from "../../src/postgres/watch/new_witness_logs.js";
 import { hearing, type RulesKept, recordsOf } from "../../src/witness/rules_heard.js";
 import { WalLog } from "../../src/witness/wal_log.js";
-import { type Told, WalWalk } from "../../src/witness/wal_walk.js";
 import { Rng } from "../sim/world/prng.js";
 import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
 import type { Node } from "./replication_node.js";

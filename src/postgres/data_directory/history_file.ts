@@ -3,7 +3,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Ancestor, History } from "../../core/log/history.js";
 import { historyFault } from "../../core/log/history.js";
-import { formatLsn, parseLsn } from "../../core/log/lsn.js";
+import { formatLsn, type Lsn, parseLsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
 import { TERM_MAX } from "../../core/log/position.js";
 import { hasCode } from "../os/error_code.js";
@@ -73,6 +73,15 @@ function refused(file: string, why: string): HistoryFile {
 
 function quote(line: string): string {
   return JSON.stringify(line.length > QUOTE_CHARS_MAX ? `${line.slice(0, QUOTE_CHARS_MAX)}...` : line);
+}
+
+/** The history up to the timeline on which this byte was written. */
+export function historyAt(history: History, at: Lsn): History {
+  const index = history.ancestors.findIndex(({ end }) => at < end);
+  const ancestor = history.ancestors[index];
+  return ancestor === undefined
+    ? history
+    : { timeline: ancestor.timeline, ancestors: history.ancestors.slice(0, index) };
 }
 
 /** The text that Postgres writes for this history. */

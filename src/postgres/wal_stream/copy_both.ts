@@ -1,6 +1,6 @@
 /** START_REPLICATION as a query of `pg`. https://www.postgresql.org/docs/current/protocol-replication.html */
 import type { Connection, Submittable } from "pg";
-import type { Lsn } from "../core/log/lsn.js";
+import type { Lsn } from "../../core/log/lsn.js";
 
 /** Microseconds from 1970 to 2000, from where Postgres counts. */
 const EPOCH_US = 946_684_800_000_000n;

@@ -1,11 +1,11 @@
 /** One connection to a leader, by which its WAL comes into a log. */
 import type { Client } from "pg";
-import { formatLsn, type Lsn, parseLsn } from "../core/log/lsn.js";
-import type { Term } from "../core/log/position.js";
-import { parseHistoryFile } from "../postgres/data_directory/history_file.js";
+import type { History } from "../../core/log/history.js";
+import { formatLsn, type Lsn, parseLsn } from "../../core/log/lsn.js";
+import type { Position, Term } from "../../core/log/position.js";
+import { parseHistoryFile } from "../data_directory/history_file.js";
 import { CopyBothQuery } from "./copy_both.js";
 import { passed } from "./socket_memory.js";
-import type { WalLog } from "./wal_log.js";
 
 /** A walsender counts no report that comes before it has caught up, and ends a connection that says nothing. */
 const REPORT_EVERY_MS = 200;
@@ -19,9 +19,22 @@ const LATE_BYTES = 2 ** 18;
 /** The SQLSTATE of a leader that has the WAL no more. */
 export const WAL_REMOVED = "58P01";
 
+/** Where streamed WAL is stored: the log of a witness, or `pg_wal` of a standby. */
+export interface WalSink {
+  readonly segmentBytes: number;
+  /** The end of the WAL that is on disk. */
+  readonly flushedTo: Lsn;
+  /** Called for each connection. Returns where streaming starts. */
+  resume(): Promise<Position>;
+  /** Stores the bytes that follow `flushedTo`, and returns once they are on disk. */
+  append(timeline: Term, chunks: readonly Buffer[]): Promise<void>;
+  /** The leader's history continues with another timeline from here. @param file its history file, as the leader has it. */
+  branch(history: History, begins: Lsn, file: Buffer): Promise<void>;
+}
+
 export interface StreamOptions {
   readonly client: Client;
-  readonly log: WalLog;
+  readonly log: WalSink;
   /** Null: the connection has none, and no commit counts it. */
   readonly slot: string | null;
   readonly began?: () => void;
@@ -44,9 +57,10 @@ export async function stream(options: StreamOptions): Promise<void> {
     const [number, begins] = next ?? [];
     if (number === undefined || begins === undefined) return;
     const { rows } = await client.query<{ content: string | Buffer }>(`TIMELINE_HISTORY ${Number(number)}`);
-    const read = parseHistoryFile(BigInt(number), Buffer.from(rows[0]?.content ?? ""));
+    const file = Buffer.from(rows[0]?.content ?? "");
+    const read = parseHistoryFile(BigInt(number), file);
     if (read.kind !== "history") throw new Error(`the leader has no history of timeline ${number}`);
-    await log.branch(read.history, parseLsn(begins));
+    await log.branch(read.history, parseLsn(begins), file);
     [timeline, lsn] = [read.history.timeline, parseLsn(begins)];
   }
 }
@@ -114,7 +128,7 @@ class Writer {
   private heard: Heard = { caughtUp: () => undefined, failed: () => undefined };
 
   constructor(
-    private readonly log: WalLog,
+    private readonly log: WalSink,
     private readonly timeline: Term,
     private readonly written: () => void,
   ) {

@@ -1,15 +1,20 @@
-/** Connects a witness to its leader's Postgres, as a follower connects. */
+/** Connects a sidecar to its leader's Postgres, as a follower connects. */
 import type { Duplex } from "node:stream";
 import type { Client } from "pg";
-import type { NodeId } from "../core/ruleset/ruleset.js";
-import { replicationClient } from "../postgres/replication/connection.js";
-import { walsenderOptions } from "../postgres/server/timeouts.js";
-import { reach } from "../postgres/session/reach.js";
-import type { WitnessOptions } from "./options.js";
+import type { NodeId } from "../../core/ruleset/ruleset.js";
+import { replicationClient } from "../replication/connection.js";
+import { walsenderOptions } from "../server/timeouts.js";
+import type { Place } from "../session/place.js";
+import { reach } from "../session/reach.js";
 
 const CONNECT_TIMEOUT_MS = 3_000;
 
-type From = Pick<WitnessOptions, "password" | "placeOf" | "replicationUser">;
+export interface From {
+  readonly replicationUser: string;
+  /** Null: it is not known yet. */
+  readonly password: () => string | null;
+  readonly placeOf: (node: NodeId) => Place | null;
+}
 
 /** What `pg` has and its types lack. */
 interface Wired {

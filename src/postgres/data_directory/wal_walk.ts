@@ -1,10 +1,10 @@
 /**
  * Walks from record to record as WAL comes in: where the last whole record ends, and what the records say of the rules.
- * `postgres/data_directory/wal_records.ts` has the format.
+ * `wal_records.ts` has the format.
  */
-import type { Lsn } from "../core/log/lsn.js";
-import { crc32c } from "../postgres/data_directory/crc32c.js";
-import { PAGE_BYTES, RECORD_HEADER_BYTES } from "../postgres/data_directory/wal_records.js";
+import type { Lsn } from "../../core/log/lsn.js";
+import { crc32c } from "./crc32c.js";
+import { PAGE_BYTES, RECORD_HEADER_BYTES } from "./wal_records.js";
 
 const PAGE_HEADER_BYTES = 24;
 export const PAGE_HEADER_LONG_BYTES = 40;
