@@ -47,6 +47,7 @@ const MAY_IMPORT = {
     "postgres/rulesets/wal_message",
     "postgres/server/timeouts",
     "postgres/session",
+    "postgres/wal_stream",
     "postgres/watch/room_left",
   ],
   // The composition root of one node: it alone names all adapters.
@@ -116,7 +117,7 @@ const POSTGRES_FLOORS = [
   ["programs", "session"],
   ["server"],
   ["fuse", "replication", "rulesets", "trial"],
-  ["clone", "roles"],
+  ["clone", "roles", "wal_stream"],
   ["local_options"],
   ["watch"],
   ["adoption", "operations"],
