@@ -29,6 +29,7 @@ import { spawnPostgres } from "./process.js";
 import { inFile, NAMES_NOBODY } from "./settings.js";
 import { writeSettingsFile } from "./settings_file.js";
 import { startArguments } from "./start_arguments.js";
+import { StartDeadline } from "./start_deadline.js";
 import type { SafeStartOptions } from "./start_options.js";
 import { standbyTimeouts } from "./timeouts.js";
 
@@ -181,7 +182,7 @@ interface UntilReady extends SocketOwner {
 /** Waits until Postgres is consistent, takes connections, and refuses the probe. Returns the folder to connect by. */
 async function untilReady(options: UntilReady): Promise<string> {
   const { child, places } = options;
-  const deadline = performance.now() + options.deadlineMs;
+  const deadline = StartDeadline.of(child.pid, options.deadlineMs);
   let seen = "starting";
   for (;;) {
     const exit = child.exitStatus();
@@ -199,7 +200,7 @@ async function untilReady(options: UntilReady): Promise<string> {
         throw new Error(`Postgres let clients in at its start and was stopped again: check ${places.hbaFile}`);
       seen = answer.reason;
     }
-    if (performance.now() > deadline) {
+    if (deadline.hasPassed()) {
       throw new Error(
         `Postgres is not ready after ${options.deadlineMs} ms (${seen}) and was stopped again: ${await complaintSince(places.logFile, options.logFrom)}`,
       );
