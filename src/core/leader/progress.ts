@@ -58,7 +58,8 @@ export function watchProgress(ctx: StepContext): void {
     return ctx.set({ progress: { ...progress, term, quorumLsn, advancedMs: ctx.nowMs, demandedMs } });
   }
   if (progress.demandedMs !== null) {
-    if (hasPassed(ctx, progress.demandedMs, detectMs * (isSettling(ctx, leading) ? SETTLING_TIMES : 1)))
+    const times = wasSettling(ctx, leading, progress.demandedMs) ? SETTLING_TIMES : 1;
+    if (hasPassed(ctx, progress.demandedMs, detectMs * times))
       yieldIfOthersCan(ctx, leading, stalled(leading, ctx.nowMs - progress.demandedMs), {
         helpsItself: takesBackAChange,
       });
@@ -73,9 +74,9 @@ export function watchProgress(ctx: StepContext): void {
  * As long after a leader was established as that took: a slow machine is still busy with it, and its followers start. Another
  * leader would be no quicker.
  */
-function isSettling(ctx: StepContext, { startedMs, establishedMs }: Leading): boolean {
+function wasSettling(ctx: StepContext, { startedMs, establishedMs }: Leading, atMs: number): boolean {
   if (establishedMs === null) return false;
-  return !hasPassed(ctx, establishedMs, Math.min(establishedMs - startedMs, ctx.config.timings.foundMs));
+  return atMs < establishedMs + Math.min(establishedMs - startedMs, ctx.config.timings.foundMs);
 }
 
 /**
