@@ -23,6 +23,7 @@ import { Lifetime } from "./operations/lifetime.js";
 import { Names } from "./operations/names.js";
 import { Permits } from "./operations/permits.js";
 import { Rejoining } from "./operations/rejoining.js";
+import { ReplayBacklog } from "./operations/replay_backlog.js";
 import { UpstreamWatch } from "./operations/upstream_watch.js";
 import { explain } from "./os/explain.js";
 import { OneAtATime } from "./os/one_at_a_time.js";
@@ -48,6 +49,7 @@ export class LocalPostgres implements PostgresPort {
   private readonly lifetime: Lifetime;
   private readonly door: Door;
   private readonly names: Names;
+  private readonly backlog: ReplayBacklog;
   private readonly following: Following;
   private readonly leading: Leading;
   private readonly rejoining: Rejoining;
@@ -102,7 +104,8 @@ export class LocalPostgres implements PostgresPort {
       },
       lifetime.closing.signal,
     );
-    this.following = new Following(options, lifetime, this.door, this.names, sources);
+    this.backlog = new ReplayBacklog(options, lifetime, this.inTurn);
+    this.following = new Following(options, lifetime, this.door, this.names, sources, this.backlog);
     this.leading = new Leading(options, lifetime, this.door, this.names, this.following);
     this.rejoining = new Rejoining(options, lifetime, sources);
     this.permits = new Permits(lifetime.closing.signal);
@@ -124,7 +127,8 @@ export class LocalPostgres implements PostgresPort {
     const newLogs = new NewWitnessLogs(this.inTurn, warn);
     this.observer = new Observer(
       instance,
-      (observation) => {
+      (seen) => {
+        const observation = this.backlog.shownIn(seen);
         report({ kind: "observed", observation });
         upstream.seen(observation.streaming);
       },
@@ -210,7 +214,12 @@ export class LocalPostgres implements PostgresPort {
     this.observer.stop();
     await Promise.race([this.queue.idle, delay(LEAVE_MS, undefined, { ref: false })]);
     this.names.ownCopy.keep(null, null);
-    await Promise.allSettled([this.lifetime.leave(), this.found?.instance.leave(), this.rejoining.stop()]);
+    await Promise.allSettled([
+      this.backlog.stop(),
+      this.lifetime.leave(),
+      this.found?.instance.leave(),
+      this.rejoining.stop(),
+    ]);
   }
 
   perform(op: OpId, action: PostgresAction): void {
@@ -318,6 +327,7 @@ export class LocalPostgres implements PostgresPort {
     }
     await fence({ dataDir: this.options.start.dataDir });
     await this.queue.idle;
+    await this.backlog.stop();
     await this.lifetime.fence();
     await this.rejoining.stop();
     await removeSocketDir(this.options.start);

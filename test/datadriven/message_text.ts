@@ -27,7 +27,7 @@ export function requestText(kind: string, request: Request): string {
 export function answerText(result: RecruitResult | PromoteResult | CatchUpResult | FollowResult): string {
   if (!result.ok) return `${result.refusal.code}, ${result.refusal.reason}`;
   if ("answer" in result)
-    return `${formatPosition(result.answer.position)}${result.answer.voter ? "" : ", without a vote"}`;
+    return `${formatPosition(result.answer.position)}${result.answer.voter ? "" : ", without a vote"}${result.answer.replayLsn === undefined ? "" : ", unreplayed"}`;
   return "yes";
 }
 
@@ -40,8 +40,9 @@ export function actionText(action: PostgresAction): string {
     case "clone":
       return `clone ${action.source ?? action.leader} under ${action.term}`;
     case "follow":
+      return `follow ${action.leader} under ${action.term}${action.interimFrom ? ", by the interim receiver" : ""}`;
     case "rewind":
-      return `${action.kind} ${action.leader} under ${action.term}`;
+      return `rewind ${action.leader} under ${action.term}`;
     case "catch_up":
       return `catch up from ${action.source} to ${formatPosition(action.position)}`;
     case "revoke":

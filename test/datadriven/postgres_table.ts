@@ -47,6 +47,10 @@ export class PostgresTable {
   partOf: Entry | null = null;
   /** Whatever the sidecar does, the part is there again. */
   keepsPart = false;
+  /** Replay is stopped after so many records of the log; null: all are replayed. */
+  replayed: number | null = null;
+  /** The sidecar receives, and not a walreceiver. */
+  isInterim = false;
   /** The timeline that it has taken over without a record. */
   emptyTimeline: Term | null = null;
   running = false;
@@ -105,8 +109,15 @@ export class PostgresTable {
   }
 
   get rulesets(): RulesetRecord[] {
-    const dropped = this.log.findLastIndex((e) => e.write === RULESETS_DROPPED);
-    return this.log.slice(dropped + 1).flatMap((e) => (e.record === null ? [] : [e.record]));
+    const replayed = this.log.slice(0, this.replayed ?? undefined);
+    const dropped = replayed.findLastIndex((e) => e.write === RULESETS_DROPPED);
+    return replayed.slice(dropped + 1).flatMap((e) => (e.record === null ? [] : [e.record]));
+  }
+
+  /** Null: it has replayed its whole log. */
+  private get replayLsn(): Lsn | null {
+    const { replayed, log } = this;
+    return replayed === null || replayed >= log.length ? null : (log[replayed - 1]?.lsn ?? 0n);
   }
 
   get history(): History {
@@ -146,10 +157,11 @@ export class PostgresTable {
     this.torn = false;
   }
 
-  /** Whether it asks for WAL that this leader does not have (docs/postgres.md#trap-26). */
+  /** Whether it starts no walreceiver yet, or asks for WAL that this leader does not have (docs/postgres.md#trap-26). */
   asksInVain(leader: PostgresTable): boolean {
     const { partOf, emptyTimeline } = this;
-    if (partOf !== null) return !leader.log.includes(partOf);
+    if (this.replayLsn !== null && !this.streaming && !this.isInterim) return true;
+    if (partOf !== null && !this.isInterim) return !leader.log.includes(partOf);
     return emptyTimeline !== null && !leader.log.some(({ timeline }) => timeline === emptyTimeline);
   }
 
@@ -190,7 +202,7 @@ export class PostgresTable {
     const { streaming, receiverBusy, rulesets } = this;
     return {
       flushLsn: lsn,
-      replayLsn: lsn,
+      replayLsn: this.replayLsn ?? lsn,
       postmasterPid: this.starts,
       streaming,
       receiverBusy,
@@ -227,11 +239,12 @@ export class PostgresTable {
       };
     switch (action.kind) {
       case "revoke":
-        return this.revoke(op, action.afresh === true);
+        return this.revoke(op, action);
       case "catch_up":
         return this.catchUp(op, leaderOf(action.source), action.position);
       case "follow":
         this.receiver = { leader: action.leader, term: action.term };
+        this.isInterim = action.interimFrom !== undefined;
         return { kind: "following", op };
       case "promote":
         return this.promote(op, action);
@@ -288,7 +301,10 @@ export class PostgresTable {
     return this.append(term, { record });
   }
 
-  private revoke(op: number, afresh: boolean): PostgresReport {
+  private revoke(
+    op: number,
+    { afresh, acceptsUnreplayed }: Extract<PostgresAction, { kind: "revoke" }>,
+  ): PostgresReport {
     if (this.data === "absent") return { kind: "failed", op, reason: "there is no data directory", data: "absent" };
     if (this.torn) return { kind: "failed", op, reason: "VIOLATION: what a rewind left was started", data: "present" };
     if (this.walDamaged) {
@@ -304,8 +320,10 @@ export class PostgresTable {
       if (afresh && !this.keepsPart) this.partOf = null;
     } else this.receiver = null;
     this.running = true;
-    const { position, rulesets, door, partOf, emptyTimeline } = this;
+    if (acceptsUnreplayed !== true) this.replayed = null;
+    const { position, rulesets, door, partOf, emptyTimeline, replayLsn } = this;
     const beyond = {
+      ...(replayLsn === null ? {} : { replayLsn }),
       ...(partOf === null ? {} : { partialRecord: true as const }),
       ...(emptyTimeline === null ? {} : { emptyTimelines: [emptyTimeline] }),
       ...this.beginning,
@@ -337,6 +355,7 @@ export class PostgresTable {
       return { kind: "failed", op, reason: `${this.id} cannot stream from ${source.id}`, data: this.data };
     if (source.walFrom !== null && source.walFrom > this.position.lsn)
       return { kind: "failed", op, reason: `${source.id} has removed the WAL that ${this.id} needs`, data: this.data };
+    this.replayed = null;
     this.log = source.log.filter((e) => comparePositions({ timeline: e.timeline, lsn: e.lsn }, to) <= 0);
     const { position, rulesets, door } = this;
     return { kind: "caught_up", op, position, rulesets, systemIdentifier: this.system ?? "?", door };
@@ -351,6 +370,8 @@ export class PostgresTable {
       this.running = true;
       this.system = `system-${this.id}-${action.term}`;
       this.append(1n, {});
+    } else if (this.replayLsn !== null) {
+      return { kind: "failed", op, reason: "VIOLATION: promoted before the end of replay", data: "present" };
     } else if (comparePositions(this.position, action.position) !== 0) {
       const reason = `stands at ${formatPosition(this.position)}, not at ${formatPosition(action.position)}`;
       return { kind: "failed", op, reason, data: this.data };

@@ -28,6 +28,7 @@ import { World } from "./world.js";
  *   spare n4 of n1 n2 n3 [majority | ..] [leases]   machines that are no part of that configuration
  *   start N... · crash N... · restart N...     power on, power off (sidecar and Postgres), both
  *   dies-within-record N                       power off, while N writes a record of which its followers have a part
+ *   replay-lags N on|after K|off               its replay stops now, or after K records; it reaches the end of the log
  *   keeps-part N                               N cannot get rid of such a part
  *   sidecar-dies N [with-its-fuse] · kill-postgres N   one of the two; the fuse leaves a record for the next sidecar
  *   fuse-deaf N                                the fuse gets no more news: its record stays as it is
@@ -310,6 +311,12 @@ export class Script {
       case "other-system":
         first().postgres.system = "another-system";
         return;
+      case "replay-lags": {
+        const { postgres, loop } = first();
+        postgres.replayed = args[1] === "off" ? null : Number(args[2] ?? postgres.log.length);
+        if (args[1] === "off") loop?.deliver({ kind: "postgres", report: { kind: "replay_ended" } });
+        return world.settle();
+      }
       case "keeps-part":
         first().postgres.keepsPart = true;
         return;

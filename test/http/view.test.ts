@@ -34,7 +34,9 @@ const UP = { process: "running", door: "open" } as const;
 const STILL = {
   position: { timeline: 2n, lsn: 1n },
   rulesets: [],
+  replayLsn: null,
   partialRecord: false,
+  receivedMore: false,
   emptyTimelines: [],
   afresh: false,
 };

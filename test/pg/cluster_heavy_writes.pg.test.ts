@@ -20,11 +20,19 @@ describe("the leader's host dies under heavy writes, and another node leads", ()
     const load = await loadOn(cluster);
     const { leader: victim, term } = await cluster.healed();
     await holdWithinRecord(cluster, victim);
+    const postmasters = () => cluster.others(victim).map((id) => cluster.postgresOf(id)[0]?.pid);
+    const before = postmasters();
     await cluster.killNode(victim);
-    await cluster.untilLed([victim]);
+    const leader = await cluster.untilLed([victim]);
     await load.goesOn();
     expect((await cluster.status())?.term).toBeLessThanOrEqual(Number(term) + TERMS_MAX);
-    for (const id of cluster.others(victim)) expect(cluster.marks(id, "started_afresh").length, id).toBeGreaterThan(0);
+    const replayed = `select count(*) = 1 from pg_stat_replication where replay_lsn >= '${await cluster.askPostgres(leader, "select pg_current_wal_flush_lsn()")}'`;
+    await waitFor(
+      "the follower to replay",
+      HEAL_MS,
+      async () => (await cluster.askPostgres(leader, replayed)) === "true",
+    );
+    expect(postmasters(), "no standby was restarted").toEqual(before);
     cluster.start(victim);
     await load.settle();
   });

@@ -1,16 +1,20 @@
 import { copyFile, open, readFile, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { type Lsn, parseLsn } from "../../src/core/log/lsn.js";
 import type { Position } from "../../src/core/log/position.js";
 import { historyFileName, realHistoriesAbove } from "../../src/postgres/data_directory/history_file.js";
+import { endOfLog } from "../../src/postgres/data_directory/log_end.js";
 import { normalize } from "../../src/postgres/data_directory/normalize.js";
 import { cutPartialRecord, hasPartialRecord } from "../../src/postgres/data_directory/partial_record.js";
 import { segmentName } from "../../src/postgres/data_directory/segment_name.js";
 import { giveTo } from "../../src/postgres/os/os_user.js";
+import { slotName } from "../../src/postgres/replication/slots.js";
 import { lookBeyond } from "../../src/postgres/replication/stand_still.js";
+import { InterimReceiver } from "../../src/postgres/wal_stream/interim_receiver.js";
+import { PgWalSink } from "../../src/postgres/wal_stream/pg_wal_sink.js";
 import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
-import { type Node, namesOf, until } from "./replication_node.js";
+import { identityOf, type Node, namesOf, SUPERUSER, until } from "./replication_node.js";
 
 const PAGE = 8192n;
 const SEGMENT = 1024n * 1024n;
@@ -98,6 +102,68 @@ describe.each(INSTALLATIONS)("what a log has behind its last whole record: $titl
       expect(await hasPartialRecord({ dataDir: n3.dataDir, position })).toBe(false);
     }
     await followsFully();
+  });
+
+  it.each([
+    { what: "a page", from: () => segment + 3n * PAGE },
+    { what: "a segment", from: () => segment + SEGMENT },
+    { what: "a page of the next segment", from: () => segment + SEGMENT + 2n * PAGE },
+  ])("it ends with $what, and the interim receiver leads past it without a restart", async ({ from }) => {
+    await Promise.all([n2, n3].map((node) => loseFrom(node, from(), end)));
+    const [position] = await Promise.all([standsStill(n3), standsStill(n2)]);
+    const ends = (replayed: Position) =>
+      Promise.all([false, true].map((isIntact) => endOfLog(n3.dataDir, replayed, { isIntact })));
+    expect(await ends({ timeline: 2n, lsn: segment - 1n })).toEqual([position, position]);
+    // Term 3 had no leader.
+    await n2.promote(4n, { names: namesOf([n3], 4n), followers: ["n3"] });
+    const sink = await PgWalSink.open(n3.dataDir, cluster.user, position, 4n);
+    const [row] = await n2.session.query<{ id: string }>(
+      "select system_identifier::text as id from pg_control_system()",
+    );
+    const warnings: string[] = [];
+    const receiver = new InterimReceiver({
+      leader: "n2",
+      name: "n3@4",
+      slot: slotName(identityOf("n3")),
+      systemIdentifier: row?.id ?? "",
+      replicationUser: SUPERUSER,
+      password: () => "",
+      placeOf: () => ({ host: n2.home, port: n2.port }),
+      sink,
+      warn: (text) => warnings.push(text),
+    });
+    onTestFinished(() => receiver.end());
+    const client = await n2.connect();
+    const shows = (rows: number) => async () => (await n3.session.query("select i from public.t")).length === rows;
+    await client.query("insert into public.t values (1)");
+    await until("n3 replays the new timeline", shows(1));
+    // Beyond where the partial record ended.
+    await client.query(`select pg_logical_emit_message(true, 'test', repeat('y', ${2 * MESSAGE_BYTES}))`);
+    await receiver.end();
+    expect(warnings).toEqual([]);
+    const reached = await n3.position();
+    expect(await ends(position)).toEqual([reached, reached]);
+
+    await n3.follow(n2, 4n);
+    await client.query("insert into public.t values (2)");
+    await client.close();
+    await until("its walreceiver streams", shows(2));
+  });
+
+  it("an old record of a recycled file, with a valid checksum, is not the end of the log", async () => {
+    const position = await standsStill(n3);
+    await n3.kill();
+    const path = (lsn: Lsn) =>
+      join(n3.dataDir, "pg_wal", segmentName({ timeline: 2n, number: lsn / SEGMENT }, SEGMENT));
+    // The record that ended the previous segment: a segment switch, which is a header alone.
+    const before = await readFile(path(segment - 1n));
+    const at = before.findLastIndex((_, i) => i % 8 === 0 && before.readUInt32LE(i) === 24 && before[i + 16] === 0x40);
+    expect(at).toBeGreaterThan(0);
+    const file = await open(path(position.lsn), "r+");
+    await file.write(before, at, 24, Number(position.lsn % SEGMENT));
+    await file.close();
+    for (const isIntact of [false, true])
+      expect(await endOfLog(n3.dataDir, { timeline: 2n, lsn: segment }, { isIntact })).toEqual(position);
   });
 
   it("trap 26: a node with a part that ends with its segment asks for the next one, and no leader has that", async () => {

@@ -8,6 +8,7 @@
 
 import { PENDING_CALLS_MAX, TERM_REAL_MAX } from "../limits.js";
 import { contains } from "../log/history.js";
+import { formatLsn } from "../log/lsn.js";
 import type { Term } from "../log/position.js";
 import { comparePositions, formatPosition, isEmptyPosition, TERM_NONE } from "../log/position.js";
 import { lookUp } from "../look_up.js";
@@ -23,7 +24,7 @@ import { isLeap } from "../view/leaders.js";
 import { isMember, mayLeadTerm } from "../view/membership.js";
 import { yields } from "../view/office.js";
 import { allSeen } from "../view/peers.js";
-import { finalPositionOf } from "../view/postgres.js";
+import { finalPositionOf, flushedPositionOf } from "../view/postgres.js";
 import { foundingText, foundsNothing, hasLostItsData, hasVote, otherSystemId } from "../view/self.js";
 import { move } from "./copied.js";
 import { takeOver } from "./taken_over.js";
@@ -111,7 +112,9 @@ function enqueue(ctx: StepContext, call: string, request: RecruitRequest): void 
     });
     return;
   }
-  ctx.set({ pending: { term: request.term, attempt: request.attempt, calls: [...calls, call] } });
+  const { term, attempt, acceptsUnreplayed } = request;
+  const sinceMs = ctx.volatile.pending?.sinceMs ?? ctx.nowMs;
+  ctx.set({ pending: { term, attempt, sinceMs, acceptsUnreplayed, calls: [...calls, call] } });
 }
 
 export function failPending(ctx: StepContext, code: RefusalCode, reason: string): void {
@@ -124,7 +127,7 @@ export function failPending(ctx: StepContext, code: RefusalCode, reason: string)
 export function answerPending(ctx: StepContext): void {
   const pending = ctx.volatile.pending;
   if (pending === null || pending.calls.length === 0) return;
-  const held = finalPositionOf(ctx);
+  const held = pending.acceptsUnreplayed === true ? flushedPositionOf(ctx) : finalPositionOf(ctx);
   if (held === null) return;
   for (const call of pending.calls) {
     ctx.emit({
@@ -143,6 +146,8 @@ export function answerPending(ctx: StepContext): void {
           promises: ctx.durable.promises,
           seen: allSeen(ctx.state()),
           ...(ctx.postgres.walFrom === null ? {} : { walFrom: ctx.postgres.walFrom }),
+          ...(held.replayLsn === null ? {} : { replayLsn: held.replayLsn }),
+          ...(held.partialRecord || held.receivedMore ? { partialRecord: true } : {}),
         },
       },
     });
@@ -154,6 +159,7 @@ export function answerPending(ctx: StepContext): void {
     {
       term: Number(pending.term),
       position: formatPosition(held.position),
+      ...(held.replayLsn === null ? {} : { replay_lsn: formatLsn(held.replayLsn) }),
     },
   );
   ctx.set({ pending: { ...pending, calls: [] } });
@@ -293,7 +299,7 @@ function acceptLeader(ctx: StepContext, request: FollowRequest): void {
 }
 
 function containedIn(ctx: StepContext, request: FollowRequest): boolean | null {
-  const held = finalPositionOf(ctx);
+  const held = flushedPositionOf(ctx);
   return held === null || request.ready === null ? null : contains(request.ready.history, held.position);
 }
 

@@ -81,6 +81,7 @@ export function advanceCatchUp(ctx: StepContext): void {
     return;
   }
   if (catchUp === null || catchUp.op !== null || postgres.op !== null || postgres.finalPosition === null) return;
+  if (postgres.finalPosition.replayLsn !== null) return;
   const { source, position, term } = catchUp.request;
   if (comparePositions(postgres.finalPosition.position, position) >= 0) return;
   // The keeper starts Postgres again first.

@@ -1,6 +1,6 @@
 /**
  * The coordinator's side of catching up (docs/protocol.md#choose): the chosen candidate first takes the newest log from
- * a node that may not lead.
+ * a node that may not lead, or that is behind in replay.
  */
 
 import { formatPosition } from "../log/position.js";
@@ -13,11 +13,16 @@ import { hasPassed } from "../state/clock.js";
 import type { CatchingUp, Proposal, Recruiting } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
 import { decideOnAnswers, giveUp, overtaken } from "./answers.js";
+import { afterProvisionalCatchUp, awaitReplay, hasReplayed, hasRulesOfItsPosition } from "./awaiting_replay.js";
 import { propose } from "./promoting.js";
 
-/** Promotes at once, or after the candidate has caught up. */
+/** Promotes at once, or after the candidate has replayed its WAL and caught up. */
 export function carryOut(ctx: StepContext, recruiting: Recruiting, proposal: Proposal): void {
   const { candidate, catchUpFrom: source, position } = proposal;
+  if (!hasReplayed(recruiting, candidate)) {
+    ctx.set({ election: recruiting });
+    return awaitReplay(ctx, recruiting, candidate);
+  }
   if (source === null) return propose(ctx, recruiting, proposal);
   const { term, attempt, failedAttempts } = recruiting;
   const { timings } = ctx.config;
@@ -36,7 +41,8 @@ export function carryOut(ctx: StepContext, recruiting: Recruiting, proposal: Pro
     giveUpMs: Math.min(ctx.nowMs + timings.foundMs, candidateRuleEndsMs(ctx) ?? Number.POSITIVE_INFINITY),
   };
   ctx.set({ election, blocked: null });
-  const why = candidateRule(ctx).mayBeCandidate(source) ? "cannot lead" : "is not to lead";
+  const notLeading = candidateRule(ctx).mayBeCandidate(source) ? "cannot lead" : "is not to lead";
+  const why = hasReplayed(recruiting, source) ? notLeading : "is behind in replay";
   const text = `${candidate} first takes the newest log from ${source}, which ${why}, up to ${formatPosition(position)}`;
   ctx.note("info", "needs_catch_up", text, { term: Number(term), candidate, source });
   ctx.emit({ kind: "send_catch_up", to: candidate, request });
@@ -52,11 +58,16 @@ export function onCatchUpResult(
   if (election.stage !== "catching_up" || election.candidate !== peer) return;
   if (!sameAttempt(election.attempt, request.attempt) || election.request.source !== request.source) return;
   if (result.ok === "unreachable") return;
-  if (result.ok) return propose(ctx, election.recruiting, { ...election.proposal, catchUpFrom: null });
+  if (result.ok) return onCaughtUp(ctx, election);
   const { code, reason, promise } = result.refusal;
   if (code === "not_ready") return;
   if (promise > election.term) return giveUp(ctx, election, `${peer} was outbid: ${reason}`, true);
   tryAnother(ctx, election, reason);
+}
+
+function onCaughtUp(ctx: StepContext, { recruiting, proposal }: CatchingUp): void {
+  if (hasRulesOfItsPosition(recruiting, proposal)) propose(ctx, recruiting, { ...proposal, catchUpFrom: null });
+  else ctx.set({ election: afterProvisionalCatchUp(recruiting, proposal) });
 }
 
 export function goOnCatchingUp(ctx: StepContext, election: CatchingUp): void {

@@ -8,6 +8,7 @@
  */
 
 import { TERM_NONE } from "../log/position.js";
+import { lookUp } from "../look_up.js";
 import type { Blocked } from "../messages/nodes.js";
 import { whyAdoptionWaits } from "../orders/adopt.js";
 import { candidateRule, orderedElection } from "../orders/failover.js";
@@ -22,7 +23,7 @@ import { fitted, hasFullDisk, noRoomToLead, notFollowed } from "../view/blocked.
 import { highestTerm, isLeap } from "../view/leaders.js";
 import { membersHeard } from "../view/membership.js";
 import { waitsForQuorum } from "../view/office.js";
-import { failsAgainAndAgain, mayBeAtWork, patience, patienceBefore } from "../view/patience.js";
+import { failsAgainAndAgain, isAwaited, mayBeAtWork, patience, patienceBefore } from "../view/patience.js";
 import { hasVote } from "../view/self.js";
 import { goOnCatchingUp } from "./catching_up.js";
 import { ownTermIsOver } from "./own_term.js";
@@ -160,11 +161,11 @@ function noteBlocked(ctx: StepContext, blocked: Blocked, reason: Suspicion): voi
 function someoneElects(ctx: StepContext): boolean {
   const state = ctx.state();
   const seen = highestTerm(ctx);
+  if (awaitsStatusOfCoordinator(ctx)) return true;
   // No coordinator could do without an answer that takes long: this Postgres still replays or catches up, or one that is
   // adopted stops.
-  const { pending, catchUp } = ctx.volatile;
-  const isAwaited = (pending?.calls.length ?? 0) > 0 || catchUp !== null || ctx.durable.adopting != null;
-  const patienceMs = isAwaited ? Number.POSITIVE_INFINITY : 2 * ctx.config.timings.detectMs * patience(state);
+  const isNeeded = isAwaited(ctx) || ctx.durable.adopting != null;
+  const patienceMs = isNeeded ? Number.POSITIVE_INFINITY : 2 * ctx.config.timings.detectMs * patience(state);
   return membersHeard(state).some(
     ([, peer]) =>
       mayBeAtWork(state, peer) &&
@@ -173,4 +174,13 @@ function someoneElects(ctx: StepContext): boolean {
       !isLeap(ctx, peer.status.electing) &&
       !hasPassed(ctx, peer.electingSinceMs, patienceMs),
   );
+}
+
+/** A `Recruit` can arrive before the status that shows its election. That status is due within a heartbeat. */
+function awaitsStatusOfCoordinator(ctx: StepContext): boolean {
+  const { pending, peers } = ctx.volatile;
+  if (pending === null || pending.attempt.node === ctx.self) return false;
+  const { promise = TERM_NONE, electing = TERM_NONE } = lookUp(peers, pending.attempt.node)?.status ?? {};
+  if (promise >= pending.term || electing >= pending.term) return false;
+  return !hasPassed(ctx, pending.sinceMs, ctx.config.timings.heartbeatMs * patience(ctx.state()));
 }

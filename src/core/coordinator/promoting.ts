@@ -1,11 +1,11 @@
 /** Promoting: the coordinator tells its candidate to lead, and waits until that one is established or has failed. */
 
 import { establishWithinMs } from "../lease_bounds.js";
-import { TERM_NONE } from "../log/position.js";
+import { comparePositions, TERM_NONE } from "../log/position.js";
 import { lookUp } from "../look_up.js";
 import type { ElectionPhases } from "../messages/election_phases.js";
 import type { Unreachable } from "../messages/events.js";
-import type { PromoteRequest, PromoteResult } from "../messages/nodes.js";
+import type { PromoteRequest, PromoteResult, RecruitAnswer } from "../messages/nodes.js";
 import { sameAttempt } from "../messages/nodes.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { memberAmong } from "../ruleset/ruleset.js";
@@ -20,6 +20,8 @@ import { leasesToAwait } from "./leases_to_await.js";
 import { whyChosen } from "./why_chosen.js";
 
 export function propose(ctx: StepContext, election: Recruiting, proposal: Proposal): void {
+  const isPartial = ({ position, partialRecord }: RecruitAnswer) =>
+    partialRecord === true && comparePositions(position, proposal.position) === 0;
   const request: PromoteRequest = {
     term: election.term,
     attempt: election.attempt,
@@ -33,6 +35,8 @@ export function propose(ctx: StepContext, election: Recruiting, proposal: Propos
     chosen: whyChosen(ctx, election, proposal),
     leases: leasesToAwait(election, ctx.nowMs),
     ...(proposal.givenUp === undefined ? {} : { givenUp: proposal.givenUp }),
+    // The candidate may have got the partial record from the node that it caught up from.
+    ...(Object.values(election.answers).some(isPartial) ? { partialRecord: true } : {}),
   };
   const leaderIncarnation = lookUp(election.answers, proposal.candidate)?.incarnation ?? "";
   const promoting: Promoting = {

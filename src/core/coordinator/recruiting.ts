@@ -6,6 +6,7 @@ import type { Unreachable } from "../messages/events.js";
 import type { RecruitRequest, RecruitResult, Refusal } from "../messages/nodes.js";
 import { sameAttempt } from "../messages/nodes.js";
 import { canElectWithoutSelf } from "../orders/failover.js";
+import { isReplayed } from "../proposal/decide.js";
 import { isUp } from "../proposal/from_statuses.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";
@@ -17,6 +18,7 @@ import { isMember } from "../view/membership.js";
 import { isFresh, seenOf } from "../view/peers.js";
 import { servesUntilLast } from "./adopted_last.js";
 import { decideOnAnswers, electorate, giveUp, overtaken } from "./answers.js";
+import { acceptsUnreplayed, askingAgain, hasReplayed } from "./awaiting_replay.js";
 import { carryOut } from "./catching_up.js";
 
 export function begin(ctx: StepContext, reason: Suspicion, failedAttempts: number): void {
@@ -43,6 +45,7 @@ export function begin(ctx: StepContext, reason: Suspicion, failedAttempts: numbe
     answeredMs: {},
     refusals: {},
     failedCatchUps: [],
+    awaitsReplaySinceMs: null,
     failedAttempts,
   };
   ctx.set({ election, nextOp: ctx.volatile.nextOp + 1 });
@@ -61,9 +64,7 @@ export function goOnRecruiting(ctx: StepContext, was: Recruiting): void {
   if (hasPassed(ctx, election.askAgainMs)) {
     election = {
       ...election,
-      asked: election.asked.filter(
-        (id) => lookUp(election.answers, id) !== undefined || lookUp(election.refusals, id) !== undefined,
-      ),
+      asked: election.asked.filter((id) => hasReplayed(election, id) || lookUp(election.refusals, id) !== undefined),
       askAgainMs: ctx.nowMs + ctx.config.timings.askAgainMs,
       widened: election.widened || !decideOnAnswers(ctx, election).ok,
     };
@@ -93,7 +94,13 @@ function ask(ctx: StepContext, election: Recruiting): Recruiting {
     const quick = id === ctx.self ? !spared : isFresh(state, peer) && isUp(peer.status);
     if (!quick && !hasPassed(ctx, election.askLateMs)) continue;
     asked.push(id);
-    const request: RecruitRequest = { term, attempt, seen: seenOf(state, id), ...adopts };
+    const request: RecruitRequest = {
+      term,
+      attempt,
+      seen: seenOf(state, id),
+      acceptsUnreplayed: acceptsUnreplayed(ctx, election, id),
+      ...adopts,
+    };
     ctx.emit({ kind: "send_recruit", to: id, request });
   }
   return asked.length === election.asked.length ? election : { ...election, asked };
@@ -115,7 +122,8 @@ export function onRecruitResult(
   if (result.ok === "unreachable") return;
   if (result.ok) {
     const answers = { ...election.answers, [peer]: result.answer };
-    ctx.set({ election: { ...election, answers, answeredMs: { ...election.answeredMs, [peer]: ctx.nowMs } } });
+    const answered = { ...election, answers, answeredMs: { ...election.answeredMs, [peer]: ctx.nowMs } };
+    ctx.set({ election: isReplayed(result.answer) ? answered : askingAgain(answered, peer) });
   } else if (result.refusal.code !== "not_ready" && result.refusal.code !== "stopping") {
     ctx.note("info", "recruit_refused", `${peer} refused term ${request.term}: ${result.refusal.reason}`, {
       peer,
@@ -139,7 +147,8 @@ function isOutbidBy(ctx: StepContext, election: Recruiting, id: NodeId, { promis
 function conclude(ctx: StepContext, election: Recruiting): void {
   const decision = decideOnAnswers(ctx, election);
   if (!decision.ok) {
-    ctx.set({ blocked: decision.blocked });
+    // Without any answer the decision would be that no cluster exists.
+    if (Object.keys(election.answers).length > 0) ctx.set({ blocked: decision.blocked });
     const lost = Object.entries(election.refusals).some(([id, refusal]) => isOutbidBy(ctx, election, id, refusal));
     if (lost) giveUp(ctx, election, "outbid by another attempt", true);
     return;

@@ -23,6 +23,7 @@ export function whyChosen({ volatile }: StepContext, { answers }: Recruiting, pr
   const log = founding ? "all logs are empty" : `its log (${at}) is the newest`;
   if (rivals.length === 0) return founding ? log : `${log}, and no other node that may lead has all of it`;
   const same = founding ? log : `${log}, as that of ${rivals.join(" and ")} is`;
+  if (rivals.every((id) => lookUp(answers, id)?.replayLsn !== undefined)) return `${same}, and it has replayed most`;
   const own = priority(candidate);
   if (rivals.every((id) => priority(id) < own)) return `${same}, and its priority ${own} is the highest`;
   // Readiness goes first, then priority, then the name.

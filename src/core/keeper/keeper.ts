@@ -22,7 +22,7 @@ import { hasPassed } from "../state/clock.js";
 import type { FinalPosition } from "../state/postgres.js";
 import type { Following } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { whyNotRecord, whyNotRecruited, whyNotTimelines } from "../view/end_of_log.js";
+import { whyNotRecruited, whyNotTimelines } from "../view/end_of_log.js";
 import { seesLeader } from "../view/leaders.js";
 import { isFresh } from "../view/peers.js";
 import { hasLostItsData } from "../view/self.js";
@@ -60,11 +60,13 @@ export function keep(ctx: StepContext): void {
     return;
   }
   const elsewhere = postgres.receiver !== null && postgres.receiver.term !== following?.term;
-  const refused = refusedByItsLeader(ctx);
+  const replays = waitsForOwnReplay(ctx);
+  const refused = !replays && refusedByItsLeader(ctx);
   if (refused && following !== null && isServed(ctx, following)) ctx.setPostgres({ slotLostInTerm: following.term });
   const mustStandStill =
     volatile.pending !== null || following === null || elsewhere || refused || postgres.process !== "running";
-  if (postgres.finalPosition === null && (mustStandStill || postgres.receiver === null)) return standStill(ctx);
+  if (postgres.finalPosition === null && (mustStandStill || replays || postgres.receiver === null))
+    return standStill(ctx);
   const astray = whyNotRecruited(ctx);
   if (astray !== null) return startAfresh(ctx, astray);
   if (ctx.durable.givenUp === true && postgres.door === "open") {
@@ -86,8 +88,11 @@ function startAfresh(ctx: StepContext, why: string): void {
 }
 
 function standStill(ctx: StepContext): void {
+  const { hadData, adopting, promise } = ctx.durable;
   const afresh = ctx.postgres.afresh ? ({ afresh: true } as const) : {};
-  ctx.operate({ kind: "revoke", ...ifChosen(ctx), ...afresh }, ctx.durable.promise.term);
+  // Whether data counts at all before its first ruleset shows only once it is replayed.
+  const early = hadData && adopting == null && !ctx.postgres.afresh ? ({ acceptsUnreplayed: true } as const) : {};
+  ctx.operate({ kind: "revoke", ...ifChosen(ctx), ...afresh, ...early }, promise.term);
   ctx.setPostgres({ receiver: null, streaming: false });
 }
 
@@ -136,13 +141,28 @@ function ifChosen(
  * slot, and only a clone helps, although its position is contained in the leader's history.
  */
 function refusedByItsLeader(ctx: StepContext): boolean {
+  return isDisconnectedFor(ctx, ctx.config.timings.unservedMs);
+}
+
+/**
+ * Whether this follower has lost its connection while it is behind in replay. PostgreSQL connects again only after that replay,
+ * so the interim receiver does.
+ */
+function waitsForOwnReplay(ctx: StepContext): boolean {
+  const { receiver, flushLsn, replayLsn } = ctx.postgres;
+  if (receiver?.wasServed !== true || flushLsn === null || replayLsn === null || replayLsn >= flushLsn) return false;
+  return isDisconnectedFor(ctx, ctx.config.timings.heartbeatMs);
+}
+
+/** Whether this follower has not streamed for so long from a leader that is reachable. */
+function isDisconnectedFor(ctx: StepContext, ms: number): boolean {
   const { following } = ctx.volatile;
   const { receiver, streaming } = ctx.postgres;
   if (following === null || receiver === null || receiver.term !== following.term || streaming) return false;
   const leader = lookUp(ctx.volatile.peers, following.leader);
   const there =
     isFresh(ctx.state(), leader) && leader.status.role === "leader" && leader.status.term === following.term;
-  return there && hasPassed(ctx, receiver.dialledMs, ctx.config.timings.unservedMs);
+  return there && hasPassed(ctx, receiver.dialledMs, ms);
 }
 
 /**
@@ -163,6 +183,8 @@ function join(ctx: StepContext, following: Following): void {
     isEmptyPosition(finalPosition.position) ||
     !contains(following.ready.history, finalPosition.position)
   ) {
+    // A rewind finds the point of divergence by what was replayed.
+    if (!unserved && finalPosition.replayLsn !== null) return;
     if (ctx.durable.adopting != null && !contains(following.ready.history, finalPosition.position))
       return keepAdopted(ctx, following.leader);
     // A log that counts as empty may be of another system: it cannot be rewound.
@@ -179,10 +201,20 @@ function join(ctx: StepContext, following: Following): void {
  * streaming. Until then it gets only WAL that the leader was promoted with.
  */
 function connectAhead(ctx: StepContext, following: Following): void {
-  const held = ctx.postgres.finalPosition?.position;
+  const { finalPosition } = ctx.postgres;
   const { beginsAt } = following;
-  if (held === undefined || beginsAt === null || isEmptyPosition(held)) return;
+  if (finalPosition === null || beginsAt === null || needsInterimReceiver(finalPosition, following)) return;
+  const held = finalPosition.position;
+  if (isEmptyPosition(held)) return;
   if (held.timeline === beginsAt.timeline && held.lsn <= beginsAt.lsn) dial(ctx, following, beginsAt.lsn);
+}
+
+/**
+ * Whether a walreceiver could not stream now (docs/protocol.md#replay-lag): PostgreSQL starts none before the end of replay, and
+ * asks for the rest of a partial record. A leader that still writes this timeline has that rest.
+ */
+function needsInterimReceiver({ replayLsn, partialRecord, position }: FinalPosition, { term }: Following): boolean {
+  return replayLsn !== null || (partialRecord && position.timeline !== term);
 }
 
 /** @param begins where the leader's timeline begins. */
@@ -191,7 +223,9 @@ function dial(ctx: StepContext, following: Following, begins: Lsn | null): void 
   const { leader, term } = following;
   const held = ctx.postgres.finalPosition;
   const endsThere = held?.partialRecord === false && held.position.timeline < term && held.position.lsn === begins;
-  ctx.operate({ kind: "follow", leader, term, begins: endsThere ? begins : null }, term);
+  if (held !== null && needsInterimReceiver(held, following))
+    ctx.operate({ kind: "follow", leader, term, begins: null, interimFrom: held.position }, term);
+  else ctx.operate({ kind: "follow", leader, term, begins: endsThere ? begins : null }, term);
   ctx.setPostgres({
     finalPosition: null,
     receiver: { leader: following.leader, term: following.term, dialledMs: ctx.nowMs, streamsSinceMs: null },
@@ -209,8 +243,7 @@ function asksInVain(ctx: StepContext, following: Following): boolean {
   const { ready, term } = following;
   // Before its promotion the leader has no timeline that this node may have taken over.
   const timelines = ready === null ? [] : [term, ...ready.history.ancestors.map(({ timeline }) => timeline)];
-  // A leader that still writes this timeline has the whole record.
-  const why = (held.position.timeline === term ? null : whyNotRecord(ctx)) ?? whyNotTimelines(ctx, timelines);
+  const why = whyNotTimelines(ctx, timelines);
   if (why === null) return false;
   if (!held.afresh) startAfresh(ctx, why);
   else if (ready !== null) {
@@ -287,8 +320,7 @@ function beginClone(ctx: StepContext, { leader, term }: Following): void {
 }
 
 function notServedText(held: FinalPosition | null): string {
-  const asksForMore = held !== null && (held.partialRecord || held.emptyTimelines.length > 0);
-  return asksForMore
+  return held !== null && held.emptyTimelines.length > 0
     ? "its Postgres asks for WAL that its leader does not have, also after a new start"
     : "its leader does not serve it, so the WAL that it needs is gone there";
 }

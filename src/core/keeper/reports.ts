@@ -40,6 +40,10 @@ export function onReport(ctx: StepContext, report: KeeperReport): void {
     case "rewind_progress":
       if (ctx.postgres.op?.id === report.op && ctx.volatile.rejoin?.method === "rewind") onProgress(ctx, report);
       return;
+    case "replay_ended":
+      // The next standstill reads the rulesets as of the position.
+      if (ctx.postgres.finalPosition?.replayLsn != null) ctx.setPostgres({ finalPosition: null });
+      return;
     case "settings_seen":
       ctx.setPostgres({ settings: report.settings });
       return;
@@ -94,6 +98,7 @@ export function noteStream(ctx: StepContext, streaming: boolean): void {
       ...receiver,
       streamsSinceMs: streaming ? ctx.nowMs : null,
       dialledMs: served ? ctx.nowMs : dialledMs,
+      ...(served ? { wasServed: true } : {}),
     },
   });
 }
@@ -136,8 +141,10 @@ function onRevoked(ctx: StepContext, report: Extract<KeeperReport, { position: u
     primaryGone: true,
     finalPosition: {
       position,
+      replayLsn: report.replayLsn ?? null,
       rulesets: dropped ? null : rulesets,
       partialRecord: report.partialRecord === true,
+      receivedMore: report.receivedMore === true,
       emptyTimelines: report.emptyTimelines ?? [],
       afresh: ctx.postgres.afresh,
     },

@@ -97,12 +97,21 @@ export interface RecruitRequest {
   readonly seen: Seen | null;
   /** An operator adopts the data of this system: the receiver takes its Postgres over if it holds that. */
   readonly adopts?: string;
+  /**
+   * Whether the receiver may answer before it has replayed its WAL (docs/protocol.md#replay-lag). Absent: the coordinator runs
+   * an earlier version, which also ignores `partialRecord`.
+   */
+  readonly acceptsUnreplayed?: boolean;
 }
 
 /** The answer of a node that has promised the term, with its final position (docs/protocol.md#recruit). */
 export interface RecruitAnswer {
   readonly position: Position;
-  /** As of that position. */
+  /** Set if replay has come only this far. */
+  readonly replayLsn?: Lsn;
+  /** A part of a record follows the position, and its Postgres would send that on. */
+  readonly partialRecord?: boolean;
+  /** As of that position; with `replayLsn` they may be older. */
   readonly rulesets: readonly RulesetRecord[];
   readonly voter: boolean;
   readonly incarnation: Incarnation;
@@ -162,6 +171,8 @@ export interface PromoteRequest {
   readonly leases: readonly LeaseLeft[];
   /** All nodes that were ever given up, if some are by this election: the first record of the leader names them. */
   readonly givenUp?: readonly NodeIdentity[];
+  /** The candidate may have a part of a record after the position. */
+  readonly partialRecord?: boolean;
 }
 
 /** The receiver, a candidate, takes the log of another recruited node up to exactly this position, and stops again. */

@@ -31,12 +31,21 @@ export type PostgresAction =
       readonly followers: readonly NodeIdentity[];
       /** Start it again from its last whole record, if it has a `partialRecord` or `emptyTimelines` behind that. */
       readonly afresh?: true;
+      /** If replay is far behind, report the position at once, with a `replayLsn`. Then `replay_ended` follows. */
+      readonly acceptsUnreplayed?: true;
     }
   /**
    * Stream from this leader under this term. Only after `revoke`, and only if contained in the leader's history. `begins`:
    * where the leader's timeline begins, if this node's log ends exactly there; else null.
    */
-  | { readonly kind: "follow"; readonly leader: NodeId; readonly term: Term; readonly begins: Lsn | null }
+  | {
+      readonly kind: "follow";
+      readonly leader: NodeId;
+      readonly term: Term;
+      readonly begins: Lsn | null;
+      /** The interim receiver streams from this position, until a walreceiver can (docs/protocol.md#replay-lag). */
+      readonly interimFrom?: Position;
+    }
   /**
    * From a standstill: stream from this node, which stands still too, up to exactly this position. Then stand still and
    * report. Fails as soon as the source says that it has removed the WAL.
@@ -164,6 +173,10 @@ export type KeeperReport =
        * leader for that (docs/protocol.md#the-end-of-a-log).
        */
       readonly partialRecord?: true;
+      /** The walreceiver got WAL beyond the position, however little. PostgreSQL would send it on to its own standbys. */
+      readonly receivedMore?: true;
+      /** Replay has come only this far, and `rulesets` are as of this LSN. */
+      readonly replayLsn?: Lsn;
       /** Postgres may have taken over one of these timelines, and holds no record of it. Then it follows no leader without it. */
       readonly emptyTimelines?: readonly Term[];
       /** How this node could rejoin if it has diverged; absent if that was not looked at. */
@@ -196,6 +209,8 @@ export type KeeperReport =
       readonly sourceIsCorrupt?: boolean;
       readonly walDamage?: WalDamage;
     }
+  /** Not asked for: the replay that a `revoked` did not wait for has ended. */
+  | { readonly kind: "replay_ended" }
   /** Not asked for: the settings that wait for a restart, whenever they change. */
   | { readonly kind: "settings_seen"; readonly settings: SettingsSeen }
   /** Not asked for: all troubles of this node, whenever they change. */

@@ -76,7 +76,7 @@ function decideAt(
   wish: Choice,
 ): Decision {
   const newest = recruited.filter((a) => comparePositions(a.position, position) === 0);
-  const rules = inForce(newest[0]?.rulesets ?? []);
+  const rules = rulesOf(newest);
   if (rules === undefined)
     return blocked("no_ruleset", "the newest log holds no ruleset", [], "this is a defect: please report it");
   const asIs = choose(rules, null, position, recruited, wish);
@@ -98,7 +98,7 @@ export function choose(
   const failures = (id: NodeId) => failed.filter(({ candidate }) => candidate === id).length;
   // Another candidate is tried before another source: the candidate may be why a catch-up failed.
   const inOrder = [...recruited].sort(
-    (a, b) => failures(a.id) - failures(b.id) || comparePositions(b.position, a.position) || prefer(a.id, b.id),
+    (a, b) => failures(a.id) - failures(b.id) || mostReplayedFirst(a, b) || prefer(a.id, b.id),
   );
   const sources = inOrder.filter((answer) => comparePositions(answer.position, position) === 0);
   for (const answer of inOrder) {
@@ -125,6 +125,21 @@ export function choose(
     };
   }
   return null;
+}
+
+/** The rules of the log that all these answers have. If none has replayed it, they are provisional (docs/protocol.md#replay-lag). */
+export function rulesOf(equal: readonly Answer[]): InForce | undefined {
+  return inForce((equal.find(isReplayed) ?? equal[0])?.rulesets ?? []);
+}
+
+export function isReplayed({ replayLsn }: Pick<Answer, "replayLsn">): boolean {
+  return replayLsn === undefined;
+}
+
+/** The candidate must replay up to the newest position, whether it has that WAL already or not. */
+function mostReplayedFirst(a: Answer, b: Answer): number {
+  const replayed = ({ position, replayLsn }: Answer) => ({ ...position, lsn: replayLsn ?? position.lsn });
+  return comparePositions(replayed(b), replayed(a)) || Number(isReplayed(b)) - Number(isReplayed(a));
 }
 
 /** A witness keeps the end of the log alone. */

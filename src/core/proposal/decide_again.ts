@@ -71,6 +71,7 @@ function sameAnswer(a: Answer, b: Answer | undefined): boolean {
     a.incarnation === b.incarnation &&
     a.position.timeline === b.position.timeline &&
     a.position.lsn === b.position.lsn &&
+    a.replayLsn === b.replayLsn &&
     a.rulesets === b.rulesets &&
     a.voter === b.voter &&
     a.systemIdentifier === b.systemIdentifier &&

@@ -12,12 +12,11 @@ import type { Blocked } from "../messages/nodes.js";
 import { type FaultOfRules, faultOfRules } from "../quorum/fault_of_rules.js";
 import { satisfied } from "../quorum/policy.js";
 import type { InForce } from "../ruleset/in_force.js";
-import { inForce } from "../ruleset/in_force.js";
 import type { Policy } from "../ruleset/policy.js";
 import type { Member, NodeId, NodeIdentity, Ruleset } from "../ruleset/ruleset.js";
 import type { Answer, Decision, GivingUp } from "../state/election.js";
 import type { Choice } from "./decide.js";
-import { choose } from "./decide.js";
+import { choose, rulesOf } from "./decide.js";
 
 /** Why no ordinary proposal exists, if it is for the lack of members. */
 const FOR_LACK_OF_MEMBERS: ReadonlySet<string> = new Set(["not_enough", "wiped_node", "needs_catch_up"]);
@@ -48,7 +47,7 @@ export function decideGivingUp(
 /** Null if none of the remaining members can be promoted. */
 function proposalAmong(logs: readonly Answer[], { members, policy }: GivingUp, choice: Choice): Decision | null {
   const position = newestOf(logs);
-  const rules = inForce(logs.find((a) => comparePositions(a.position, position) === 0)?.rulesets ?? []);
+  const rules = rulesOf(logs.filter((a) => comparePositions(a.position, position) === 0));
   if (rules === undefined) return null;
   const missing = remainingOf(rules, members).filter((member) => !isAmong(logs, member));
   if (missing.length > 0) return blocked(mustTakePart([...new Set(missing.map(({ id }) => id))].sort()));

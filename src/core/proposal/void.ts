@@ -16,6 +16,8 @@ export function ifVoid(rules: InForce, recruited: readonly Answer[]): InForce | 
   if (undecided.length === 0) return null;
   const unmarked = undecided.every(({ number, writtenBy }) => {
     const writer = recruited.find((a) => a.id === writtenBy && isNamed(rules.rulesInForce, a));
+    // The mark may be in WAL that the writer has not replayed yet.
+    if (writer?.replayLsn !== undefined) return false;
     const own = inForce(writer?.rulesets ?? []);
     return own?.pending.some((p) => compareNumbers(p.number, number) === 0) === true;
   });

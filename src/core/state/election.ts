@@ -32,6 +32,8 @@ export interface Recruiting {
   readonly refusals: Readonly<Record<NodeId, Refusal>>;
   /** The catch-ups of this attempt that failed. */
   readonly failedCatchUps: readonly FailedCatchUp[];
+  /** Since when the election waits for the replay of its candidate; null: it does not. */
+  readonly awaitsReplaySinceMs: number | null;
   readonly failedAttempts: number;
 }
 
@@ -75,6 +77,8 @@ export interface Answer {
   readonly systemIdentifier: string | null;
   /** Of a witness: where its log begins. */
   readonly walFrom?: Lsn;
+  /** Set if the node has replayed only this far. Its rulesets may then be older than its position. */
+  readonly replayLsn?: Lsn;
   readonly initial: string;
   /** No rules that the coordinator knows name this node: its answer shows data, and counts for nothing. */
   readonly stranger: boolean;

@@ -14,6 +14,8 @@ export interface Receiver {
   readonly dialledMs: number;
   /** Null while nothing streams. */
   readonly streamsSinceMs: number | null;
+  /** It has streamed for a while, and has lost that connection. */
+  readonly wasServed?: true;
 }
 
 /** What this sidecar knows of its Postgres. */
@@ -38,7 +40,7 @@ export interface LocalPostgres {
   readonly primaryGone: boolean;
   /** The next standstill begins with a start from the last whole record alone. */
   readonly afresh: boolean;
-  /** Set while Postgres stands still: it is in recovery, receives nothing, and has replayed all its WAL. */
+  /** Set while Postgres stands still: it is in recovery, and receives nothing. */
   readonly finalPosition: FinalPosition | null;
   /** The leader that Postgres was told to stream from, and when it last began to dial it. */
   readonly receiver: Receiver | null;
@@ -87,10 +89,13 @@ export interface LocalPostgres {
 
 export interface FinalPosition {
   readonly position: Position;
-  /** As of that position; null if a user has dropped them from data that counted once. */
+  /** Set while replay has not reached the position: where it was when the position was read. */
+  readonly replayLsn: Lsn | null;
+  /** As far as replayed; null if a user has dropped them from data that counted once. */
   readonly rulesets: readonly RulesetRecord[] | null;
   /** As reported: what Postgres has beyond the position. */
   readonly partialRecord: boolean;
+  readonly receivedMore: boolean;
   readonly emptyTimelines: readonly Term[];
   /** Postgres was to start again because of that. */
   readonly afresh: boolean;

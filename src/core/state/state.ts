@@ -114,7 +114,11 @@ export interface Volatile {
 export interface PendingRecruit {
   readonly term: Term;
   readonly attempt: Attempt;
+  /** When its first call arrived. */
+  readonly sinceMs: number;
   readonly calls: readonly string[];
+  /** Of the last call: see `RecruitRequest`. */
+  readonly acceptsUnreplayed: boolean | undefined;
 }
 
 export interface Following {

@@ -20,15 +20,14 @@ export function whyNotTimelines({ postgres }: StepContext, timelines: readonly T
   return lacking.length === 0 ? null : `it may have taken over timeline ${lacking.join(" or ")} without a record`;
 }
 
-/** Why it has to, before it streams from a log that does not go on with the last record that this one has in part. */
-export function whyNotRecord({ postgres }: StepContext): string | null {
-  return heldBeyond(postgres)?.partialRecord === true ? "behind it is only a part of a record" : null;
-}
-
-/** Why it has to, before this node answers an election, or catches up for one. Other nodes stream from one that leads. */
+/** Why it has to, before this node answers an election, or catches up for one. */
 export function whyNotRecruited(ctx: StepContext): string | null {
   const { pending, catchUp, postgres } = ctx.volatile;
   if (pending === null || postgres.finalPosition?.afresh !== false) return null;
-  const source = catchUp === null ? null : whyNotTimelines(ctx, [catchUp.request.position.timeline]);
-  return whyNotRecord(ctx) ?? source;
+  const { timeline } = catchUp?.request.position ?? postgres.finalPosition.position;
+  // An older coordinator would let followers stream from this node before its promotion, and a later timeline lacks the rest
+  // of the record.
+  const isInTheWay = pending.acceptsUnreplayed === undefined || timeline !== postgres.finalPosition.position.timeline;
+  if (isInTheWay && heldBeyond(postgres)?.partialRecord === true) return "a partial record follows its last whole one";
+  return catchUp === null ? null : whyNotTimelines(ctx, [timeline]);
 }

@@ -45,9 +45,10 @@ export function mayBeAtWork(state: State, peer: Peer | undefined): peer is Peer 
   return peer?.status != null && !isSilentFor(state, peer, silenceBorneMs(state, peer));
 }
 
-/** Whether a coordinator waits for this node: for its final position, or for the end of its catch-up. */
-export function isAwaited({ volatile: { pending, catchUp } }: Pick<State, "volatile">): boolean {
-  return (pending?.calls.length ?? 0) > 0 || catchUp !== null;
+/** Whether a coordinator waits for this node: for its final position, its replay, or the end of its catch-up. */
+export function isAwaited({ volatile: { pending, catchUp, postgres } }: Pick<State, "volatile">): boolean {
+  const isReplaying = pending !== null && postgres.finalPosition?.replayLsn != null;
+  return (pending?.calls.length ?? 0) > 0 || isReplaying || catchUp !== null;
 }
 
 /** Terms that this node has promised since the last one with an established leader. The one under way is among them. */

@@ -10,14 +10,22 @@ import { hasLostItsData } from "./self.js";
 
 const NO_LOG: FinalPosition = Object.freeze({
   position: POSITION_EMPTY,
+  replayLsn: null,
   rulesets: [],
   partialRecord: false,
+  receivedMore: false,
   emptyTimelines: [],
   afresh: false,
 });
 
-/** The position that this node may answer a recruitment with; null while it is not final. */
+/** The position at which this node may be promoted; null until it is final and replayed. */
 export function finalPositionOf(ctx: StepContext): FinalPosition | null {
+  const held = flushedPositionOf(ctx);
+  return held?.replayLsn === null ? held : null;
+}
+
+/** The position that this node may vote with, replayed or not; null while it is not final. */
+export function flushedPositionOf(ctx: StepContext): FinalPosition | null {
   const { postgres } = ctx.volatile;
   // An unfinished rewind and damaged WAL leave no log to count, so no coordinator has to wait for this node.
   if (postgres.data === "rewind_incomplete" || postgres.data === "wal_damaged") return NO_LOG;

@@ -5,15 +5,18 @@
  * Postgres asks for the page that holds the rest. If the part fills its segment, that page is in the next one, and no other
  * timeline goes on there: docs/postgres.md#trap-26
  */
-import { open, readdir, rm } from "node:fs/promises";
+import { constants } from "node:fs";
+import { open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Position, Term } from "../../core/log/position.js";
 import { syncDirectory } from "../os/durable_files.js";
 import { hasCode } from "../os/error_code.js";
+import { exists } from "../os/exists.js";
+import type { OsUser } from "../os/os_user.js";
 import { readControlData } from "./control_data.js";
 import { segmentName, segmentOf } from "./segment_name.js";
-import { PAGE_BYTES, pageHeader, RECORD_HEADER_BYTES } from "./wal_records.js";
+import { emptyPage, PAGE_BYTES, pageHeader, RECORD_HEADER_BYTES, recordBytesIn } from "./wal_records.js";
 
 export interface LogEnd {
   readonly dataDir: string;
@@ -36,6 +39,8 @@ interface Wal {
 /** Pages are read in blocks of this size, of which every segment has a whole number. */
 const BLOCK_BYTES = 256 * 1024;
 const PREVIOUS_RECORD_OFFSET = 8;
+/** PostgreSQL removes files with this prefix when it starts. */
+const TEMPORARY = "xlogtemp.quorate_page";
 
 /** Whether the part of a record fills its segment. */
 export async function hasPartialRecord(end: LogEnd): Promise<boolean> {
@@ -60,6 +65,34 @@ export async function cutPartialRecord(end: LogEnd): Promise<void> {
     await zeroPageFrom(pathOf(wal, timeline, first), Number(lsn % wal.segmentBytes));
   }
   await syncDirectory(wal.directory);
+}
+
+/**
+ * Makes a running standby stop waiting for the rest of a partial record, on a timeline that ends at this position. The page
+ * that it waits for gets a valid header without the flag for a continued record. PostgreSQL then returns to the start of the
+ * record, where it finds the next timeline. The page lies beyond the end of the log, so it holds no WAL and is never archived.
+ */
+export async function abortPartialRecord(end: LogEnd, user: OsUser): Promise<void> {
+  const wal = await walOf(end);
+  const { timeline, lsn } = end.position;
+  const missing = await missingPage(wal, timeline, lsn);
+  const first = await readBlock(wal, timeline, lsn - (lsn % wal.segmentBytes));
+  if (missing === null || first === null) return;
+  const offset = Number(missing % wal.segmentBytes);
+  const page = emptyPage(first, { timeline, address: missing, beginsSegment: offset === 0 });
+  const path = pathOf(wal, timeline, missing / wal.segmentBytes);
+  // PostgreSQL ends with a PANIC if it finds a file that it cannot read.
+  const target = (await exists(path)) ? path : join(wal.directory, TEMPORARY);
+  const handle = await open(target, constants.O_WRONLY | constants.O_CREAT, 0o600);
+  try {
+    if (user.drop) await handle.chown(user.uid, user.gid);
+    await handle.truncate(Number(wal.segmentBytes));
+    await handle.write(page, 0, PAGE_BYTES, offset);
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
+  if (target !== path) await rename(target, path);
 }
 
 /** Looks at the pages after the missing one, and at the beginning of each later segment. */
@@ -119,6 +152,13 @@ async function missingPage(wal: Wal, timeline: Term, lsn: Lsn): Promise<Lsn | nu
     else left -= PAGE_BYTES - header.headerBytes;
     if (left <= 0) return null;
     address += BigInt(PAGE_BYTES);
+    // A record may have a gigabyte. A segment is complete if the next one continues the record.
+    while (address % wal.segmentBytes === 0n) {
+      const next = address + wal.segmentBytes;
+      const after = headerAt(wal, next, await pageOf(next));
+      if (after?.continues !== true || after.remainingBytes !== left - recordBytesIn(wal.segmentBytes)) break;
+      [address, left] = [next, after.remainingBytes];
+    }
   }
 }
 

@@ -95,6 +95,26 @@ export function pageHeader(bytes: Buffer, offset: number, expected: PageExpected
   };
 }
 
+/** A valid page that continues no record and starts none. @param segmentStart the start of any segment of the same log. */
+export function emptyPage(
+  segmentStart: Buffer,
+  at: Omit<PageExpected, "magic"> & { readonly timeline: bigint },
+): Buffer {
+  const page = Buffer.alloc(PAGE_BYTES);
+  segmentStart.copy(page, 0, 0, at.beginsSegment ? PAGE_HEADER_LONG_BYTES : PAGE_HEADER_BYTES);
+  page.writeUInt16LE(at.beginsSegment ? PAGE_INFO_LONG : 0, 2);
+  page.writeUInt32LE(Number(at.timeline), 4);
+  page.writeBigUInt64LE(at.address, 8);
+  page.writeUInt32LE(0, 16);
+  return page;
+}
+
+/** The bytes of a segment without its page headers. */
+export function recordBytesIn(segmentBytes: bigint): number {
+  const pages = Number(segmentBytes) / PAGE_BYTES;
+  return pages * (PAGE_BYTES - PAGE_HEADER_BYTES) - (PAGE_HEADER_LONG_BYTES - PAGE_HEADER_BYTES);
+}
+
 function readPage({ bytes, start, segmentBytes }: WalSlice, offset: number): Page | null {
   if (bytes.length < 2) return null;
   const beginsSegment = offset % segmentBytes === 0;
@@ -106,11 +126,15 @@ function firstRecord(slice: WalSlice): number | null {
   for (let pageAt = 0; pageAt < slice.bytes.length; pageAt += PAGE_BYTES) {
     const page = readPage(slice, pageAt);
     if (page === null) return null;
-    if (!page.continues) return pageAt + page.headerBytes;
-    const end = pageAt + page.headerBytes + align(page.remainingBytes);
-    if (end <= pageAt + PAGE_BYTES) return end;
+    const offset = firstRecordOffset(page);
+    if (offset <= PAGE_BYTES) return pageAt + offset;
   }
   return null;
+}
+
+/** Counted from the start of the page. It lies beyond the page if a record of an earlier page fills this one. */
+export function firstRecordOffset({ headerBytes, continues, remainingBytes }: Page): number {
+  return headerBytes + (continues ? align(remainingBytes) : 0);
 }
 
 /** The record at the offset, or after the page header there; null: it is incomplete, or its CRC is wrong. */

@@ -11,6 +11,7 @@ export const PAGE_HEADER_LONG_BYTES = 40;
 const PAGE_CONTINUES = 0x0001;
 /** A primary crashed within a record, and goes on behind it. */
 const PAGE_OVERWRITES = 0x0008;
+const PREVIOUS_AT = 8;
 const CRC_AT = 20;
 const RMGR_XLOG = 0;
 const RMGR_XACT = 1;
@@ -37,6 +38,11 @@ export interface WalkOptions {
   readonly segmentBytes: number;
   /** Computes the checksums too: of bytes that were on a disk while the machine may have crashed. */
   readonly checked: boolean;
+  /**
+   * For recycled files, where old records with valid checksums follow the end of the log. A record counts only if it names the
+   * previous one by its LSN, so the first one of the walk does not count by itself.
+   */
+  readonly chained?: boolean;
   readonly told: (record: Told) => void;
 }
 
@@ -65,6 +71,9 @@ export class WalWalk {
   /** The end of a record that began before the walk: nothing says whether these bytes are right. */
   unseenBytes = 0;
   private endsAt: number | null = null;
+  private startsAt = 0;
+  private previous: Lsn | null = null;
+  private isChained = false;
 
   constructor(private readonly options: WalkOptions) {
     const { from, segmentBytes } = options;
@@ -75,7 +84,8 @@ export class WalWalk {
 
   /** Behind the last whole record; null: none has come yet. */
   get end(): Lsn | null {
-    return this.endsAt === null ? null : this.base + BigInt(this.endsAt);
+    if (this.endsAt === null || (this.options.chained === true && !this.isChained)) return null;
+    return this.base + BigInt(this.endsAt);
   }
 
   /** Takes the bytes that follow those before. @returns false once they are no WAL any more. */
@@ -169,6 +179,7 @@ export class WalWalk {
       return;
     }
     this.length = length;
+    this.startsAt = this.at - 4;
     this.left = length - 4;
     this.step = "record";
     this.crc = 0;
@@ -207,6 +218,10 @@ export class WalWalk {
       this.step = "broken";
       return;
     }
+    if (this.options.chained === true && !this.followsPrevious()) {
+      this.step = "broken";
+      return;
+    }
     const [info, rmgr] = [head.readUInt8(16), head.readUInt8(17)];
     const isSwitch = rmgr === RMGR_XLOG && (info & INFO_MASK) === INFO_SWITCH;
     const { segmentBytes } = this.options;
@@ -216,6 +231,14 @@ export class WalWalk {
     this.step = this.left === 0 ? "length" : isSwitch ? "switch" : "skip";
     if (this.isKept || rmgr === RMGR_XACT || rmgr === RMGR_XLOG)
       this.tell(head.readUInt32LE(4), info, rmgr, this.base + BigInt(end));
+  }
+
+  private followsPrevious(): boolean {
+    const { previous } = this;
+    if (previous !== null && this.head.readBigUInt64LE(PREVIOUS_AT) !== previous) return false;
+    this.isChained = previous !== null;
+    this.previous = this.base + BigInt(this.startsAt);
+    return true;
   }
 
   private tell(xid: number, info: number, rmgr: number, end: Lsn): void {

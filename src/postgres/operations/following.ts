@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { REWIND_FROM_BYTES } from "../../core/limits.js";
 import type { Lsn } from "../../core/log/lsn.js";
-import type { Position, Term } from "../../core/log/position.js";
+import type { Term } from "../../core/log/position.js";
 import type { FoundPostgres } from "../../core/messages/postgres.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
@@ -11,8 +11,10 @@ import { cutPartialRecord } from "../data_directory/partial_record.js";
 import type { ActionOf, LocalPostgresOptions, RevokedFacts } from "../local_options.js";
 import { catchUp } from "../replication/catch_up.js";
 import { controlOf } from "../replication/connections.js";
+import { observeStandby } from "../replication/observe.js";
+import { despiteReplay } from "../replication/revoke.js";
 import { ensureSlots } from "../replication/slots.js";
-import { lookBeyond, standStill } from "../replication/stand_still.js";
+import { lookBeyond, type StoodStill, standStill } from "../replication/stand_still.js";
 import { listRulesets } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
 import type { Place } from "../session/place.js";
@@ -20,18 +22,18 @@ import type { Sources } from "../session/sources.js";
 import type { Door } from "./door.js";
 import type { Lifetime } from "./lifetime.js";
 import type { Names } from "./names.js";
+import type { ReplayBacklog } from "./replay_backlog.js";
 import { upstream } from "./upstream.js";
 
 /** Replay may take long, and a failover waits for it: this deadline catches a hang, and does not bound the work. */
 export const REVOKE_DEADLINE_MS = 600_000;
 
-type Upstream = Omit<ActionOf<"follow">, "kind">;
+type Upstream = Omit<ActionOf<"follow">, "kind" | "interimFrom">;
 type Revocation = Omit<ActionOf<"revoke">, "kind">;
 const STAND_STILL: Revocation = { syncStandbyNames: null, followers: [] };
 
-interface Still {
+interface Still extends Omit<StoodStill, "names"> {
   readonly instance: Instance;
-  readonly position: Position;
 }
 
 /** Lets Postgres stream from a leader, or brings it to a standstill. */
@@ -50,6 +52,7 @@ export class Following {
     private readonly door: Door,
     private readonly names: Names,
     private readonly sources: Sources,
+    private readonly backlog: ReplayBacklog,
   ) {
     this.rejoinCheck = new RejoinCheck(options.start, options.rewindFromBytes ?? REWIND_FROM_BYTES);
     lifetime.on("over", () => {
@@ -62,7 +65,21 @@ export class Following {
     this.followed = as.kind === "standby" ? { ...as, begins: null } : null;
   }
 
-  async follow({ leader, term, begins }: Upstream, place = this.sources.place(leader)): Promise<void> {
+  async follow({ leader, term, begins, interimFrom: from }: Omit<ActionOf<"follow">, "kind">): Promise<void> {
+    await this.backlog.stop();
+    const startWalreceiver = () => this.startWalreceiver({ leader, term, begins });
+    if (from === undefined) return startWalreceiver();
+    await this.backlog.receive({ instance: this.lifetime.present(), leader, term, from }, startWalreceiver);
+    this.followed = { leader, term, begins: null };
+    this.told = null;
+  }
+
+  private async startWalreceiver(
+    { leader, term, begins }: Upstream,
+    place = this.sources.place(leader),
+  ): Promise<void> {
+    // The interim receiver looks up the address and the password for each connection.
+    if (this.backlog.receives) return;
     const { lifetime, sources } = this;
     const credentials = sources.credentials();
     const control = controlOf(lifetime.present());
@@ -86,7 +103,7 @@ export class Following {
   /** Postgres needs the new password for its next connection to the leader. Never rejects: the leader repeats it. */
   async logInAgain(): Promise<void> {
     if (this.followed === null) return;
-    await this.follow(this.followed).catch((error: unknown) =>
+    await this.startWalreceiver(this.followed).catch((error: unknown) =>
       this.options.warn("Postgres has not got the new password of its leader", error),
     );
   }
@@ -97,7 +114,7 @@ export class Following {
     if (followed?.leader !== node) return;
     try {
       const place = known ?? this.sources.place(node);
-      if (!isDeepStrictEqual(place, this.told)) await this.follow(followed, place);
+      if (!isDeepStrictEqual(place, this.told)) await this.startWalreceiver(followed, place);
     } catch (error) {
       this.options.warn(`Postgres was not told where ${node} is now`, error);
     }
@@ -120,32 +137,44 @@ export class Following {
   }
 
   /** Starts Postgres again once at the most: what a new start does not mend, another one does not either. */
-  async revoke({ syncStandbyNames, followers, afresh }: Revocation = STAND_STILL): Promise<RevokedFacts> {
-    const { lifetime } = this;
+  async revoke(revocation: Revocation = STAND_STILL): Promise<RevokedFacts> {
+    const { lifetime, backlog } = this;
     const { dataDir } = this.options.start;
-    const still = await this.standStill(syncStandbyNames, followers);
+    const afresh = revocation.afresh === true;
+    const still = await this.standStill(revocation);
     const { facts, goesOn, isUnread } = await this.factsOf(still);
-    if (!(isUnread || (afresh === true && goesOn)) || !(await lifetime.couldStart())) return facts;
+    if (still.replayLsn !== undefined) {
+      backlog.awaitReplay(still.instance, still.position.lsn);
+      return facts;
+    }
+    backlog.distrustsFiles = false;
+    if (!(isUnread || (afresh && goesOn)) || !(await lifetime.couldStart())) return facts;
     await lifetime.fence();
-    if (afresh === true) await cutPartialRecord({ dataDir, position: still.position });
-    return (await this.factsOf(await this.standStill(syncStandbyNames, followers))).facts;
+    if (afresh) await cutPartialRecord({ dataDir, position: still.position });
+    const { syncStandbyNames, followers } = revocation;
+    return (await this.factsOf(await this.standStill({ syncStandbyNames, followers }))).facts;
   }
 
-  private async factsOf({ instance, position }: Still) {
-    const [{ beyond, isUnread }, rulesets, rejoinOptions] = await Promise.all([
+  private async factsOf({ instance, ...end }: Still) {
+    const { position } = end;
+    const [{ beyond, isUnread }, rulesets, rejoinOptions, { receiveLsn }] = await Promise.all([
       lookBeyond({ dataDir: this.options.start.dataDir, position }),
-      listRulesets(instance.session),
+      despiteReplay(() => listRulesets(instance.session)),
       this.rejoinCheck.at(position),
+      despiteReplay(() => observeStandby(instance.observer)),
     ]);
     const systemIdentifier = await instance.systemIdentifier();
     const door = this.door.now;
-    const facts: RevokedFacts = { position, ...beyond, rulesets, systemIdentifier, door, rejoinOptions };
+    const more = receiveLsn !== null && receiveLsn > position.lsn ? ({ receivedMore: true } as const) : {};
+    const facts: RevokedFacts = { ...end, ...beyond, ...more, rulesets, systemIdentifier, door, rejoinOptions };
     return { facts, goesOn: Object.keys(beyond).length > 0, isUnread };
   }
 
-  /** @param wanted `synchronous_standby_names` that a promotion under the new term needs; they take the same reload. */
-  private async standStill(wanted: string | null, followers: readonly NodeIdentity[]): Promise<Still> {
-    const { lifetime, names } = this;
+  /** The `synchronous_standby_names` that a promotion under the new term needs take the same reload. */
+  private async standStill({ syncStandbyNames: wanted, followers, ...revocation }: Revocation): Promise<Still> {
+    const { lifetime, names, backlog } = this;
+    // A start syncs what the interim receiver could not.
+    if (!(await backlog.stop())) this.restless = lifetime.instance;
     // Postgres may run although the sidecar has no session on it: end it before the start. One that did not stand still
     // would fail at that again, for example because its socket was removed.
     if (lifetime.maybePrimary || lifetime.instance === null || lifetime.instance === this.restless)
@@ -154,13 +183,16 @@ export class Following {
     names.prove(null);
     this.followed = null;
     const alongside = wanted === null ? {} : { synchronous_standby_names: wanted };
-    const stood = standStill({ instance, alongside, deadlineMs: REVOKE_DEADLINE_MS }).catch((error: unknown) => {
-      this.restless = instance;
-      throw error;
-    });
-    const [{ position, names: shown }] = await Promise.all([stood, this.makeSlots(instance, followers)]);
+    const acceptsUnreplayed = revocation.acceptsUnreplayed === true && !backlog.distrustsFiles;
+    const stood = standStill({ instance, alongside, acceptsUnreplayed, deadlineMs: REVOKE_DEADLINE_MS }).catch(
+      (error: unknown) => {
+        this.restless = instance;
+        throw error;
+      },
+    );
+    const [{ names: shown, ...end }] = await Promise.all([stood, this.makeSlots(instance, followers)]);
     names.prove(shown);
-    return { instance, position };
+    return { instance, ...end };
   }
 
   /** Without its slot a follower that connects during the promotion tries again later. */

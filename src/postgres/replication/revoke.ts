@@ -59,11 +59,13 @@ const POLL_MS = 1;
 /** A single look without a walreceiver may be the moment between two of them. */
 const EMPTY_POLLS = 3;
 /** The startup process sleeps because it finds nothing more to read. It never does so beside a walreceiver. */
-const WAIT_NOTHING_TO_READ = "RecoveryRetrieveRetryInterval";
+export const WAIT_NOTHING_TO_READ = "RecoveryRetrieveRetryInterval";
 const PAUSED = "paused";
 const NOT_PAUSED = "not paused";
 /** A round fails only if records were replayed, so the WAL that is there limits the number of rounds. */
 const ROUNDS_MAX = 1000;
+const SQLSTATES_RECOVERY_CONFLICT = ["40001", "40P01"];
+const CONFLICTS_MAX = 20;
 
 /**
  * Stops streaming for good. An empty primary_conninfo alone does not: with replay paused or in conflict, the startup
@@ -135,8 +137,19 @@ interface State {
   readonly inConflict: boolean;
 }
 
+/** Replay that is far behind cancels a query at once if it conflicts with its snapshot, however short the query is. */
+export async function despiteReplay<T>(query: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await query();
+    } catch (error) {
+      if (attempt === CONFLICTS_MAX || !hasCode(error, ...SQLSTATES_RECOVERY_CONFLICT)) throw error;
+    }
+  }
+}
+
 async function readState(session: SqlRunner): Promise<State> {
-  const row = await oneRow<RevocationStateRow>(session, REVOCATION_STATE);
+  const row = await despiteReplay(() => oneRow<RevocationStateRow>(session, REVOCATION_STATE));
   return {
     loadedAt: row.loaded_at,
     receiverPid: row.receiver_pid,
@@ -150,24 +163,42 @@ async function readState(session: SqlRunner): Promise<State> {
 
 export const REPLAY_RESUME = "select pg_wal_replay_resume()";
 
+async function asleepAt(session: SqlRunner, deadline: Deadline): Promise<Lsn> {
+  return (await replayUntil(session, deadline, () => false, POLL_MS)).lsn;
+}
+
+export interface Replayed {
+  readonly lsn: Lsn;
+  /** The startup process finds nothing more to read. */
+  readonly hasEnded: boolean;
+}
+
 /**
- * Waits for the end of replay, and returns its LSN. Resumes a paused replay, which would hide received WAL, and ends the
+ * Waits until replay has ended, or until `isFarEnough`. Resumes a paused replay, which would hide received WAL, and ends the
  * queries that replay waits for, and a late walreceiver.
  */
-async function asleepAt(session: SqlRunner, deadline: Deadline): Promise<Lsn> {
+export async function replayUntil(
+  session: SqlRunner,
+  deadline: Deadline,
+  isFarEnough: (lsn: Lsn) => boolean,
+  everyMs: number,
+): Promise<Replayed> {
   let last: State | undefined;
   const conflicts = new ReplayConflicts(session);
-  const asleep = await poll(deadline, POLL_MS, async () => {
+  const replayed = await poll(deadline, everyMs, async () => {
     const state = await readState(session);
     last = state;
     if (state.pauseState !== NOT_PAUSED) await session.query(REPLAY_RESUME);
     // The startup process began another one before it had loaded the empty primary_conninfo.
     else if (state.receiverPid !== null) terminate(state.receiverPid);
     else if (state.inConflict) await conflicts.end();
-    else if (state.startupWait === WAIT_NOTHING_TO_READ) return state.replayLsn ?? undefined;
+    else if (state.replayLsn !== null) {
+      const hasEnded = state.startupWait === WAIT_NOTHING_TO_READ;
+      if (hasEnded || isFarEnough(state.replayLsn)) return { lsn: state.replayLsn, hasEnded };
+    }
     return undefined;
   });
-  if (asleep !== undefined) return asleep;
+  if (replayed !== undefined) return replayed;
   const at = last?.replayLsn === undefined || last.replayLsn === null ? "nothing" : formatLsn(last.replayLsn);
   throw new RevokeFailed(
     `replay is not finished: it is at ${at} and waits for ${last?.startupWait ?? "nothing"}; end the queries that conflict with it, or ask again`,

@@ -1,3 +1,4 @@
+import type { Lsn } from "../../core/log/lsn.js";
 import type { Position } from "../../core/log/position.js";
 import type { KeeperReport } from "../../core/messages/postgres.js";
 import { realHistoriesAbove } from "../data_directory/history_file.js";
@@ -7,13 +8,18 @@ import type { Instance } from "../server/instance.js";
 import type { Identifier } from "./connection.js";
 import { controlOf, identifierOf } from "./connections.js";
 import { finalPosition, type RevocationOptions, revoke } from "./revoke.js";
+import { unreplayedPosition } from "./unreplayed.js";
 
 export interface StandStillOptions extends Pick<RevocationOptions, "alongside" | "deadlineMs"> {
   readonly instance: Instance;
+  /** Does not wait for a replay that is far behind. */
+  readonly acceptsUnreplayed?: boolean;
 }
 
 export interface StoodStill {
   readonly position: Position;
+  /** Set if replay has not reached the position. */
+  readonly replayLsn?: Lsn;
   /** `synchronous_standby_names` as shown by a connection that was opened after `alongside` was loaded. */
   readonly names: string | null;
 }
@@ -25,7 +31,8 @@ export type Beyond = Pick<Extract<KeeperReport, { kind: "revoked" | "caught_up" 
  * Stops streaming for good, and returns the final position. The proof needs a new connection, whose fork takes as long
  * as all the rest. So it is opened as early as the proof allows.
  */
-export async function standStill({ instance, alongside, deadlineMs }: StandStillOptions): Promise<StoodStill> {
+export async function standStill(options: StandStillOptions): Promise<StoodStill> {
+  const { instance, alongside, deadlineMs, acceptsUnreplayed } = options;
   const { session } = instance;
   const { dataDir } = instance.start;
   let opened: Promise<Identifier> | null = null;
@@ -46,8 +53,10 @@ export async function standStill({ instance, alongside, deadlineMs }: StandStill
     // If the connection fails, `identify` reports why.
     const reloaded = () => void open().catch(() => undefined);
     await revoke({ session, control, alongside: alongside ?? {}, deadlineMs, reloaded });
-    const position = await finalPosition({ session, control, dataDir, deadlineMs });
-    return { position, names };
+    const asked = { session, control, dataDir, deadlineMs };
+    const unreplayed = acceptsUnreplayed === true ? await unreplayedPosition(asked) : null;
+    const end = unreplayed ?? { position: await finalPosition(asked) };
+    return { ...end, names };
   } finally {
     void close(opened);
   }

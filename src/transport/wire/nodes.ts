@@ -37,7 +37,7 @@ import {
 import { leases, promises, seen, seenOf } from "./memory.js";
 import { givenUp, history, records, ruleset, rulesetNumber } from "./rules.js";
 import { STATUS, status } from "./status.js";
-import { arranged, at, listOf, type Message, message, oneOf, orAbsent, orNull, when } from "./table.js";
+import { arranged, at, listOf, type Message, message, oneOf, orAbsent, orNull, unlessZero, when } from "./table.js";
 
 /** The address of a sidecar. */
 export interface Address {
@@ -116,11 +116,14 @@ export const recruitRequest: Codec<RecruitRequest> = codec(
     attempt: at(3, attempt),
     seen: orNull(4, seen),
     adopts: orAbsent(5, systemIdentifier),
+    acceptsUnreplayed: orAbsent(6, flag),
   }),
 );
 
 const answer = message<RecruitAnswer>({
   walFrom: orAbsent(12, lsn),
+  replayLsn: orAbsent(13, lsn),
+  partialRecord: unlessZero(14, flag),
   position: at(1, position),
   rulesets: records(2),
   voter: at(3, flag),
@@ -155,6 +158,7 @@ export const promoteRequest: Codec<PromoteRequest> = codec(
     leases: leases(11),
     chosen: orAbsent(12, text),
     givenUp: givenUp(13),
+    partialRecord: unlessZero(14, flag),
   }),
 );
 

@@ -1,0 +1,60 @@
+/** The part of an election that depends on answers of nodes that are behind in replay (docs/protocol.md#replay-lag). */
+
+import { comparePositions } from "../log/position.js";
+import { lookUp } from "../look_up.js";
+import { isReplayed } from "../proposal/decide.js";
+import type { NodeId } from "../ruleset/ruleset.js";
+import { hasPassed } from "../state/clock.js";
+import type { Proposal, Recruiting } from "../state/election.js";
+import type { StepContext } from "../state/step_context.js";
+import { isFresh } from "../view/peers.js";
+import { decideOnAnswers } from "./answers.js";
+
+/** Whether this node's next answer may be unreplayed. A forced removal reads the rules of every remaining member. */
+export function acceptsUnreplayed(ctx: StepContext, { answers }: Recruiting, id: NodeId): boolean {
+  return lookUp(answers, id) === undefined && ctx.volatile.leaderTransfer?.givingUp === undefined;
+}
+
+export function hasReplayed({ answers }: Recruiting, id: NodeId): boolean {
+  const answer = lookUp(answers, id);
+  return answer !== undefined && isReplayed(answer);
+}
+
+/** Whether the rules of this proposal were read as of its position (docs/protocol.md#h6). */
+export function hasRulesOfItsPosition(election: Recruiting, { recruited, position }: Proposal): boolean {
+  return recruited.some((id) => {
+    const answer = lookUp(election.answers, id);
+    return answer !== undefined && isReplayed(answer) && comparePositions(answer.position, position) === 0;
+  });
+}
+
+/**
+ * Waits for the candidate's replay. After `detect` its answer is dropped and requested again if the election can do without it,
+ * or if the candidate is unreachable or has refused meanwhile.
+ */
+export function awaitReplay(ctx: StepContext, election: Recruiting, candidate: NodeId): void {
+  const { awaitsReplaySinceMs: sinceMs, term } = election;
+  if (sinceMs === null) {
+    ctx.set({ election: { ...election, awaitsReplaySinceMs: ctx.nowMs }, blocked: null });
+    ctx.note("info", "awaits_replay", `waiting for ${candidate} to replay its WAL`, { term: Number(term), candidate });
+  } else if (hasPassed(ctx, sinceMs, ctx.config.timings.detectMs)) {
+    const { [candidate]: _, ...answers } = election.answers;
+    const without = { ...askingAgain(election, candidate), answers, awaitsReplaySinceMs: null };
+    const isReachable = candidate === ctx.self || isFresh(ctx.state(), lookUp(ctx.volatile.peers, candidate));
+    const isNeeded = !decideOnAnswers(ctx, without).ok;
+    const waits = isReachable && isNeeded && lookUp(election.refusals, candidate) === undefined;
+    ctx.set({ election: waits ? { ...election, awaitsReplaySinceMs: ctx.nowMs } : without });
+  }
+}
+
+/** The candidate has caught up with a log that no node had replayed. Its next answer has the rules as of that position. */
+export function afterProvisionalCatchUp(election: Recruiting, { candidate, position }: Proposal): Recruiting {
+  const before = lookUp(election.answers, candidate);
+  if (before === undefined) return election;
+  const answers = { ...election.answers, [candidate]: { ...before, position, replayLsn: position.lsn } };
+  return { ...askingAgain(election, candidate), answers, awaitsReplaySinceMs: null };
+}
+
+export function askingAgain(election: Recruiting, id: NodeId): Recruiting {
+  return { ...election, asked: election.asked.filter((other) => other !== id) };
+}

@@ -1,0 +1,133 @@
+/** Runs the interim receiver of a follower until its walreceiver can take over: docs/postgres.md#replay-lag */
+import { setTimeout as delay } from "node:timers/promises";
+import { formatLsn, type Lsn, maxLsn } from "../../core/log/lsn.js";
+import type { Position, Term } from "../../core/log/position.js";
+import type { Observation } from "../../core/messages/postgres.js";
+import { followerName } from "../../core/quorum/sync_standby_names.js";
+import type { NodeId } from "../../core/ruleset/ruleset.js";
+import { endOfLog } from "../data_directory/log_end.js";
+import type { LocalPostgresOptions } from "../local_options.js";
+import { explain } from "../os/explain.js";
+import { observeStandby, type StandbyView } from "../replication/observe.js";
+import { despiteReplay, WAIT_NOTHING_TO_READ } from "../replication/revoke.js";
+import { slotName } from "../replication/slots.js";
+import type { Instance } from "../server/instance.js";
+import { InterimReceiver } from "../wal_stream/interim_receiver.js";
+import { PgWalSink } from "../wal_stream/pg_wal_sink.js";
+
+/** Replay has caught up if it has reached what was flushed one check earlier. Commits wait for that rest at the handover. */
+const CHECK_MS = 250;
+/** The handover does not delay the first commits of a new leader. */
+const CHECKS_BEFORE_HANDOVER = 4;
+/** Replay is stuck if it waits for WAL during two such periods, although a whole record is there. */
+const STUCK_MS = 2_500;
+
+export interface InterimStart {
+  readonly instance: Instance;
+  readonly leader: NodeId;
+  readonly term: Term;
+  readonly from: Position;
+}
+
+/** The walreceiver can take over, or PostgreSQL has to be restarted. */
+export type InterimOutcome = { readonly kind: "caught_up" } | { readonly kind: "failed"; readonly reason: string };
+
+export class Interim {
+  private readonly ending = new AbortController();
+  private hasWarned = false;
+
+  private constructor(
+    private readonly started: InterimStart,
+    private readonly sink: PgWalSink,
+    private readonly receiver: InterimReceiver,
+    private readonly warn: LocalPostgresOptions["warn"],
+  ) {}
+
+  static async start(options: LocalPostgresOptions, started: InterimStart): Promise<Interim> {
+    const { self: id, incarnation, start, credentials, placeOf, warn } = options;
+    const { instance, leader, term, from } = started;
+    const sink = await PgWalSink.open(start.dataDir, start.user, from, term);
+    const receiver = new InterimReceiver({
+      leader,
+      name: followerName(id, term),
+      slot: slotName({ id, incarnation }),
+      systemIdentifier: await instance.systemIdentifier(),
+      replicationUser: start.hba.replicationUser,
+      password: () => credentials.current()?.replicationPassword ?? null,
+      placeOf,
+      sink,
+      warn,
+    });
+    return new Interim(started, sink, receiver, warn);
+  }
+
+  get flushedTo(): Lsn {
+    return this.sink.flushedTo;
+  }
+
+  /** Set if the files may hold WAL that is not on disk. */
+  get failure(): Error | null {
+    return this.receiver.failure;
+  }
+
+  /** PostgreSQL shows nothing of this receiver. */
+  shownIn(observation: Observation): Observation {
+    const flushLsn = maxLsn(this.flushedTo, observation.replayLsn ?? this.flushedTo);
+    return { ...observation, flushLsn, streaming: this.receiver.streaming, receiverBusy: this.sink.isWriting };
+  }
+
+  end(): Promise<void> {
+    this.ending.abort();
+    return this.receiver.end();
+  }
+
+  /** Null: it was ended first. */
+  async outcome(): Promise<InterimOutcome | null> {
+    const { signal } = this.ending;
+    const isStuck = this.stuckCheck();
+    let flushedBefore = this.flushedTo;
+    for (let checks = 1; ; checks++) {
+      await delay(CHECK_MS, undefined, { signal }).catch(() => undefined);
+      if (signal.aborted) return null;
+      if (this.failure !== null) return { kind: "failed", reason: explain(this.failure) };
+      const { replayLsn = null, startupWait } = (await this.replayState()) ?? {};
+      if (replayLsn === null) continue;
+      if (checks >= CHECKS_BEFORE_HANDOVER && replayLsn >= flushedBefore && this.isOnLeadersTimeline(replayLsn))
+        return { kind: "caught_up" };
+      if (await isStuck(replayLsn, startupWait === WAIT_NOTHING_TO_READ))
+        return { kind: "failed", reason: `WAL replay does not continue at ${formatLsn(replayLsn)}` };
+      flushedBefore = this.flushedTo;
+    }
+  }
+
+  /** Null: the query failed. Commits may depend on this receiver, so it continues for as long as PostgreSQL runs. */
+  private async replayState(): Promise<StandbyView | null> {
+    try {
+      return await despiteReplay(() => observeStandby(this.started.instance.observer));
+    } catch (error) {
+      if (!this.hasWarned && !this.ending.signal.aborted) this.warn("could not read the replay position", error);
+      this.hasWarned = true;
+      return null;
+    }
+  }
+
+  /** Before that a walreceiver could still ask for the rest of a partial record. */
+  private isOnLeadersTimeline(replayLsn: Lsn): boolean {
+    const { timeline, switchedAt } = this.sink;
+    return timeline === this.started.term && (switchedAt === null || replayLsn > switchedAt);
+  }
+
+  private stuckCheck(): (replayLsn: Lsn, waitsForWal: boolean) => Promise<boolean> {
+    const { instance, from } = this.started;
+    let seen = { lsn: -1n, sinceMs: 0, hasMore: false };
+    return async (lsn, waitsForWal) => {
+      if (lsn !== seen.lsn) seen = { lsn, sinceMs: performance.now(), hasMore: false };
+      if (!waitsForWal || performance.now() - seen.sinceMs < STUCK_MS) return false;
+      if (seen.hasMore) return true;
+      // Up to `from` the log is known to be whole.
+      const end = lsn < from.lsn ? from : await endOfLog(instance.start.dataDir, { ...from, lsn });
+      seen = { lsn, sinceMs: performance.now(), hasMore: end !== null && end.lsn > lsn };
+      return false;
+    };
+  }
+}

@@ -1,0 +1,105 @@
+/**
+ * What runs beside the operations while a standby is behind in replay: the wait for its end during an election, and the
+ * interim receiver afterwards (docs/postgres.md#replay-lag).
+ */
+import { type Lsn, maxLsn } from "../../core/log/lsn.js";
+import type { Observation } from "../../core/messages/postgres.js";
+import type { LocalPostgresOptions } from "../local_options.js";
+import { explain } from "../os/explain.js";
+import { deadlineAfter } from "../os/polling.js";
+import { replayUntil } from "../replication/revoke.js";
+import type { Instance } from "../server/instance.js";
+import type { SqlRunner } from "../session/runner.js";
+import type { InTurn } from "../watch/settings_look.js";
+import { Interim, type InterimOutcome, type InterimStart } from "./interim.js";
+import type { Lifetime } from "./lifetime.js";
+
+const POLL_MS = 10;
+
+export class ReplayBacklog {
+  private interim: Interim | null = null;
+  private awaiting = new AbortController();
+  /** Settles when nothing that was stopped writes WAL or resumes replay any more. */
+  private stopped: Promise<unknown> = Promise.resolve();
+  /** The end of the local WAL, while PostgreSQL reports that of an earlier walreceiver; else null. */
+  private flushedTo: Lsn | null = null;
+  /** The files did not show what replay then found. The next position is the one that replay reaches. */
+  distrustsFiles = false;
+
+  constructor(
+    private readonly options: LocalPostgresOptions,
+    private readonly lifetime: Lifetime,
+    private readonly inTurn: InTurn,
+  ) {
+    const stop = () => void this.stop();
+    lifetime.on("over", stop);
+    lifetime.on("gone", stop);
+    lifetime.closing.signal.addEventListener("abort", stop, { once: true });
+  }
+
+  get receives(): boolean {
+    return this.interim !== null;
+  }
+
+  /** Reports `replay_ended`. Until then replay is resumed if it is paused, and queries that block it are ended. */
+  awaitReplay(instance: Instance, upTo: Lsn): void {
+    this.flushedTo = upTo;
+    this.awaiting = new AbortController();
+    const { signal } = this.awaiting;
+    const isWanted = () => !signal.aborted && this.lifetime.instance === instance;
+    const session: SqlRunner = {
+      query: (text, values) => (signal.aborted ? Promise.reject(signal.reason) : instance.session.query(text, values)),
+    };
+    const replayed = replayUntil(session, deadlineAfter(Number.POSITIVE_INFINITY), () => false, POLL_MS)
+      .catch((error: unknown) => isWanted() && this.options.warn("could not wait for WAL replay", error))
+      .then(() => isWanted() && this.options.report({ kind: "replay_ended" }));
+    this.stopped = Promise.all([this.stopped, replayed]);
+  }
+
+  /** @param handOver lets the walreceiver stream. It is called in turn with the operations, once replay has caught up. */
+  async receive(start: InterimStart, handOver: () => Promise<void>): Promise<void> {
+    const { lifetime, options } = this;
+    const interim = await Interim.start(options, start);
+    this.interim = interim;
+    if (lifetime.instance !== start.instance || lifetime.closing.signal.aborted) {
+      await this.stop();
+      return;
+    }
+    interim
+      .outcome()
+      .catch((error: unknown): InterimOutcome => ({ kind: "failed", reason: explain(error) }))
+      .then((outcome) => this.inTurn(() => this.conclude(interim, outcome, handOver)))
+      .catch((error: unknown) => options.warn("could not hand streaming over to the walreceiver", error));
+  }
+
+  /** Resolves once no more WAL is written or acknowledged. Returns false if WAL may be in the files and not on disk. */
+  async stop(): Promise<boolean> {
+    const { interim } = this;
+    this.interim = null;
+    this.flushedTo = null;
+    this.awaiting.abort();
+    this.stopped = Promise.all([this.stopped, interim?.end()]).then(() => undefined);
+    await this.stopped;
+    return interim?.failure == null;
+  }
+
+  shownIn(observation: Observation): Observation {
+    if (this.interim !== null) return this.interim.shownIn(observation);
+    if (observation.streaming) this.flushedTo = null;
+    const { flushedTo } = this;
+    if (flushedTo === null) return observation;
+    return { ...observation, flushLsn: maxLsn(flushedTo, observation.replayLsn ?? flushedTo) };
+  }
+
+  private async conclude(interim: Interim, outcome: InterimOutcome | null, handOver: () => Promise<void>) {
+    if (outcome === null || this.interim !== interim) return;
+    if ((await this.stop()) && outcome.kind === "caught_up") {
+      this.flushedTo = interim.flushedTo;
+      return handOver();
+    }
+    this.distrustsFiles = true;
+    await this.lifetime.fence();
+    const reason = outcome.kind === "failed" ? outcome.reason : explain(interim.failure);
+    this.lifetime.emit("gone", `the standby is restarted: ${reason}`);
+  }
+}

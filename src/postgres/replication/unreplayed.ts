@@ -1,0 +1,58 @@
+/** The final position of a revoked standby that is behind in replay: docs/postgres.md#replay-lag */
+import type { Lsn } from "../../core/log/lsn.js";
+import type { Position } from "../../core/log/position.js";
+import { readControlData } from "../data_directory/control_data.js";
+import { endOfLog } from "../data_directory/log_end.js";
+import { PAGE_BYTES } from "../data_directory/wal_records.js";
+import { deadlineAfter } from "../os/polling.js";
+import { oneRow } from "../session/runner.js";
+import { observeStandby } from "./observe.js";
+import { despiteReplay, type PositionOptions, replayUntil } from "./revoke.js";
+
+export interface Unreplayed {
+  readonly position: Position;
+  readonly replayLsn: Lsn;
+}
+
+/** A smaller backlog is replayed about as quickly as the files are read. */
+const SEGMENTS_AHEAD_MIN = 2n;
+const POLL_MS = 2;
+/** The first LSN may be older than the reload, and the second may belong to a record that began before it. */
+const LSNS_UNTIL_RELOADED = 3;
+
+const READ_AHEAD = "select setting as bytes from pg_settings where name = 'wal_decode_buffer_size'";
+
+/**
+ * Null: replay has ended or is about to, and `finalPosition` applies.
+ *
+ * The files show the final position only if no walreceiver can start any more. The proof:
+ * 1. A new connection shows that the startup process was sent the reload, as in `finalPosition`.
+ * 2. The startup process handles signals between two records. So once its LSN has advanced twice, it has loaded the empty
+ *    primary_conninfo.
+ * 3. When it next opens a segment, it ends a walreceiver that it had requested, and reads `pg_wal`. From then on a
+ *    restartpoint recycles no segment either, which could replace one that the interim receiver has created.
+ */
+export async function unreplayedPosition(options: PositionOptions): Promise<Unreplayed | null> {
+  const { session, control, dataDir } = options;
+  const deadline = deadlineAfter(options.deadlineMs);
+  const until = (isFarEnough: (lsn: Lsn) => boolean) => replayUntil(session, deadline, isFarEnough, POLL_MS);
+  if ((await until(() => true)).hasEnded) return null;
+  const { timeline } = await control.identify();
+  const lsns = new Set<Lsn>();
+  const reloaded = await until((lsn) => lsns.add(lsn).size >= LSNS_UNTIL_RELOADED);
+  if (reloaded.hasEnded) return null;
+  const segmentBytes = BigInt((await readControlData(dataDir)).walSegmentBytes);
+  // The reader is ahead of replay by what it has decoded, with the page headers in that, and by the page that it is on.
+  const readAhead =
+    2n *
+    (BigInt((await despiteReplay(() => oneRow<{ bytes: string }>(session, READ_AHEAD))).bytes) + BigInt(PAGE_BYTES));
+  const unopened = ((reloaded.lsn + readAhead) / segmentBytes + 1n) * segmentBytes;
+  const opened = await until((lsn) => lsn > unopened);
+  if (opened.hasEnded) return null;
+  // PostgreSQL starts its first walreceiver only once it has replayed the WAL that it found at its start.
+  const isIntact = (await despiteReplay(() => observeStandby(session))).receiveLsn !== null;
+  const replayed = { timeline, lsn: opened.lsn };
+  const position = await endOfLog(dataDir, replayed, { segmentsAhead: SEGMENTS_AHEAD_MIN, isIntact });
+  const now = await until(() => true);
+  return position === null || now.hasEnded || now.lsn >= position.lsn ? null : { position, replayLsn: now.lsn };
+}

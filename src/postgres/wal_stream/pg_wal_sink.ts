@@ -1,0 +1,171 @@
+/** Writes streamed WAL into `pg_wal` of a running standby, as its walreceiver would: docs/postgres.md#replay-lag */
+import { constants } from "node:fs";
+import { type FileHandle, open, readFile, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
+import type { History } from "../../core/log/history.js";
+import type { Lsn } from "../../core/log/lsn.js";
+import type { Position, Term } from "../../core/log/position.js";
+import { readControlData } from "../data_directory/control_data.js";
+import { historyFileName } from "../data_directory/history_file.js";
+import { abortPartialRecord } from "../data_directory/partial_record.js";
+import { writePlaceholders } from "../data_directory/placeholders.js";
+import { type Segment, segmentName } from "../data_directory/segment_name.js";
+import { syncDirectory, writeFileDurably } from "../os/durable_files.js";
+import { exists } from "../os/exists.js";
+import { explain } from "../os/explain.js";
+import type { OsUser } from "../os/os_user.js";
+import { markDone } from "../server/archive_status.js";
+import type { WalSink } from "./stream.js";
+
+/** PostgreSQL removes files with this prefix when it starts. */
+const TEMPORARY = "xlogtemp.quorate_interim";
+
+/** As the length of a record or as a page header, these bytes end the log. */
+const END_OF_LOG = Buffer.alloc(8);
+
+/** After a failed write or sync, nothing shows what is on disk. */
+export class WalNotStored extends Error {
+  constructor(cause: unknown) {
+    super(`could not write WAL: ${explain(cause)}`, { cause });
+  }
+}
+
+export class PgWalSink implements WalSink {
+  private current: (Segment & { readonly handle: FileHandle }) | null = null;
+  /** The switch point of the last timeline that was started here; null: none was. */
+  switchedAt: Lsn | null = null;
+  isWriting = false;
+
+  private constructor(
+    private readonly dataDir: string,
+    private readonly user: OsUser,
+    readonly segmentBytes: number,
+    private end: Position,
+    private readonly leadersTimeline: Term,
+  ) {}
+
+  /** @param end the end of the last whole record. No walreceiver may run, and none may be able to start. */
+  static async open(dataDir: string, user: OsUser, end: Position, leadersTimeline: Term): Promise<PgWalSink> {
+    return new PgWalSink(dataDir, user, (await readControlData(dataDir)).walSegmentBytes, end, leadersTimeline);
+  }
+
+  get flushedTo(): Lsn {
+    return this.end.lsn;
+  }
+
+  get timeline(): Term {
+    return this.end.timeline;
+  }
+
+  /** All connections go to one established timeline, so the rest of a record that arrived in part will follow. */
+  resume(): Promise<Position> {
+    return Promise.resolve(this.end);
+  }
+
+  append(timeline: Term, chunks: readonly Buffer[]): Promise<void> {
+    return this.storing(async () => {
+      for (let left of chunks) {
+        while (left.length > 0) {
+          const { lsn } = this.end;
+          const offset = Number(lsn % BigInt(this.segmentBytes));
+          const handle = await this.handleOf(this.segmentAt(timeline, lsn));
+          const bytes = Math.min(left.length, this.segmentBytes - offset);
+          // After a power cut, whole records may follow a hole. Once it is filled, replay must not pass the switch point.
+          if (timeline !== this.leadersTimeline && offset + bytes < this.segmentBytes)
+            await handle.write(END_OF_LOG, 0, END_OF_LOG.length, offset + bytes);
+          const { bytesWritten } = await handle.write(left, 0, bytes, offset);
+          this.end = { timeline, lsn: lsn + BigInt(bytesWritten) };
+          left = left.subarray(bytesWritten);
+          if (offset + bytesWritten === this.segmentBytes) await this.finish(this.segmentAt(timeline, lsn));
+        }
+      }
+    });
+  }
+
+  /**
+   * The first segment of the new timeline is complete up to the switch point before PostgreSQL can see that timeline
+   * (docs/postgres.md#trap-2, docs/postgres.md#trap-3).
+   */
+  branch({ timeline }: History, begins: Lsn, file: Buffer): Promise<void> {
+    return this.storing(async () => {
+      const { dataDir, user } = this;
+      const held = this.end.timeline;
+      const before = this.segmentAt(held, begins);
+      const offset = Number(begins % BigInt(this.segmentBytes));
+      await abortPartialRecord({ dataDir, position: { timeline: held, lsn: begins } }, user);
+      const start = offset === 0 ? null : (await readFile(this.path(before))).subarray(0, offset);
+      await this.create({ ...before, timeline }, start);
+      const path = join(dataDir, "pg_wal", historyFileName(timeline));
+      await writeFileDurably({ path, content: file.toString(), user });
+      await markDone(dataDir, user, [historyFileName(timeline)]);
+      await writePlaceholders({ dataDir, held, term: timeline, user });
+      if (offset > 0) await this.finish(before);
+      this.end = { timeline, lsn: begins };
+      this.switchedAt = begins;
+    });
+  }
+
+  async close(): Promise<void> {
+    const { current } = this;
+    this.current = null;
+    await current?.handle.close();
+  }
+
+  private async storing(store: () => Promise<void>): Promise<void> {
+    this.isWriting = true;
+    try {
+      await store();
+    } catch (cause) {
+      throw new WalNotStored(cause);
+    } finally {
+      this.isWriting = false;
+    }
+  }
+
+  /** Only the leader archives. Without the mark this node would archive the segment after a promotion. */
+  private async finish(segment: Segment): Promise<void> {
+    await this.close();
+    await markDone(this.dataDir, this.user, [this.name(segment)]);
+  }
+
+  /** A write through this handle is on disk when it returns. A recycled file is overwritten in place. */
+  private async handleOf(segment: Segment): Promise<FileHandle> {
+    if (this.current?.timeline === segment.timeline && this.current.number === segment.number)
+      return this.current.handle;
+    await this.close();
+    if (!(await exists(this.path(segment)))) await this.create(segment, null);
+    const handle = await open(this.path(segment), constants.O_WRONLY | constants.O_DSYNC);
+    this.current = { ...segment, handle };
+    return handle;
+  }
+
+  /** Creates or replaces a segment of full size. Commits wait meanwhile, so it is not filled with zeros. */
+  private async create(segment: Segment, start: Buffer | null): Promise<void> {
+    const directory = join(this.dataDir, "pg_wal");
+    const temporary = join(directory, TEMPORARY);
+    await rm(temporary, { force: true });
+    const handle = await open(temporary, "wx", 0o600);
+    try {
+      if (this.user.drop) await handle.chown(this.user.uid, this.user.gid);
+      if (start !== null) await handle.writeFile(start);
+      await handle.truncate(this.segmentBytes);
+      await handle.sync();
+    } finally {
+      await handle.close();
+    }
+    await rename(temporary, this.path(segment));
+    await syncDirectory(directory);
+  }
+
+  private segmentAt(timeline: Term, lsn: Lsn): Segment {
+    return { timeline, number: lsn / BigInt(this.segmentBytes) };
+  }
+
+  private name(segment: Segment): string {
+    return segmentName(segment, BigInt(this.segmentBytes));
+  }
+
+  private path(segment: Segment): string {
+    return join(this.dataDir, "pg_wal", this.name(segment));
+  }
+}
