@@ -32,6 +32,8 @@ export class Checker {
   decided: Tip | null = null;
   /** Terms that were established, with the first ruleset record of each. */
   readonly established = new Map<bigint, { readonly machine: Machine; readonly tip: Tip; readonly atUs: number }>();
+  /** For how long each former leader was established. */
+  readonly tenureUs = new Map<bigint, number>();
   acknowledgedCount = 0;
   private readonly branches = new Map<bigint, Branch>();
   private readonly chosen: Chosen[] = [];
@@ -245,6 +247,8 @@ export class Checker {
     }
     const term = leading?.term ?? 0n;
     if (seen.stage === stage && seen.term === term) return;
+    const since = this.established.get(seen.term)?.atUs;
+    if (seen.stage === "established" && since !== undefined) this.tenureUs.set(seen.term, this.world.nowUs - since);
     seen.stage = stage;
     seen.term = term;
     if (stage === "established" && !this.established.has(term)) this.establish(machine, term);

@@ -55,8 +55,12 @@ function mustSucceedBy(world: World, able: readonly Machine[], logOf: LogOf): bo
   return withRules.some((source) => {
     const own = positionOf(logOf(source));
     const notNewer = able.filter((m) => !newer(positionOf(logOf(m)), own));
+    // No election takes the log of an observer.
+    const isMember = obliging(rulesetsOf(logOf(source))).some(({ cohort }) =>
+      cohort.some(({ id }) => id === source.id),
+    );
     const candidates = notNewer.filter(
-      (m) => m === source || (canCatchUp(logOf(m), logOf(source)) && keepsWalOf(source, m, logOf(m))),
+      (m) => m === source || (isMember && canCatchUp(logOf(m), logOf(source)) && keepsWalOf(source, m, logOf(m))),
     );
     return candidates.some((candidate) =>
       obliging(rulesetsOf(logOf(source))).every((ruleset, i, all) =>

@@ -1,5 +1,7 @@
 import { holdMs } from "../../../src/core/lease_bounds.js";
 import { FLUSH_GRACE_MS, PROBE_EVERY_MS } from "../../../src/core/messages/probes.js";
+import { suffices } from "../../../src/core/quorum/sufficiency.js";
+import { memberOf } from "../../../src/core/ruleset/ruleset.js";
 import { timingsFrom } from "../../../src/core/timings.js";
 import type { LeaderFault } from "../schedule/config.js";
 import type { Machine } from "../world/machine.js";
@@ -16,6 +18,10 @@ const AFTERMATH_DETECTS = 8;
 const AFTERMATH_US = 10_000_000;
 /** The operations of one failover on quick machines, at their slowest (`standstill.ts`, `operations.ts`). */
 const OPERATIONS_US = 400_000;
+
+/** A standby that replays at this rate is half a minute behind after so many writes. */
+const LAGGING_US_PER_BYTE = 100_000;
+const LAGGING_WRITES = 10;
 
 /** The longest time from a fault of the leader to the first acknowledged write on its successor, in microseconds. */
 export function failoverBoundUs(world: World, fault: LeaderFault, others: readonly Machine[]): number {
@@ -45,23 +51,45 @@ export function demandTimelyFailover(world: World, core: readonly Machine[], fau
   const leader = leaderOf(core);
   const others = core.filter((m) => m !== leader);
   if (leader === undefined || !isSettled(core) || !mustSucceed(world, others)) return;
+  const lagging = fallBehind(world, leader, others);
+  // The new primary's own replay is the only wait that may grow with the WAL.
+  const candidates = others.filter((m) => m !== lagging);
+  const replayUs = Math.max(0, ...candidates.map((m) => m.postgres.replayUsUpTo(leader.postgres.flushed)));
+  const boundUs = replayUs + failoverBoundUs(world, fault, others);
   world.say(`--- a single fault of ${leader.id}: ${fault}`);
   inflict(world, leader, fault);
   const faultUs = world.nowUs;
   const writes: number[] = [];
   const resumed = () => writes.some((write) => world.clients.ledger[write] === "acknowledged");
-  while (!resumed() && world.nowUs - faultUs <= failoverBoundUs(world, fault, others)) {
+  while (!resumed() && world.nowUs - faultUs <= boundUs) {
     // The old leader has demand as well. A killed postmaster is started again, and its node may be elected.
     world.clients.write((m) => m === leader && fault !== "postmaster_killed");
     writes.push(world.clients.write((m) => others.includes(m) || (m === leader && fault === "postmaster_killed")));
     world.run(world.nowUs + WRITE_EVERY_US, resumed);
   }
+  if (resumed() && lagging !== undefined) world.mark("failover_in_time with replay lag");
   if (resumed()) return world.mark(`failover_in_time ${fault}`);
   const ms = Math.round((world.nowUs - faultUs) / 1000);
   world.violate(
     "I12",
     `no write for ${ms} ms after ${fault} on ${leader.id}: ${core.map((m) => lineOf(m)).join("; ")}`,
   );
+}
+
+/** Gives one standby a replay backlog far beyond the bound, if another one can be elected. Returns that standby. */
+function fallBehind(world: World, leader: Machine, others: readonly Machine[]): Machine | undefined {
+  const [lagging, ...rest] = others.filter((m) => m.postgres.replaysSlowly);
+  const rules = leader.loop?.state.volatile.leading?.rulesInForce ?? [];
+  const voters = new Set(others.map(({ id }) => id));
+  const mayLead = ({ id }: Machine) => rules.every((r) => memberOf(r, id)?.eligible) && suffices(rules, voters, id);
+  if (lagging === undefined || !rest.some(mayLead)) return undefined;
+  world.say(`--- ${lagging.id} falls behind in replay`);
+  lagging.postgres.ownReplayUsPerByte = LAGGING_US_PER_BYTE;
+  for (let write = 0; write < LAGGING_WRITES; write++) {
+    world.clients.write((m) => m === leader);
+    world.run(world.nowUs + WRITE_EVERY_US);
+  }
+  return lagging;
 }
 
 /** Waits until the fault is the only one: no earlier delay is left, and the leader has not stepped down recently. */

@@ -45,7 +45,11 @@ export function demandFewTerms(world: World, core: readonly Machine[]): void {
   leader.postgres.killPostmaster();
   const boundUs = BOUND_DETECTS * world.detectMs * 1000 + BOUND_US * world.config.slowAtTheEnd;
   if (!comesToRest(world, core, boundUs)) return;
-  const terms = highestTerm(core) - before;
+  // Slow clones may take minutes to come to rest. An election after a long tenure has another cause.
+  const lasting = [...world.checker.tenureUs].find(
+    ([term, us]) => term > before && us > BOUND_DETECTS * world.detectMs * 1000,
+  );
+  const terms = (lasting?.[0] ?? highestTerm(core)) - before;
   if (terms > TERMS_MAX) world.violate("I11", `${terms} terms for one cause: ${core.map((m) => lineOf(m)).join("; ")}`);
   world.mark("led_while_slow");
 }

@@ -31,7 +31,15 @@ const WORLD = [
   ...["request_lost", "request_again", "answer_lost", "answer_again", "peer_lost", "died_between_effects"],
   ...["state_write_lost", "start_refused_torn_state", "fatal_state_file", "emergency_fence", "unflushed_tail_torn"],
   ...["part_ends_with_a_page", "part_ends_with_a_segment", "part_in_two_segments", "part_begins_a_timeline"],
-  ...["started_afresh partialRecord", "started_afresh emptyTimelines", "note started_afresh"],
+  ...["started_afresh emptyTimelines", "note started_afresh"],
+  ...[
+    "revoked_before_replay",
+    "interim_for_replay",
+    "interim_for_a_part",
+    "walreceiver_took_over",
+    "note awaits_replay",
+    "failover_in_time with replay lag",
+  ],
   ...["died_with_waiters", "commit_cancelled", "waited_for_replay", "promotion_swallowed", "clone_interrupted"],
   ...[
     "swap_finished_after_crash",

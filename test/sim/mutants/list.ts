@@ -14,6 +14,7 @@ import { MOVE_MUTANTS } from "./list_moves.js";
 import { ORDER_MUTANTS } from "./list_orders.js";
 import { POSTGRES_RESTART_MUTANTS } from "./list_postgres_restart.js";
 import { QUORUM_MUTANTS } from "./list_quorum.js";
+import { REPLAY_LAG_MUTANTS } from "./list_replay_lag.js";
 import { RESTART_MUTANTS } from "./list_restart.js";
 import { REWIND_MUTANTS } from "./list_rewind.js";
 import { RULES_ORDER_MUTANTS } from "./list_rules_order.js";
@@ -32,6 +33,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...SLOW_MUTANTS,
   ...HEALTH_MUTANTS,
   ...CATCH_UP_MUTANTS,
+  ...REPLAY_LAG_MUTANTS,
   ...LEADER_MUTANTS,
   ...COUNTED_MUTANTS,
   ...CHANGE_MUTANTS,

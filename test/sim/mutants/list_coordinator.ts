@@ -8,7 +8,7 @@ const PROMOTING = "src/core/coordinator/promoting.ts";
 export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   {
     name: "elects-while-it-replays",
-    file: "src/core/coordinator/coordinator.ts",
+    file: "src/core/view/patience.ts",
     find: "(pending?.calls.length ?? 0) > 0 || ",
     replace: "",
     why: "A node that is still to answer a coordinator starts no election of its own (docs/protocol.md#ask-first)",
@@ -140,8 +140,8 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   {
     name: "recruit-tells-nothing",
     file: RECRUITING,
-    find: "seen: seenOf(state, id), ...adopts };",
-    replace: "seen: null, ...adopts };",
+    find: "seen: seenOf(state, id),",
+    replace: "seen: null,",
     why: "Recruit tells a node its last known promise, so that a restored node learns of it before it answers (docs/protocol.md#restored-and-foreign-data)",
     script: "restored_unheard.txt",
   },

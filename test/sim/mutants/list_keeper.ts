@@ -26,8 +26,8 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: KEEPER,
     find: "  if (astray !== null) return startAfresh(ctx, astray);\n",
     replace: "",
-    why: "A part of a record that fills its segment goes before a node answers a recruitment (docs/protocol.md#the-end-of-a-log)",
-    script: "partial_record_goes_first.txt",
+    why: "A partial record that fills its segment goes before a node answers a coordinator of an earlier version (docs/protocol.md#the-end-of-a-log)",
+    script: "partial_record_of_an_earlier_coordinator.txt",
   },
   {
     name: "starts-afresh-for-ever",
@@ -35,7 +35,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     find: "if (pending === null || postgres.finalPosition?.afresh !== false) return null;",
     replace: "if (pending === null) return null;",
     why: "A start that does not end a partial record is not repeated (docs/protocol.md#the-end-of-a-log)",
-    script: "partial_record_stays.txt",
+    script: "partial_record_of_an_earlier_coordinator.txt",
   },
   {
     name: "dials-in-vain",

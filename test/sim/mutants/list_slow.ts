@@ -11,6 +11,14 @@ export const SLOW_MUTANTS: readonly Mutant[] = [
     script: "progress_no_loop.txt",
   },
   {
+    name: "outbids-a-promise-just-given",
+    file: "src/core/coordinator/coordinator.ts",
+    find: "  if (awaitsStatusOfCoordinator(ctx)) return true;\n",
+    replace: "",
+    why: "A Recruit can arrive before the status that shows its election (docs/protocol.md#ask-first)",
+    script: "recruit_before_its_status.txt",
+  },
+  {
     name: "deaf-node-believes-silence",
     file: "src/core/detector/held_up.ts",
     find: "return hasPassed({ volatile }, volatile.deafUntilMs) ? 0 : config.timings.detectMs;",

@@ -42,6 +42,8 @@ export interface SimConfig {
   readonly flushUs: readonly [number, number];
   readonly replayUs: readonly [number, number];
   readonly replayStalls: number;
+  /** Replay takes so long for each byte of WAL on the slowest machines; 0: its time does not depend on the WAL. */
+  readonly replayUsPerByte: number;
   readonly operationFails: number;
   readonly operationSlow: number;
   readonly promoteSwallowed: number;
@@ -251,7 +253,9 @@ function rare(rng: Rng, odds: number, most: number): number {
 
 /** Features that came later are drawn by generators of their own, so that older seeds still draw the same runs. */
 export function drawConfig(seed: number): SimConfig {
-  const older = withStrangers(withData(withRestarts(withWitnesses(withLeases(withQuorumsPerLeader(drawBase(seed)))))));
+  const older = withStrangers(
+    withData(withRestarts(withWitnesses(withLeases(withQuorumsPerLeader(withSlowReplay(drawBase(seed))))))),
+  );
   const slow = withSlowMachines(withoutNames(withFullDisks(withDataBefore(withAnyRules(older)))));
   return withLeaderFault(withUnhealthyServers(slow));
 }
@@ -271,6 +275,12 @@ function withLeaderFault(config: SimConfig): SimConfig {
   if (config.ending !== "core" || config.slowAtTheEnd > 0 || config.clocks === "beyond") return config;
   if (config.progress) return { ...config, leaderFaults: [rng.pick(LEADER_FAULTS)] };
   return rng.below(8) === 0 ? { ...config, leaderFaults: [rng.pick(CRASHES)] } : config;
+}
+
+/** In a third of the seeds replay falls behind on some machines. */
+function withSlowReplay(config: SimConfig): SimConfig {
+  const rng = new Rng(config.seed, "replay");
+  return rng.below(3) === 0 ? { ...config, replayUsPerByte: rng.pick([300, 3_000, 10_000]) } : config;
 }
 
 /** In a quarter of the seeds names are gone for a while, and in most of these a sidecar restarts meanwhile. */
@@ -351,6 +361,7 @@ export const NOTHING_MORE = {
   anyRules: false,
   adopted: false,
   slowAtTheEnd: 0,
+  replayUsPerByte: 0,
   leaderFaults: [],
 } as const satisfies Partial<SimConfig>;
 

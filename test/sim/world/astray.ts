@@ -23,8 +23,8 @@ interface Empty {
 
 /**
  * What a log has beyond its last whole record (docs/postgres.md#trap-26): a part of one more record, or a timeline without
- * any. A part that fills its segment keeps Postgres from streaming from a server without the whole record, and an empty
- * timeline from one that leads another, until Postgres starts again without them.
+ * any. A part that fills its segment keeps a walreceiver from streaming from a server without the whole record. An empty
+ * timeline keeps any receiver from one that leads another, until Postgres starts again.
  */
 export class Astray {
   private part: Part | null = null;
@@ -73,13 +73,18 @@ export class Astray {
     };
   }
 
+  /** A part of any length, which it would send on to its own standbys. */
+  get receivedMore(): { readonly receivedMore?: true } {
+    return this.part !== null && sameTip(this.postgres.flushed, this.part.behind) ? { receivedMore: true } : {};
+  }
+
   get isHere(): boolean {
     return this.partNow() !== null || this.emptyNow() !== null;
   }
 
   /** Whether it asks this server for WAL that is not there, and will never be. */
   keepsFrom(source: Postgres): boolean {
-    const [part, empty] = [this.partNow(), this.emptyNow()];
+    const [part, empty] = [this.postgres.replication.isInterim ? null : this.partNow(), this.emptyNow()];
     return (
       (part !== null && !holds(source.flushed, part.of)) || (empty !== null && !isOn(source.pending, empty.branch))
     );

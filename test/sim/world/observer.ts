@@ -1,6 +1,6 @@
 import type { Observation } from "../../../src/core/messages/postgres.js";
 import type { Postgres } from "./postgres.js";
-import { lsnOf } from "./wal.js";
+import { lsnOf, sameTip } from "./wal.js";
 import { walFromOf } from "./witness_log.js";
 
 const IDLE_LOOK_US = 1_000_000;
@@ -88,7 +88,8 @@ export class Observer {
       replayLsn: primary || postgres.replayed === null ? null : BigInt(lsnOf(postgres.replayed)),
       postmasterPid: postgres.epoch,
       streaming: !primary && postgres.replication.streams,
-      receiverBusy: false,
+      // Only a slow disk keeps a walreceiver busy for long enough to be seen.
+      receiverBusy: !primary && postgres.machine.slow(1) > 1 && !sameTip(postgres.pending, postgres.flushed),
       syncStandbyNames: primary ? postgres.names.text : null,
       senders: primary ? postgres.replication.seen() : [],
       rulesets: primary ? null : postgres.rulesets(),

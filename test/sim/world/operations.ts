@@ -114,7 +114,7 @@ export class Operations extends Standstill {
       case "revoke":
         return this.revoke(action);
       case "follow":
-        return this.follow(action.leader, action.term);
+        return this.follow(action);
       case "promote":
         return this.promote(action);
       case "write_record":
@@ -157,11 +157,12 @@ export class Operations extends Standstill {
 
   // ---- the operations ----
 
-  private follow(leader: string, term: bigint): void {
+  private follow({ leader, term, interimFrom }: Extract<PostgresAction, { kind: "follow" }>): void {
     this.running(FOLLOW, () => {
       const target = this.world.named(leader);
       if (target === undefined) return this.fail(`no address is known for ${leader}`);
-      this.postgres.replication.dial(target, `${this.postgres.machine.id}@${term}`);
+      this.stopAwaitingReplay();
+      this.postgres.replication.dial(target, `${this.postgres.machine.id}@${term}`, interimFrom !== undefined);
       this.finish({ kind: "following" });
     });
   }

@@ -8,7 +8,7 @@ import { Probes } from "./probes.js";
 import { Replication } from "./replication.js";
 import { RewindJob } from "./rewind_job.js";
 import type { Tip } from "./wal.js";
-import { holds, positionOf, recordsBetween, rulesetsOf, sameTip, towards } from "./wal.js";
+import { holds, lsnOf, positionOf, recordsBetween, rulesetsOf, sameTip, towards } from "./wal.js";
 import { WitnessLog } from "./witness_log.js";
 
 /** `synchronous_standby_names` as a process has loaded it. */
@@ -64,6 +64,8 @@ export class Postgres {
   /** A standby that has not streamed since its start may hold undecided commits (docs/postgres.md#trap-18). */
   streamedSinceStart = false;
   stalledUntilUs = 0;
+  /** Set for a standby that is to fall far behind in replay. */
+  ownReplayUsPerByte: number | null = null;
   pausedUntilUs = 0;
   /** End of its last freeze. */
   thawedUs = Number.NEGATIVE_INFINITY;
@@ -292,16 +294,34 @@ export class Postgres {
     const { machine } = this;
     const { world } = machine;
     const { replayUs, replayStalls, detectMs } = world.config;
-    const target = this.flushed;
-    let us = machine.rng.between(replayUs[0], replayUs[1]);
+    const { replayed, flushed } = this;
+    const byRecord = this.replaysSlowly && replayed !== null && flushed !== null;
+    const target = byRecord ? towards(replayed, flushed, 1) : flushed;
+    let us = byRecord ? this.replayUsUpTo(target) : machine.rng.between(replayUs[0], replayUs[1]);
     if (!world.network.calm && machine.rng.chance(replayStalls)) us += machine.rng.below(detectMs * 2000);
     us = Math.max(us, this.stalledUntilUs - world.nowUs);
-    this.later(us, () => {
+    // A rate for each byte stands for the speed of the machine already.
+    this.wait(byRecord ? us : machine.slow(us), () => {
       this.replaying = false;
       this.replayed = target;
       this.operations.replayedTo();
       this.replay();
     });
+  }
+
+  /** Whether replay takes time in proportion to WAL. A witness replays nothing. */
+  get replaysSlowly(): boolean {
+    return this.machine.world.config.replayUsPerByte > 0 && !this.machine.witness;
+  }
+
+  /** How long replay takes from where it is. Half of the machines are thirty times as quick as the others. */
+  replayUsUpTo(tip: Tip | null): number {
+    const { replayed, machine } = this;
+    const { replayUsPerByte, seed } = machine.world.config;
+    if (tip === null || replayed === null || !this.replaysSlowly) return 0;
+    const isSlow = ((seed >> machine.index) & 1) === 0;
+    const usPerByte = this.ownReplayUsPerByte ?? replayUsPerByte / (isSlow ? 1 : 30);
+    return Math.ceil(Math.max(0, lsnOf(tip) - lsnOf(replayed)) * usPerByte);
   }
 
   get replayedAll(): boolean {

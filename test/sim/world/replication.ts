@@ -25,6 +25,8 @@ export class Replication {
   private pids = 0;
   private dials = 0;
   private dialling = 0;
+  /** The sidecar receives, and not a walreceiver (docs/protocol.md#replay-lag). */
+  isInterim = false;
 
   constructor(private readonly self: Postgres) {
     this.slots = new Slots(self);
@@ -40,6 +42,7 @@ export class Replication {
 
   started(): void {
     this.target = null;
+    this.isInterim = false;
     this.dialling++;
   }
 
@@ -114,6 +117,7 @@ export class Replication {
   /** Ends the walreceiver for good. It still flushes and reports its last bytes (docs/postgres.md#stopping-replication). */
   stopReceiving(): void {
     this.target = null;
+    this.isInterim = false;
     this.dialling++;
     const { up } = this;
     this.up = null;
@@ -124,8 +128,18 @@ export class Replication {
     this.self.observer.changed();
   }
 
-  dial(leader: Machine, name: string): void {
+  /** Once replay has caught up on the leader's timeline, the walreceiver takes over from the interim receiver. */
+  replayed(): void {
+    const { target, self } = this;
+    if (!this.isInterim || target === null || !self.replayedAll) return;
+    if (!target.name.endsWith(`@${self.position().timeline}`)) return;
+    this.machine.world.mark("walreceiver_took_over");
+    this.dial(target.leader, target.name);
+  }
+
+  dial(leader: Machine, name: string, isInterim = false): void {
     this.stopReceiving();
+    this.isInterim = isInterim;
     this.target = { leader, name };
     this.dials = 0;
     this.redial(1_000);
@@ -149,6 +163,8 @@ export class Replication {
       if (this.dialling === dialling) this.redial(this.dials++ < RETRIES_QUICK ? RETRY_US : RETRY_SLOW_US);
     };
     if (!this.machine.resolves) return again();
+    // PostgreSQL starts no walreceiver before it has replayed its local WAL.
+    if (this.self.replaysSlowly && !this.isInterim && !this.self.replayedAll) return again();
     // Over a cut link Postgres dials again and again. Only the attempt that succeeds is simulated.
     world.network.whenPassing(index, there, "wal", () =>
       world.network.whenPassing(there, index, "wal", () =>
@@ -185,6 +201,7 @@ export class Replication {
     const contained = holds(self.flushed, down.flushed);
     if (!contained && !isLetInDiverged(self, down)) return null;
     if (self.primary === null) world.mark("cascade");
+    if (down.replication.isInterim) world.mark(down.replayedAll ? "interim_for_a_part" : "interim_for_replay");
     const connection: Connection = {
       incarnation,
       up: self,

@@ -6,7 +6,7 @@ import type { Range } from "./operation_queue.js";
 import { FOLLOW, OperationQueue } from "./operation_queue.js";
 import type { Postgres } from "./postgres.js";
 import { parseNames } from "./postgres.js";
-import { holds } from "./wal.js";
+import { holds, lsnOf, sameTip } from "./wal.js";
 import { walFromOf } from "./witness_log.js";
 
 /** How long a fence takes, in microseconds, from and to. */
@@ -27,6 +27,8 @@ function meansOf(postgres: Postgres) {
 /** The operations that end with a Postgres that stands still or is gone: revocation, catch-up, fence. */
 export abstract class Standstill extends OperationQueue {
   private waitingReplay: (() => void)[] = [];
+  /** Reports the end of a replay that a revocation did not wait for. */
+  private replayEnded: (() => void) | null = null;
   /** End of the emergency fence. Postgres does not start before. */
   private fencedAtUs = 0;
   /** True from the request for a promotion on: Postgres may be a primary. */
@@ -39,10 +41,19 @@ export abstract class Standstill extends OperationQueue {
     this.current = null;
     this.watched = false;
     this.waitingReplay = [];
+    this.stopAwaitingReplay();
+    if (this.postgres.replication.isInterim) this.postgres.replication.stopReceiving();
+  }
+
+  protected stopAwaitingReplay(): void {
+    this.replayEnded = null;
   }
 
   replayedTo(): void {
     if (!this.postgres.replayedAll) return;
+    this.replayEnded?.();
+    this.stopAwaitingReplay();
+    this.postgres.replication.replayed();
     const waiting = this.waitingReplay;
     this.waitingReplay = [];
     for (const run of waiting) run();
@@ -98,31 +109,51 @@ export abstract class Standstill extends OperationQueue {
           if (!postgres.hasData) return this.fail("there is no data directory");
           postgres.start();
           this.watched = true;
-          this.standStill(action.syncStandbyNames);
+          this.standStill(action);
         });
       });
       return;
     }
-    this.running(REVOKE, () => this.standStill(action.syncStandbyNames));
+    this.running(REVOKE, () => this.standStill(action));
   }
 
-  /** After the walreceiver has ended, Postgres replays all WAL, or rulesets would be hidden (docs/protocol.md#h6). */
-  private standStill(names: string | null): void {
+  private standStill({ syncStandbyNames: names, acceptsUnreplayed }: Revocation): void {
     const { postgres } = this;
     postgres.replication.stopReceiving();
+    this.stopAwaitingReplay();
     if (names !== null) postgres.names = parseNames(names);
-    this.whenReplayed(() =>
-      this.finish({
-        kind: "revoked",
-        position: postgres.position(),
-        rulesets: postgres.rulesets(),
-        systemIdentifier: postgres.system ?? "",
-        door: postgres.door,
-        ...postgres.astray.told,
-        ...meansOf(postgres),
-        ...walFromOf(postgres),
-      }),
-    );
+    if (acceptsUnreplayed === true && postgres.replaysSlowly) this.reportUnreplayed();
+    else this.whenReplayed(() => this.finish(this.revoked()));
+  }
+
+  /** The position is that of the flushed WAL. The rulesets are those that it has replayed (docs/protocol.md#h6). */
+  private revoked() {
+    const { postgres } = this;
+    return {
+      kind: "revoked",
+      position: postgres.position(),
+      rulesets: postgres.rulesets(),
+      systemIdentifier: postgres.system ?? "",
+      door: postgres.door,
+      ...postgres.astray.told,
+      ...postgres.astray.receivedMore,
+      ...meansOf(postgres),
+      ...walFromOf(postgres),
+    } as const;
+  }
+
+  /** Waits only until the last bytes are flushed. */
+  private reportUnreplayed(): void {
+    const { postgres } = this;
+    const { epoch, replayed, machine } = postgres;
+    if (!sameTip(postgres.pending, postgres.flushed)) return this.running(REVOKE, () => this.reportUnreplayed());
+    if (postgres.replayedAll || replayed === null) return this.whenReplayed(() => this.finish(this.revoked()));
+    const { boot } = machine;
+    this.world.mark("revoked_before_replay");
+    this.replayEnded = () => {
+      if (postgres.epoch === epoch) postgres.report({ kind: "replay_ended" }, boot);
+    };
+    this.finish({ ...this.revoked(), replayLsn: BigInt(lsnOf(replayed)) });
   }
 
   private whenReplayed(run: () => void): void {
@@ -191,6 +222,7 @@ export abstract class Standstill extends OperationQueue {
         systemIdentifier: postgres.system ?? "",
         door: postgres.door,
         ...postgres.astray.told,
+        ...postgres.astray.receivedMore,
       });
     });
   }
