@@ -9,7 +9,7 @@ import type { NodeId } from "../core/ruleset/ruleset.js";
 import type { State } from "../core/state/state.js";
 import { statusOf } from "../core/status/status.js";
 import { mustFenceWithinMs } from "../core/term/lease_limits.js";
-import { isUnhealthy } from "../core/view/health.js";
+import { refusesConnections } from "../core/view/health.js";
 import { knownLeader } from "../core/view/leaders.js";
 import { isHandingOver } from "../core/view/office.js";
 
@@ -75,7 +75,7 @@ export function viewOf(state: State, { nowMs, observedAgoMs }: Moment, cluster: 
         !stopping &&
         known?.leader === self &&
         (leaseLeftMs === null || leaseLeftMs > 0),
-      alive: postgres.process === "running" && observedAgoMs <= observedMaxMs(state) && !isUnhealthy(state),
+      alive: postgres.process === "running" && observedAgoMs <= observedMaxMs(state) && !refusesConnections(state),
       // In a handover the door is being shut before Postgres reports it.
       doorOpen: postgres.door === "open" && !isHandingOver(state),
       standby:

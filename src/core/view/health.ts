@@ -37,10 +37,13 @@ export function reportsFailingProbe({ cannotConnect, cannotFlush }: NodeStatus):
   return cannotConnect === true || cannotFlush === true;
 }
 
-/** Whether a probe has failed for longer than a stall that is tolerated. Clients must then not be sent to this node. */
-export function isUnhealthy({ volatile }: Pick<State, "volatile">): boolean {
-  const { connect, flush } = volatile.progress.probes;
-  return connect?.confirmed === true || flush?.confirmed === true;
+/**
+ * Whether the server has answered new connections with an error for longer than a tolerated stall. Clients must then not be sent
+ * to this node. A probe that hangs is not enough: a proxy would end sessions that may still work, with no other primary to go to.
+ */
+export function refusesConnections({ volatile }: Pick<State, "volatile">): boolean {
+  const { connect } = volatile.progress.probes;
+  return connect?.confirmed === true && connect.error !== null;
 }
 
 export function healthTroubles({ volatile }: Pick<State, "volatile">): readonly Trouble[] {

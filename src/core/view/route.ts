@@ -4,7 +4,7 @@ import type { MoveNotes } from "../messages/move_notes.js";
 import { keepsReadersAway } from "../ruleset/no_readers.js";
 import { memberOf } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
-import { isUnhealthy } from "./health.js";
+import { refusesConnections } from "./health.js";
 import { rulesKnown } from "./membership.js";
 import { isHandingOver } from "./office.js";
 
@@ -42,7 +42,7 @@ export function routeOf(state: State): Route {
   const { leading, leaderTransfer, following, postgres, restart } = state.volatile;
   const port = state.config.postgresPort;
   const closed: Route = { state: "closed", term: TERM_NONE, askedMs: null, port };
-  const open = postgres.door === "open" && !isUnhealthy(state);
+  const open = postgres.door === "open" && !refusesConnections(state);
   if (leading?.stage !== "established") {
     if (restart?.stage === "due" && restart.asked !== undefined)
       return { ...closed, state: "leaves", askedMs: restart.asked.atMs };
