@@ -23,6 +23,9 @@ export type ProbeAnswer =
 /** The role of the probe. It does not exist, and Postgres asks an unknown role for its password all the same. */
 export const PROBE_ROLE = "quorate_probe";
 
+/** How the reason of a timeout begins. */
+export const NO_ANSWER = "no answer within";
+
 const PROTOCOL_3 = 196608;
 const REFUSED_BY_HBA = "28000";
 const AUTHENTICATION_SASL = 10;
@@ -35,7 +38,7 @@ export function probe(target: ProbeTarget, timeoutMs: number): Promise<ProbeAnsw
     const socket = target.host.startsWith("/")
       ? connect({ path: socketFile(target.host, target.port) })
       : connect({ host: target.host, port: target.port });
-    const deadline = setTimeout(() => finish(unknown(`no answer within ${timeoutMs} ms`)), timeoutMs);
+    const deadline = setTimeout(() => finish(unknown(`${NO_ANSWER} ${timeoutMs} ms`)), timeoutMs);
     const finish = (answer: ProbeAnswer): void => {
       clearTimeout(deadline);
       socket.destroy();

@@ -5,15 +5,18 @@ import { explain } from "../os/explain.js";
 import type { Instance } from "../server/instance.js";
 import { DATABASE_REFUSED } from "../session/entrance.js";
 import { Session } from "../session/session.js";
-import { probe } from "../session/startup_probe.js";
+import { NO_ANSWER, probe } from "../session/startup_probe.js";
 
 export type Connected =
   | { readonly kind: "connected"; readonly session: Session }
   /** The server works, but the probe got no session. */
   | { readonly kind: "rejected" }
+  /** The server has not answered in time. It may only be overloaded. */
+  | { readonly kind: "unanswered" }
   | { readonly kind: "failed"; readonly error: string };
 
 const REJECTED: Connected = { kind: "rejected" };
+const UNANSWERED: Connected = { kind: "unanswered" };
 const TOO_MANY = "53300";
 /** hba lines, passwords and privileges. */
 const NOT_AUTHORIZED = ["28000", "28P01", "42501"];
@@ -35,6 +38,7 @@ export async function connectProbe(instance: Instance): Promise<Connected> {
       const cause = error instanceof Error ? error.cause : error;
       // The entrance then tries the next role or database.
       if (isRejection(cause)) throw error;
+      if (isUnanswered(cause)) return UNANSWERED;
       return hasCode(cause, ...NO_SOCKET) ? overTcp(instance) : { kind: "failed", error: errorText(cause) };
     }
   };
@@ -50,6 +54,11 @@ export function isRejection(error: unknown): boolean {
   return hasCode(error, ...NOT_AUTHORIZED, ...DATABASE_REFUSED) && !isOfAFile;
 }
 
+/** The driver's connect timeout, which has no code, or a full listen queue. */
+function isUnanswered(error: unknown): boolean {
+  return hasCode(error, "EAGAIN") || (error instanceof Error && error.message === "timeout expired");
+}
+
 function errorText(error: unknown): string {
   if (!(error instanceof DatabaseError)) return explain(error);
   return `${error.message}${error.detail === undefined ? "" : ` (${error.detail})`} (SQLSTATE ${error.code})`;
@@ -61,5 +70,5 @@ async function overTcp({ start }: Instance): Promise<Connected> {
   const host = address === "*" || address === "0.0.0.0" ? "127.0.0.1" : address === "::" ? "::1" : address;
   const answer = await probe({ host, port: start.port }, TCP_TIMEOUT_MS);
   if (answer.kind !== "unknown" || answer.reason.startsWith(TOO_MANY)) return REJECTED;
-  return { kind: "failed", error: answer.reason };
+  return answer.reason.startsWith(NO_ANSWER) ? UNANSWERED : { kind: "failed", error: answer.reason };
 }

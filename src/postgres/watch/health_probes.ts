@@ -26,6 +26,7 @@ const LOGGED_EVERY_MS = 5_000;
 const QUICK_FAILURES = 10;
 
 const OK: ProbeResult = { kind: "ok" };
+const PENDING: ProbeResult = { kind: "pending", ms: PROBE_PENDING_MS };
 
 type Task = ProbeKind | "standing_in";
 type Options = NonNullable<LocalPostgresOptions["health"]> & Pick<LocalPostgresOptions, "warn">;
@@ -99,7 +100,7 @@ export class HealthProbes {
           ? this.failures > QUICK_FAILURES
           : outcome.kind === "rejected" || this.logsConnections;
       this.nextConnectMs = isLogged ? startedMs + LOGGED_EVERY_MS - PROBE_EVERY_MS / 2 : 0;
-      this.report("connect", outcome.kind === "failed" ? outcome : OK);
+      this.report("connect", outcome.kind === "failed" ? outcome : outcome.kind === "unanswered" ? PENDING : OK);
       return outcome.kind === "connected" ? outcome.session : null;
     });
   }
@@ -154,8 +155,7 @@ export class HealthProbes {
 
   /** The report is repeated, because the core drops it while the server is not probed, as during a failed switchover. */
   private async reportingPending<T>(probe: ProbeKind, work: Promise<T>): Promise<T> {
-    const pending = () => this.report(probe, { kind: "pending", ms: PROBE_PENDING_MS });
-    const timer = setInterval(pending, PROBE_PENDING_MS).unref();
+    const timer = setInterval(() => this.report(probe, PENDING), PROBE_PENDING_MS).unref();
     try {
       return await work;
     } finally {

@@ -1,0 +1,48 @@
+import { once } from "node:events";
+import { type AddressInfo, createServer, type Socket } from "node:net";
+import { expect, it, onTestFinished, vi } from "vitest";
+import type { ProbeResult } from "../../../src/core/messages/probes.js";
+import { socketFile } from "../../../src/postgres/os/socket_dir.js";
+import type { Instance } from "../../../src/postgres/server/instance.js";
+import { Entrance } from "../../../src/postgres/session/entrance.js";
+import { HealthProbes } from "../../../src/postgres/watch/health_probes.js";
+import { tempDir } from "../../temp_dir.js";
+
+/** The results of one connect probe against a server that treats its startup packet in this way. */
+async function probed(transport: "socket" | "tcp", answer: (socket: Socket) => void): Promise<ProbeResult[]> {
+  const socketDir = await tempDir();
+  const server = createServer((socket) => socket.once("data", () => answer(socket)));
+  if (transport === "tcp") server.listen(0, "127.0.0.1");
+  else server.listen(socketFile(socketDir, 5432));
+  await once(server, "listening");
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => {
+    vi.useRealTimers();
+    server.close();
+  });
+  const port = transport === "tcp" ? (server.address() as AddressInfo).port : 5432;
+  const warn = () => undefined;
+  const instance = {
+    start: { port, binaries: { major: 15 }, listenAddresses: ["127.0.0.1"], stateDir: socketDir, dataDir: socketDir },
+    running: { socketDir },
+    entrance: new Entrance({ socketDir, port, major: 15, superuser: "postgres", warn }),
+  } as unknown as Instance;
+  const results: ProbeResult[] = [];
+  const report = ({ probe, result }: { probe: string; result: ProbeResult }) => {
+    if (probe === "connect") results.push(result);
+  };
+  await new HealthProbes({ report, warn, probedAs: () => "standby" }, instance, "standby", () => true).run();
+  return results;
+}
+
+it.each(["socket", "tcp"] as const)("reports a connect timeout by %s as still pending", async (transport) => {
+  const results = await probed(transport, () => vi.advanceTimersByTime(60_000));
+  expect(new Set(results.map(({ kind }) => kind))).toEqual(new Set(["pending"]));
+});
+
+it.each(["socket", "tcp"] as const)(
+  "reports a connection by %s that the server closes as failed",
+  async (transport) => {
+    expect((await probed(transport, (socket) => socket.end())).at(-1)?.kind).toBe("failed");
+  },
+);
