@@ -2,6 +2,7 @@
  * The data directory that a clone replaced because its WAL was damaged. The sidecar never deletes it, and keeps at most one:
  * until an operator removes it, the node does not re-clone automatically again.
  */
+import { rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Trouble, WalDamage } from "../../core/messages/postgres_facts.js";
 import { shellWord } from "../../core/shell_word.js";
@@ -30,6 +31,20 @@ export async function keptDirectories(dataDir: string): Promise<string[]> {
   for (const path of new Set([damagedDir, ...linked, ...inUse.map((path) => join(path, DAMAGED_PART))]))
     if (await exists(path)) kept.push(path);
   return kept;
+}
+
+/**
+ * pg_rewind makes pg_wal equal to the source's, subdirectories included. So it must not run on a node that keeps data there, and
+ * what is there afterwards is a copy of the source's, which must not pass for this node's own.
+ */
+export async function guardKeptWal(dataDir: string, rewind: () => Promise<void>): Promise<void> {
+  const kept = join(dataDir, "pg_wal", DAMAGED_PART);
+  if (await exists(kept)) throw new Error(`pg_rewind would remove ${kept}`);
+  try {
+    await rewind();
+  } finally {
+    await rm(kept, { recursive: true, force: true });
+  }
 }
 
 function removal(kept: readonly string[]): string {

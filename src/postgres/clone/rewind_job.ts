@@ -31,6 +31,7 @@ import type { Source } from "../session/sources.js";
 import { roleOptions } from "../session/startup_options.js";
 import { grantExecute } from "../sql/role_statements.js";
 import { CopyPace, type Told } from "./copy_pace.js";
+import { guardKeptWal } from "./damaged_data.js";
 
 export interface RewindOptions {
   readonly self: NodeIdentity;
@@ -69,8 +70,10 @@ export async function rewind(options: RewindOptions): Promise<void> {
   if (seen.has_tablespaces) throw new Error("the source of the rewind has made a tablespace since this node diverged");
   // The programs of Postgres take the way that has just led there.
   const source = { ...options.source, place: seen.place };
-  await markRewindBegun(start.dataDir, start.user, `${source.name} of ${source.place.host} under term ${term}`);
-  await runProgram({ ...options, source });
+  await guardKeptWal(start.dataDir, async () => {
+    await markRewindBegun(start.dataDir, start.user, `${source.name} of ${source.place.host} under term ${term}`);
+    await runProgram({ ...options, source });
+  });
   options.onProgress({ percent: 99, progress: nothingCopied("replaying") });
   await untilConsistent({ ...options, source });
   await clearRewindMarker(start.dataDir);

@@ -1,6 +1,7 @@
 import { mkdir, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
+import { DAMAGED_PART, guardKeptWal, keptDirectories } from "../../../src/postgres/clone/damaged_data.js";
 import { bytesBelow, RejoinCheck } from "../../../src/postgres/clone/rejoin_check.js";
 import type { SafeStartOptions } from "../../../src/postgres/server/start_options.js";
 import { tempDir } from "../../temp_dir.js";
@@ -37,6 +38,37 @@ it("counts the data again once the room on its disk has changed, or after an hou
   expect(await bytesSeen(little, 59_000)).toBe(0);
   expect([await bytesSeen(little, 61_000), await bytesSeen(huge, 61_000)]).toEqual([4 * 2 ** 20, 0]);
   expect(await bytesSeen(huge, 3_600_001)).toBe(4 * 2 ** 20);
+});
+
+async function withLinkedWal(): Promise<{ home: string; dataDir: string; kept: string }> {
+  const home = await tempDir();
+  const dataDir = join(home, "data");
+  await mkdir(join(dataDir, "pg_tblspc"), { recursive: true });
+  await mkdir(join(home, "wal"));
+  await symlink(join(home, "wal"), join(dataDir, "pg_wal"));
+  return { home, dataDir, kept: join(home, "wal", DAMAGED_PART) };
+}
+
+it("never rewinds a node that keeps damaged WAL in its pg_wal", async () => {
+  const { home, dataDir, kept } = await withLinkedWal();
+  await mkdir(kept);
+  await writeFile(join(home, "pg_rewind"), "", { mode: 0o700 });
+  const binaries = { binDir: home, major: 15, version: "15.1" } as SafeStartOptions["binaries"];
+  const { noRewind } = await new RejoinCheck({ binaries, dataDir }, 1).at({ timeline: 1n, lsn: 0n });
+  expect(noRewind).toContain(DAMAGED_PART);
+  const rewind = vi.fn(async () => undefined);
+  await expect(guardKeptWal(dataDir, rewind)).rejects.toThrow(DAMAGED_PART);
+  expect(rewind).not.toHaveBeenCalled();
+  expect(await keptDirectories(dataDir)).toEqual([kept]);
+});
+
+it("removes the damaged WAL that a rewind copied from its source, even if the rewind fails", async () => {
+  const { dataDir, kept } = await withLinkedWal();
+  await guardKeptWal(dataDir, () => mkdir(kept));
+  expect(await keptDirectories(dataDir)).toEqual([]);
+  const failure = new Error("the source is gone");
+  await expect(guardKeptWal(dataDir, () => mkdir(kept).then(() => Promise.reject(failure)))).rejects.toBe(failure);
+  expect(await keptDirectories(dataDir)).toEqual([]);
 });
 
 it("rests for long after a count that took long", async () => {
