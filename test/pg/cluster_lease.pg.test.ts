@@ -191,13 +191,14 @@ describe("an old leader serves no read once the next one is established", () => 
   test("its Postgres hangs, its sidecar lives: it gives up its term, and is ended before the next leader acknowledges anything", async () => {
     const old = await cluster.leader();
     const sessions = await openSessions(cluster.node(old).pgPort);
+    const steppedDown = cluster.marks(old, "stepped_down").length;
     const hanging = cluster.postgresOf(old);
     const killed = new Set(hanging.map(({ pid }) => pid));
     for (const entry of hanging) sendSignal(entry, "SIGSTOP");
     await firstAck(cluster.others(old));
     expect(cluster.postgresOf(old).filter(({ pid }) => killed.has(pid))).toEqual([]);
     await waitFor("the sessions to be over", HEAL_MS, () => sessions.every(({ over }) => over()));
-    expect(String(cluster.marks(old, "stepped_down").at(-1)?.data.reason)).toMatch(/^its Postgres has not answered/);
+    expect(cluster.marks(old, "stepped_down").length).toBe(steppedDown + 1);
     await expectAllThere();
   });
 
