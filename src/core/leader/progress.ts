@@ -20,7 +20,7 @@ import type { Answer } from "../state/election.js";
 import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/office.js";
-import { PROBE_KINDS, troubleOf } from "../view/health.js";
+import { PROBE_KINDS, refusesConnections, troubleOf } from "../view/health.js";
 import { isConnected } from "../view/office.js";
 import { giveUpChange } from "./lease.js";
 
@@ -131,7 +131,8 @@ function yieldIfOthersCan(
   const { successor, waitsForDisks } = stays ? NO_SUCCESSOR : successorWithout(ctx, leading, isUnhealthy);
   if (waitsForDisks) return ctx.set({ progress: { ...progress, disksBusyMs: nowMs } });
   // Disks that are quick again have yet to take what waited for them.
-  if (progress.disksBusyMs !== null && !hasPassed(ctx, progress.disksBusyMs, detectMs)) return;
+  const disksCatchUp = progress.disksBusyMs !== null && !hasPassed(ctx, progress.disksBusyMs, detectMs);
+  if (disksCatchUp && !refusesConnections(ctx)) return;
   if (successor === null || helpsItself(ctx, leading)) return;
   const notBeforeMs = nowMs + detectMs;
   ctx.set({
@@ -169,7 +170,8 @@ function successorWithout(ctx: StepContext, leading: Leading, isUnhealthy: boole
   const isBusy = (id: NodeId) =>
     statusOf(id)?.cannotFlush === true || (!isUnhealthy && statusOf(id)?.receiverBusy === true);
   const others = all.map(({ id }) => id).filter((id) => id !== ctx.self);
-  const busy = others.filter(isBusy);
+  // No slow disk explains an error of the primary, and waiting for the disks would not end it.
+  const busy = refusesConnections(ctx) ? [] : others.filter(isBusy);
   const quick = new Set([...(isUnhealthy ? [] : [ctx.self]), ...others.filter((id) => !isBusy(id))]);
   let waitsForDisks = false;
   const elected = (answers: readonly Answer[]): NodeId | null => {

@@ -151,8 +151,8 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
   {
     name: "progress-not-watched",
     file: "src/core/leader/progress.ts",
-    find: "    if (hasPassed(ctx, progress.demandedMs, detectMs * (",
-    replace: "    if (hasPassed(ctx, progress.demandedMs, 1e12 * (",
+    find: "    if (hasPassed(ctx, progress.demandedMs, detectMs * times",
+    replace: "    if (hasPassed(ctx, progress.demandedMs, 1e12 * times",
     why: "A leader whose quorum LSN stands still although WAL waits leaves office (docs/protocol.md#noticing-failure)",
     script: "progress_cut_from_followers.txt",
   },

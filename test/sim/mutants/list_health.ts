@@ -56,7 +56,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     find: "(!isUnhealthy && statusOf(id)?.receiverBusy",
     replace: "(statusOf(id)?.receiverBusy",
     why: "A busy walreceiver explains no fault of the primary (docs/protocol.md#health-probes)",
-    script: "health_refuses_connections.txt",
+    script: "health_hangs_with_busy_followers.txt",
   },
   {
     name: "stall-counts-against-the-quorum",

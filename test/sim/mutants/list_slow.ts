@@ -77,7 +77,7 @@ export const SLOW_MUTANTS: readonly Mutant[] = [
   {
     name: "disks-that-are-back-cost-the-leader-its-term",
     file: "src/core/leader/progress.ts",
-    find: "  if (progress.disksBusyMs !== null && !hasPassed(ctx, progress.disksBusyMs, detectMs)) return;\n",
+    find: "  if (disksCatchUp && !refusesConnections(ctx)) return;\n",
     replace: "",
     why: "Disks that are quick again have yet to take what waited for them (docs/protocol.md#noticing-failure)",
     script: "progress_busy_followers.txt",
@@ -93,8 +93,8 @@ export const SLOW_MUTANTS: readonly Mutant[] = [
   {
     name: "settling-leader-leaves",
     file: "src/core/leader/progress.ts",
-    find: "return !hasPassed(ctx, establishedMs, Math.min(",
-    replace: "return !hasPassed(ctx, 0, Math.min(0, ",
+    find: " ? SETTLING_TIMES : 1;",
+    replace: " ? 1 : 1;",
     why: "A leader that took long to be established gets as long until it must make progress (docs/protocol.md#noticing-failure)",
     script: "settling_leader.txt",
   },
