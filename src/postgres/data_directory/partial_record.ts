@@ -88,7 +88,7 @@ export async function abortPartialRecord(end: LogEnd, user: OsUser): Promise<voi
     if (user.drop) await handle.chown(user.uid, user.gid);
     await handle.truncate(Number(wal.segmentBytes));
     await handle.write(page, 0, PAGE_BYTES, offset);
-    await handle.sync();
+    if (target !== path) await handle.sync();
   } finally {
     await handle.close();
   }

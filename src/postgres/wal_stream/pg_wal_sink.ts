@@ -83,7 +83,7 @@ export class PgWalSink implements WalSink {
   }
 
   /**
-   * The first segment of the new timeline is complete up to the switch point before PostgreSQL can see that timeline
+   * The first segment of the new timeline is complete up to the switch point before it gets its name
    * (docs/postgres.md#trap-2, docs/postgres.md#trap-3).
    */
   branch({ timeline }: History, begins: Lsn, file: Buffer): Promise<void> {
@@ -94,12 +94,16 @@ export class PgWalSink implements WalSink {
       const offset = Number(begins % BigInt(this.segmentBytes));
       await abortPartialRecord({ dataDir, position: { timeline: held, lsn: begins } }, user);
       const start = offset === 0 ? null : (await readFile(this.path(before))).subarray(0, offset);
-      await this.create({ ...before, timeline }, start);
-      const path = join(dataDir, "pg_wal", historyFileName(timeline));
-      await writeFileDurably({ path, content: file.toString(), user });
-      await markDone(dataDir, user, [historyFileName(timeline)]);
+      const history = historyFileName(timeline);
+      // Commits wait for these syncs. A start removes either file if the timeline has no record.
+      const written = await Promise.allSettled([
+        this.create({ ...before, timeline }, start),
+        writeFileDurably({ path: join(dataDir, "pg_wal", history), content: file.toString(), user }),
+        markDone(dataDir, user, offset === 0 ? [history] : [history, this.name(before)]),
+        this.close(),
+      ]);
+      for (const result of written) if (result.status === "rejected") throw result.reason;
       await writePlaceholders({ dataDir, held, term: timeline, user });
-      if (offset > 0) await this.finish(before);
       this.end = { timeline, lsn: begins };
       this.switchedAt = begins;
     });
