@@ -149,7 +149,7 @@ const listWith = <T>(of: (node: fc.Arbitrary<string>) => fc.Arbitrary<T>) =>
     .map(([plain, newer]) => [...plain, ...newer]);
 
 export const recruit: fc.Arbitrary<RecruitRequest> = fc.record(
-  { term: leadable, attempt, seen: orNull(seenOf(id)), adopts: system },
+  { term: leadable, attempt, seen: orNull(seenOf(id)), adopts: system, acceptsUnreplayed: fc.boolean() },
   { requiredKeys: ["term", "attempt", "seen"] },
 );
 
@@ -168,6 +168,9 @@ const answer: fc.Arbitrary<RecruitAnswer> = fc.record({
 export const recruited: fc.Arbitrary<RecruitResult> = fc.oneof(
   fc.record({ ok: fc.constant(true as const), answer }),
   fc.tuple(answer, lsn).map(([given, walFrom]) => ({ ok: true as const, answer: { ...given, walFrom } })),
+  fc
+    .tuple(answer, lsn)
+    .map(([given, replayLsn]) => ({ ok: true as const, answer: { ...given, replayLsn, partialRecord: true } })),
   refused,
 );
 
@@ -185,7 +188,7 @@ const promoteAlone = {
 };
 export const promote: fc.Arbitrary<PromoteRequest> = fc.oneof(
   fc.record(promoteAlone),
-  fc.record({ ...promoteAlone, givenUp, chosen: words(80) }),
+  fc.record({ ...promoteAlone, givenUp, chosen: words(80), partialRecord: fc.constant(true) }),
 );
 export const promoted: fc.Arbitrary<PromoteResult> = fc.oneof(fc.constant({ ok: true as const }), refused);
 

@@ -112,7 +112,7 @@ function enqueue(ctx: StepContext, call: string, request: RecruitRequest): void 
     });
     return;
   }
-  const { term, attempt, acceptsUnreplayed } = request;
+  const { term, attempt, acceptsUnreplayed = null } = request;
   const sinceMs = ctx.volatile.pending?.sinceMs ?? ctx.nowMs;
   ctx.set({ pending: { term, attempt, sinceMs, acceptsUnreplayed, calls: [...calls, call] } });
 }

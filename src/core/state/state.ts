@@ -117,8 +117,8 @@ export interface PendingRecruit {
   /** When its first call arrived. */
   readonly sinceMs: number;
   readonly calls: readonly string[];
-  /** Of the last call: see `RecruitRequest`. */
-  readonly acceptsUnreplayed: boolean | undefined;
+  /** Of the last call: see `RecruitRequest`. Null: the coordinator runs an earlier version. */
+  readonly acceptsUnreplayed: boolean | null;
 }
 
 export interface Following {

@@ -27,7 +27,7 @@ export function whyNotRecruited(ctx: StepContext): string | null {
   const { timeline } = catchUp?.request.position ?? postgres.finalPosition.position;
   // An older coordinator would let followers stream from this node before its promotion, and a later timeline lacks the rest
   // of the record.
-  const isInTheWay = pending.acceptsUnreplayed === undefined || timeline !== postgres.finalPosition.position.timeline;
+  const isInTheWay = pending.acceptsUnreplayed === null || timeline !== postgres.finalPosition.position.timeline;
   if (isInTheWay && heldBeyond(postgres)?.partialRecord === true) return "a partial record follows its last whole one";
   return catchUp === null ? null : whyNotTimelines(ctx, [timeline]);
 }

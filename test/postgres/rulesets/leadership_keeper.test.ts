@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { TermEvidence } from "../../../src/core/status/term_evidence.js";
 import { LeadershipKeeper } from "../../../src/postgres/rulesets/leadership_keeper.js";
 import type { Instance } from "../../../src/postgres/server/instance.js";
+import { SCHEMA_STATE } from "../../../src/postgres/sql/ruleset_schema.js";
 
 const EVIDENCE: TermEvidence = {
   term: 2n,
@@ -23,6 +24,7 @@ function fakePostgres() {
   let failing: string | null = null;
   let gate: Promise<void> = Promise.resolve();
   const query = async (text: string) => {
+    if (text === SCHEMA_STATE) return [{ present: true, untrusted_owner: null, has_rulesets: true }];
     asked.push(text.trim().split("\n")[0] ?? "");
     if (failing !== null && text.includes(failing)) throw new Error(`no ${failing}`);
     await gate;
