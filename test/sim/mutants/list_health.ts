@@ -16,7 +16,7 @@ export const HEALTH_MUTANTS: readonly Mutant[] = [
     find: "hasPassed(ctx, failure.sinceMs, ctx.config.timings.stallMs)",
     replace: "hasPassed(ctx, failure.sinceMs, 2 * ctx.config.timings.stallMs)",
     why: "Writes resume within a bound that follows from the timings (docs/protocol.md#i12)",
-    script: "sim_i12_storage_hangs.txt",
+    script: "health_storage_hangs_in_time.txt",
   },
   {
     name: "slow-disk-counts-as-hung",
