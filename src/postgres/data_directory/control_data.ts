@@ -37,8 +37,8 @@ export interface ControlData {
 }
 
 /**
- * Offsets in ControlFileData (src/include/catalog/pg_control.h). 15 to 17 share version 1300; 18 put wal_level into
- * padding of the checkpoint and one boolean before the nonce, so that only the checksum moved.
+ * Offsets in ControlFileData (src/include/catalog/pg_control.h). 15 and 16 share version 1300. 17 put wal_level into
+ * padding of the checkpoint, and 18 one boolean before the nonce, so that only the checksum moved.
  */
 const OFFSET = {
   systemIdentifier: 0,
@@ -62,7 +62,7 @@ const PRIMARY_SETTINGS: Readonly<Record<string, number>> = {
   max_locks_per_transaction: 196,
 };
 
-const CRC_OFFSET: Readonly<Record<number, number>> = { 1300: 288, 1800: 292 };
+const CRC_OFFSET: Readonly<Record<number, number>> = { 1300: 288, 1700: 288, 1800: 292 };
 
 const READ_ATTEMPTS = 5;
 const RETRY_PAUSE_MS = 5;
@@ -88,7 +88,7 @@ export function parseControlData(bytes: Buffer): ControlData {
   const crcAt = CRC_OFFSET[version];
   if (crcAt === undefined || bytes.length < crcAt + 4) {
     throw new Error(
-      `control data has version ${version}, and the sidecar knows ${Object.keys(CRC_OFFSET).join(" and ")}; use data of Postgres 15 to 18`,
+      `control data has version ${version}, and the sidecar knows ${Object.keys(CRC_OFFSET).join(", ")}; use data of Postgres 15 to 18`,
     );
   }
   if (crc32c(bytes.subarray(0, crcAt)) !== bytes.readUInt32LE(crcAt)) {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { applyChanges, markRefused, parseAutoConf } from "../../../src/postgres/data_directory/auto_conf.js";
 import { parseControlData } from "../../../src/postgres/data_directory/control_data.js";
+import { crc32c } from "../../../src/postgres/data_directory/crc32c.js";
 import { parsePostmasterPid } from "../../../src/postgres/data_directory/postmaster_pid.js";
 import {
   forgetClientSettings,
@@ -143,9 +144,20 @@ describe("postmaster.pid", () => {
 });
 
 describe("control data", () => {
+  it.each([
+    { majors: "15 and 16", version: 1300, crcAt: 288 },
+    { majors: "17", version: 1700, crcAt: 288 },
+    { majors: "18", version: 1800, crcAt: 292 },
+  ])("of PostgreSQL $majors is read", ({ version, crcAt }) => {
+    const bytes = Buffer.alloc(8192);
+    bytes.writeUInt32LE(version, 8);
+    bytes.writeUInt32LE(crc32c(bytes.subarray(0, crcAt)), crcAt);
+    expect(parseControlData(bytes).controlVersion).toBe(version);
+  });
+
   it("of another version or with a wrong checksum is refused with the next step", () => {
     const bytes = Buffer.alloc(8192);
-    expect(() => parseControlData(bytes)).toThrow(/version 0, and the sidecar knows 1300 and 1800/);
+    expect(() => parseControlData(bytes)).toThrow(/version 0/);
     bytes.writeUInt32LE(1300, 8);
     expect(() => parseControlData(bytes)).toThrow(/clone it again/);
   });
