@@ -27,14 +27,14 @@ const MAY_IMPORT = {
     "config",
     "drawing",
     "feed/(api|login|running_feed)",
-    "move/api",
+    "migration/api",
     "root",
     "telemetry",
     "tls",
     "transport/((admin|order|change)_)?client",
   ],
-  // Moves databases between two clusters: a client of both. It needs no sidecar.
-  move: ["feed/(login|sessions)", "postgres/sql/move_notes"],
+  // Online migration between two clusters: a client of both. It needs no sidecar.
+  migration: ["feed/(login|sessions)", "postgres/sql/move_notes"],
   // The agent beside a PgBouncer.
   pooler: ["core", "config", "postgres/os/proc_table", "systemd", "telemetry/log", "tls", "transport/route_client"],
   // The port of a node that keeps the end of the log, and no Postgres.

@@ -153,7 +153,7 @@ process.exitCode = await runCli(
     part(["move"], async () => {
       const [{ registerMove }, { moveParts }] = await Promise.all([
         import("./cli/commands/move.js"),
-        import("./move/parts.js"),
+        import("./migration/index.js"),
       ]);
       return registerMove({ ...moveParts, environment: asStarted });
     }),

@@ -1,10 +1,10 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import { tempDir } from "../temp_dir.js";
 import { HEAL_MS } from "./cluster/cluster.js";
+import { TwoSides } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
 import type { OldSide } from "./cluster/old_side.js";
 import { mayMountDisks, SmallDisk } from "./cluster/small_disk.js";
-import { TwoSides } from "./cluster/two_sides.js";
 import { waitFor } from "./cluster/waiting.js";
 
 type Act = (sides: TwoSides) => Promise<unknown>;

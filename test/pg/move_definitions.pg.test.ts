@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { connect, hangUp } from "../../src/demo/client.js";
 import { HOST } from "../../src/demo/plan.js";
-import { finish } from "../../src/move/finish.js";
+import { finish } from "../../src/migration/finish.js";
 import { HEAL_MS } from "./cluster/cluster.js";
+import { TwoSides } from "./cluster/migration_pair.js";
 import { BEGINNING, MIGRATIONS, type Migration, NEED_A_TRIGGER } from "./cluster/migrations.js";
 import { HAS_DUMP } from "./cluster/moving.js";
-import { TwoSides } from "./cluster/two_sides.js";
 import { waitFor } from "./cluster/waiting.js";
 
 type Migrations = readonly (readonly [schema: string, Migration])[];

@@ -3,12 +3,12 @@ import { appendFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import type { MoveNotes } from "../../src/core/messages/move_notes.js";
-import type { Side } from "../../src/move/api.js";
-import { makeNotes, readNote } from "../../src/move/notes.js";
-import { noteOldSide } from "../../src/move/old_side.js";
-import { MoveRefused } from "../../src/move/refused.js";
-import { within } from "../../src/move/side.js";
-import { sourceOf, subscribe } from "../../src/move/subscription.js";
+import type { Side } from "../../src/migration/api.js";
+import { MoveRefused } from "../../src/migration/error.js";
+import { sourceOf, subscribe } from "../../src/migration/replication/subscription.js";
+import { within } from "../../src/migration/session.js";
+import { noteOldSide } from "../../src/migration/source_address.js";
+import { makeNotes, readNote } from "../../src/migration/state.js";
 import { repairReplicationRole, repairSidecarRole } from "../../src/postgres/roles/repairs.js";
 import { readLeadershipLog } from "../../src/postgres/rulesets/leadership_table.js";
 import {

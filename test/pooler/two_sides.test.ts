@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { MoveNotes } from "../../src/core/messages/move_notes.js";
 import { type Route, routeInMove } from "../../src/core/view/route.js";
-import { type Door, type StepName, take } from "../../src/move/door_rules.js";
+import { type Door, type StepName, take } from "../../src/migration/cutover/write_block_rules.js";
 import { askedBy, freshHolder, type Holder, hear, type News } from "../../src/pooler/holder.js";
 import { hostsText } from "../../src/pooler/hosts_file.js";
 import { singleAt } from "../../src/pooler/single_postgres.js";

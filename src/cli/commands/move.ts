@@ -14,7 +14,7 @@ import type {
   Started,
   TurnAsked,
   Turned,
-} from "../../move/api.js";
+} from "../../migration/api.js";
 import { ask, best } from "../answers.js";
 import { requireMaterialOf } from "../certificates.js";
 import { requireClusterUri, uriFor } from "../client_uri.js";
@@ -29,7 +29,7 @@ import {
   standing,
   turnedText,
   waitLine,
-} from "../move_text.js";
+} from "../migration_text.js";
 import { letLead, successors } from "../one_leader.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../options.js";
 import { warnOfPassword } from "../password_in_arguments.js";

@@ -1,0 +1,177 @@
+/** Which databases and tables move, and how their changes are published. */
+
+import { randomInt } from "node:crypto";
+import type { Client } from "pg";
+import type { Side } from "../api.js";
+import { MoveRefused } from "../error.js";
+import { NOTES, one, type Row, rowsOf, within } from "../session.js";
+import type { Moving } from "../state.js";
+
+export const PUBLICATION = "quorate_move";
+/** A row that is committed last on one side, and then seen on the other one, proves that everything has arrived. */
+const MARKS = "quorate_move.mark";
+/** See shapes_told.ts. */
+export const SHAPES = "quorate_move.shapes";
+/** The event triggers that write there. */
+export const WATCHERS = { ddl_command_end: "quorate_move_changes", sql_drop: "quorate_move_drops" } as const;
+/** An application must not wait for long behind a lock that this one waits for. */
+const SHORT_LOCKS = "set local lock_timeout = '3s'";
+
+/** Extensions fill their own tables. Quorate's are of its cluster. */
+export const OWN_TABLES = `
+  select c.oid::pg_catalog.regclass::text as name, c.*
+    from pg_catalog.pg_class c join pg_catalog.pg_namespace n on n.oid = c.relnamespace
+   where c.oid >= 16384 and n.nspname not in ('information_schema', 'quorate', 'quorate_move') and n.nspname !~ '^pg_'
+     and not exists (select from pg_catalog.pg_depend d where d.classid = 'pg_catalog.pg_class'::pg_catalog.regclass
+                        and d.objid = c.oid and d.deptype = 'e')`;
+
+/** An unlogged table is never replicated, and is empty after a crash anyway. */
+const PUBLISHED = `select name from (${OWN_TABLES}) as t where relkind = 'r' and relpersistence = 'p' order by name`;
+
+/** Without a key an update or a delete has no row to name, and fails once its table is published. A chosen index may be gone. */
+export const WITHOUT_KEY = `
+  select name, relreplident::text as before, oid
+    from (${OWN_TABLES}) as t
+   where relkind = 'r' and relpersistence = 'p' and relreplident <> 'f' and not exists (
+     select from pg_catalog.pg_index where indrelid = t.oid and indisvalid and indimmediate
+        and (relreplident = 'd' and indisprimary or relreplident = 'i' and indisreplident))`;
+
+/**
+ * All databases but the templates, and `postgres` only if it has tables of a user. A provider of managed Postgres keeps
+ * databases of its own, which no role of a customer may enter.
+ * @param but names that are left out.
+ */
+export async function movingDatabases(side: Side, but: readonly string[] = []): Promise<readonly Moving[]> {
+  const found = await within(side, "template1", (client) =>
+    rowsOf(
+      client,
+      `select datname as name, oid::text as oid from pg_catalog.pg_database
+        where datallowconn and not datistemplate and datname <> all($1)
+          and pg_catalog.has_database_privilege(oid, 'connect') order by datname`,
+      [[NOTES, ...but]],
+    ),
+  );
+  const moving: Moving[] = [];
+  for (const { name, oid } of found) {
+    const one = { name: name ?? "", id: oid ?? "" };
+    if (one.name !== "postgres" || (await within(side, one.name, publishedTables)).length > 0) moving.push(one);
+  }
+  return moving;
+}
+
+export async function publishedTables(client: Client): Promise<readonly string[]> {
+  return (await rowsOf(client, PUBLISHED)).map(({ name }) => name ?? "");
+}
+
+/** Tables in a schema that has the name of Quorate's own, and is a user's. They would be left behind without a word. */
+export const NAMESAKES = `
+  select c.oid::pg_catalog.regclass::text as name
+    from pg_catalog.pg_class c join pg_catalog.pg_namespace n on n.oid = c.relnamespace
+   where n.nspname = 'quorate' and c.relkind in ('r', 'p') and pg_catalog.to_regclass('quorate.ruleset_history') is null
+   order by 1`;
+
+/**
+ * The nightly pg_dump of an application has to read the tables of the move. A superuser runs what stands there, so neither default
+ * privileges nor `pg_write_all_data` may let others write.
+ */
+export const OTHERS_ONLY_READ = `
+  do $body$
+  declare
+    one record;
+    others text;
+  begin
+    for one in
+      select 'schema' as kind, nspname::text as name, nspacl as acl, nspowner as owner from pg_namespace where nspname = 'quorate_move'
+      union all
+      select 'table', oid::regclass::text, relacl, relowner from pg_class where relnamespace = 'quorate_move'::regnamespace and relkind = 'r'
+    loop
+      others := (select string_agg(distinct ', ' || grantee::regrole, '') from aclexplode(one.acl) where grantee not in (0, one.owner));
+      execute format('revoke all on %s %s from public%s', one.kind, one.name, others);
+      continue when one.kind = 'schema';
+      execute format('alter table %s drop constraint if exists own, add constraint own check (pg_has_role(%s::oid, ''usage'')) not valid', one.name, one.owner);
+    end loop;
+    grant usage on schema quorate_move to public;
+    grant select on all tables in schema quorate_move to public;
+  end $body$`;
+
+/** The owner of a schema could put its own code into the place of what a superuser runs. */
+export async function makeOwnSchema(client: Client): Promise<void> {
+  await client.query("create schema if not exists quorate_move");
+  const stranger = await one(
+    client,
+    `select rolname from pg_catalog.pg_namespace join pg_catalog.pg_roles r on r.oid = nspowner
+      where nspname = 'quorate_move' and not rolsuper and rolname <> current_user`,
+  );
+  if (stranger !== null)
+    throw new MoveRefused(
+      `${client.database} has a schema quorate_move that belongs to ${stranger}`,
+      "move as that role, or alter schema quorate_move rename to another name",
+    );
+  await client.query(`create table if not exists ${MARKS} (n bigint primary key)`);
+}
+
+/** Before a table is published: else the application's updates fail. It notes what it changes before it changes it. */
+export async function identifyRows(notes: Client, client: Client, { name: database }: Moving): Promise<void> {
+  for (const { name, before, oid } of await rowsOf(client, WITHOUT_KEY)) {
+    const noted = "insert into quorate_move.identities values ($1, $2, $3) on conflict do nothing";
+    await notes.query(noted, [database, oid, before]);
+    await client.query(`${SHORT_LOCKS}; alter table ${name} replica identity full`);
+  }
+}
+
+/** The tables whose replica identity the move has changed, by the names that they have now. */
+export async function identified(notes: Client, client: Client, { name }: Moving): Promise<readonly Row[]> {
+  const noted = await rowsOf(notes, "select relation, before from quorate_move.identities where database = $1", [name]);
+  return rowsOf(
+    client,
+    `select c.oid::pg_catalog.regclass::text as name, before
+       from pg_catalog.json_to_recordset($1) as noted(relation oid, before text)
+       join pg_catalog.pg_class c on c.oid = relation and c.relreplident = 'f'`,
+    [JSON.stringify(noted)],
+  );
+}
+
+export async function publish(notes: Client, client: Client, database: Moving): Promise<void> {
+  // A table that is made in between has no replica identity yet.
+  const tables = await publishedTables(client);
+  await identifyRows(notes, client, database);
+  await setPublished(client, tables);
+}
+
+export async function setPublished(client: Client, tables: readonly string[]): Promise<void> {
+  // Shapes go one way only.
+  const tells = (await one(client, "select pg_catalog.to_regproc('quorate_move.tell')::text")) !== null;
+  const all = [MARKS, ...(tells ? [SHAPES] : []), ...tables].map((name) => `only ${name}`).join(", ");
+  const there = await one(client, "select 1 from pg_catalog.pg_publication where pubname = $1", [PUBLICATION]);
+  const command = there === null ? `create publication ${PUBLICATION} for` : `alter publication ${PUBLICATION} set`;
+  await client.query(`${SHORT_LOCKS}; ${command} table ${all}`);
+}
+
+/** Tables of an application that the other side does not get. */
+export async function unpublished(client: Client): Promise<readonly string[]> {
+  const sql = `${PUBLISHED.replace("order by name", "")} and oid not in (
+    select prrelid from pg_catalog.pg_publication_rel join pg_catalog.pg_publication p on p.oid = prpubid where pubname = $1) order by name`;
+  return (await rowsOf(client, sql, [PUBLICATION])).map(({ name }) => name ?? "");
+}
+
+/** Puts a database back as it was before the move. */
+export async function unpublish(notes: Client, client: Client, database: Moving): Promise<void> {
+  for (const name of Object.values(WATCHERS)) await client.query(`drop event trigger if exists ${name}`);
+  await client.query(`drop publication if exists ${PUBLICATION}`);
+  for (const { name, before } of await identified(notes, client, database))
+    await client.query(
+      `${SHORT_LOCKS}; alter table ${name} replica identity ${before === "n" ? "nothing" : "default"}`,
+    );
+  await client.query("drop schema if exists quorate_move cascade");
+}
+
+/** Drawn, and not counted: a side that was restored, or has failed over, would count to marks that the other one has already. */
+export async function mark(client: Client): Promise<string> {
+  const n = `${randomInt(2 ** 48 - 1)}`;
+  await client.query(`insert into ${MARKS} values ($1)`, [n]);
+  return n;
+}
+
+export async function hasMark(client: Client, n: string): Promise<boolean> {
+  return (await one(client, `select 1 from ${MARKS} where n = $1`, [n])) !== null;
+}

@@ -1,0 +1,254 @@
+/**
+ * The new side gives its tables the shapes that the old side tells, inside the worker that applies the rows. It keeps the rows of a
+ * table only through changes that are known to leave them right. After any other change an empty *stand-in* takes the place of
+ * the table: rows for it are skipped, all others go on, and the next `quorate move start` copies it again.
+ */
+import type { Client } from "pg";
+import { makeOwnSchema, OTHERS_ONLY_READ, SHAPES } from "../replication/publication.js";
+import { rowsOf } from "../session.js";
+import { olderValue, PLAIN_SESSION, SHAPES_TABLE } from "./ddl_capture.js";
+
+/** The shape that each copy has. *Aligned:* all its other definitions are those of the old side too. */
+const HELD = `
+  create table quorate_move.held (id oid primary key, version int not null, shape jsonb not null, aligned boolean not null)`;
+
+const nameIn = (shape: string) => `((${shape}->>'schema') || '.' || (${shape}->>'name'))`;
+const columnsIn = (shape: string, as: string) => `
+  jsonb_to_recordset(${shape}->'columns')
+    as ${as}(n int, name text, type text, type_id text, required boolean, inherited boolean, computed boolean, stamp text, older text)`;
+const namesIn = (shape: string) => `array(select c.name from ${columnsIn(shape, "c")})`;
+const namesOf = (table: string) =>
+  `array(select attname::text from pg_attribute where attrelid = ${table} and attnum > 0 and not attisdropped)`;
+const BOTH = `${columnsIn("was", "a")} full join ${columnsIn("now", "b")} using (n)`;
+
+/** By this column a stand-in differs from the table, whatever types that has. */
+const STAND_IN = "quorate_move: stands in until the next start";
+
+const routine = (head: string, variables: string, body: string) =>
+  `create function quorate_move.${head} language plpgsql ${PLAIN_SESSION} as $body$ declare ${variables} begin ${body} end $body$`;
+
+/**
+ * Postgres drops no table that waits for its first copy, and the one command that takes a table out of a subscription cannot run in
+ * a transaction. The slot of that copy stays until `dropCopySlots`.
+ */
+const REMOVE = routine(
+  "remove(copy regclass) returns void",
+  "child record; filled boolean;",
+  `if copy is null then return; end if;
+   if exists (select from pg_class where oid = copy and relkind = 'r')
+      and not exists (select from pg_subscription_rel where srrelid = copy)
+      and not exists (select from quorate_move.held where to_regclass(${nameIn("shape")}) = copy) then
+     execute format('select true from only %s limit 1', copy) into filled;
+     if filled then raise 'the new side has rows of its own in %, and the old side has taken that name: save and drop them', copy; end if;
+   end if;
+   for child in select relnamespace::regnamespace::text as schema, quote_ident(relname) as name
+                  from pg_inherits join pg_class on oid = inhrelid where inhparent = copy and relkind in ('r', 'p') loop
+     perform quorate_move.stand_in(to_jsonb(child), '{}');
+   end loop;
+   perform pg_terminate_backend(pid, 10000) from pg_stat_subscription where relid = copy;
+   delete from pg_subscription_rel where srrelid = copy and srsubstate <> 'r';
+   execute format('drop %s %s cascade', (pg_identify_object('pg_class'::regclass, copy, 0)).type, copy);`,
+);
+
+/** Postgres asks for the columns of a row before it sees that the table is none of the subscription. */
+const STAND = routine(
+  "stand_in(shape jsonb, names text[]) returns void",
+  `copy regclass := to_regclass(${nameIn("shape")});`,
+  `names := names || ${namesOf("copy")} || array['${STAND_IN}'];
+   perform quorate_move.remove(copy);
+   execute format('create schema if not exists %s; create table %s (%s)', shape->>'schema', ${nameIn("shape")},
+     (select string_agg(distinct format('%I text', name), ', ') from unnest(names) as name));`,
+);
+
+/**
+ * Whether the rows stay right. Out of order, rows of both shapes must fit the same table. Without each step, two columns or tables
+ * may have exchanged their names and back, so one column at most may have been touched.
+ */
+const KEEPS_ROWS = routine(
+  "keeps_rows(was jsonb, now jsonb, stepwise boolean, in_order boolean) returns boolean",
+  "columns record;",
+  `select count(*) filter (where a.stamp is distinct from b.stamp) as touched,
+          count(*) filter (where a.name is null) as added,
+          count(*) filter (where a.name is not null and (a.name, a.type_id) is distinct from (b.name, b.type_id)) as changed,
+          count(*) filter (where coalesce(a.computed, false) <> b.computed) as computed
+     into columns from ${BOTH};
+   return was->'frame' = now->'frame' and was->'parents' = now->'parents' and columns.computed = 0
+      and (was->'file' = now->'file' or columns.touched = 0)
+      and not exists (select from jsonb_each(was->'uses') where value <> now->'uses'->key)
+      and (in_order or columns.changed = 0 and ${nameIn("was")} = ${nameIn("now")})
+      and (stepwise or columns.touched <= 1 and was->'stamp' = now->'stamp' and (now->'width')::int = (was->'width')::int + columns.added);`,
+);
+
+const RENAME = routine(
+  "rename(kind text, was jsonb, now jsonb) returns void",
+  "",
+  `if was->'name' <> now->'name' then execute format('alter %s %s rename to %s', kind, ${nameIn("was")}, now->>'name'); end if;
+   if was->'schema' <> now->'schema' then
+     execute format('create schema if not exists %4$s; alter %1$s %2$s.%3$s set schema %4$s', kind, was->>'schema', now->>'name', now->>'schema');
+   end if;`,
+);
+
+/**
+ * Only what rows need: a rule that is new waits for the next start. So does the default of a new column, since rows that are older
+ * than the column may still arrive. A parent has changed the columns of its children.
+ */
+const RESHAPE = routine(
+  "reshape(copy regclass, was jsonb, now jsonb) returns void",
+  "rule jsonb; change text;",
+  `for rule in select value from jsonb_each(was->'rules') where value is distinct from now->'rules'->key loop
+     if rule->>0 = 'index' then execute format('drop index if exists %s.%I cascade', was->>'schema', rule->>1);
+     else execute format('alter table %s drop constraint if exists %I cascade', copy, rule->>1);
+     end if;
+   end loop;
+   perform quorate_move.rename('table', was, now);
+   for change in
+     select step.sql from ${BOTH}, lateral (values
+       (1, b.name is null, 'drop column if exists ' || quote_ident(a.name) || ' cascade'),
+       (2, not b.inherited and a.name <> b.name, 'rename column ' || quote_ident(a.name) || ' to ' || quote_ident(b.name)),
+       (3, not b.inherited and a.type_id <> b.type_id, 'alter column ' || quote_ident(b.name) || ' type ' || b.type),
+       (4, not b.inherited and a.name is null, 'add column ' || quote_ident(b.name) || ' ' || b.type || ' default ' || quote_nullable(b.older)),
+       (5, a.required and not b.required, 'alter column ' || quote_ident(b.name) || ' drop not null')) as step(rank, due, sql)
+      where step.due order by step.rank, n
+   loop
+     execute format('alter table %s %s', copy, change);
+   end loop;
+   if exists (select from ${BOTH} left join pg_attribute m on m.attrelid = copy and m.attname = b.name
+               where b.name is not null and (m.attname is null
+                  or a.name is null and now->>'file' <> '0' and ${olderValue("m")} is distinct from b.older))
+   then raise 'its columns differ from those of the old side'; end if;`,
+);
+
+/** A table that catches up after its first copy gets its rows from another worker, in an order of their own. */
+const FOLLOW_TABLE = routine(
+  "follow_table(was jsonb, now jsonb, stepwise boolean, in_order boolean) returns void",
+  `copy regclass := to_regclass(${nameIn("was")}); names text[] := ${namesIn("was")} || ${namesIn("now")};`,
+  `if now is null and in_order then perform quorate_move.remove(copy); return; end if;
+   if copy is not null and '${STAND_IN}' <> all(${namesOf("copy")}) and quorate_move.keeps_rows(was, now, stepwise, in_order) then
+     begin
+       perform quorate_move.reshape(copy, was, now);
+       if quorate_move.keeps_rows(was, now, stepwise, false)
+          or not exists (select from pg_subscription_rel where srrelid = copy and srsubstate not in ('i', 'd', 'r')) then return; end if;
+       raise 'it has changed during its first copy';
+     exception when others then
+       raise warning 'quorate move start will copy % again: %', copy, sqlerrm;
+     end;
+   end if;
+   if in_order and ${nameIn("was")} <> ${nameIn("now")} then perform quorate_move.remove(copy);
+   else perform quorate_move.stand_in(was, names);
+   end if;
+   if now is not null then perform quorate_move.stand_in(now, names); end if;`,
+);
+
+const labelsIn = (shape: string, as: string) =>
+  `rows from (jsonb_to_recordset(${shape}->'labels') as (id oid, label text)) with ordinality as ${as}(id, label, place)`;
+
+/** An enum that differs afterwards is made again by the next start, and so are the tables that use it. */
+const FOLLOW_ENUM = routine(
+  "follow_enum(was jsonb, now jsonb, in_order boolean) returns void",
+  "one record;",
+  `if now is null then
+     if in_order then execute format('drop type if exists %s', ${nameIn("was")}); end if;
+     return;
+   end if;
+   if in_order and was is not null then
+     perform quorate_move.rename('type', was, now);
+     for one in select a.label as before, b.label from ${labelsIn("was", "a")} join ${labelsIn("now", "b")} using (id) where a.label <> b.label loop
+       execute format('alter type %s rename value %L to %L', ${nameIn("now")}, one.before, one.label);
+     end loop;
+   end if;
+   if to_regtype(${nameIn("now")}) is null then
+     execute format('create schema if not exists %s; create type %s as enum (%s)', now->>'schema', ${nameIn("now")},
+       (select string_agg(quote_literal(label), ', ' order by place) from ${labelsIn("now", "b")}));
+   end if;
+   for one in select label, lead(label) over (order by place) as next from ${labelsIn("now", "b")} order by place desc loop
+     execute format('alter type %s add value if not exists %L%s', ${nameIn("now")}, one.label, ' before ' || quote_literal(one.next));
+   end loop;
+   exception when others then raise warning 'quorate move start will make % again: %', ${nameIn("coalesce(now, was)")}, sqlerrm;`,
+);
+
+/** No rows arrive for a table that is not held yet. */
+const FOLLOW = routine(
+  `follow(told ${SHAPES}) returns void`,
+  "was quorate_move.held; stepwise boolean; in_order boolean;",
+  `select * into was from quorate_move.held where id = told.id for update;
+   if was.version >= told.version then return; end if;
+   stepwise := told.stepwise and told.version = coalesce(was.version, 0) + 1;
+   in_order := stepwise and exists (select from pg_stat_subscription where pid = pg_backend_pid() and relid is null);
+   if coalesce(told.shape, was.shape) ? 'labels' then perform quorate_move.follow_enum(was.shape, told.shape, in_order);
+   elsif was.id is null then return;
+   else perform quorate_move.follow_table(was.shape, told.shape, stepwise, in_order);
+   end if;
+   if told.shape is null then delete from quorate_move.held where id = told.id; return; end if;
+   insert into quorate_move.held values (told.id, told.version, told.shape, false)
+       on conflict (id) do update set version = excluded.version, shape = excluded.shape, aligned = false;`,
+);
+
+const HEAR = [
+  routine("hear() returns trigger", "", "perform quorate_move.follow(new); return null;"),
+  `create trigger hear after insert or update on ${SHAPES} for each row execute function quorate_move.hear()`,
+  `alter table ${SHAPES} enable replica trigger hear`,
+];
+
+const TOLD = `pg_catalog.jsonb_populate_recordset(null::${SHAPES}, $1) as told`;
+
+/** @param shapes of the old side, from before its definitions were dumped. */
+export async function beginToHold(client: Client, shapes: string): Promise<void> {
+  await client.query("drop schema if exists quorate_move cascade");
+  await makeOwnSchema(client);
+  const routines = [REMOVE, STAND, KEEPS_ROWS, RENAME, RESHAPE, FOLLOW_TABLE, FOLLOW_ENUM, FOLLOW];
+  await client.query([SHAPES_TABLE, HELD, ...routines, ...HEAR, OTHERS_ONLY_READ].join(";"));
+  await noteAligned(client, shapes);
+}
+
+export async function noteAligned(client: Client, shapes: string): Promise<void> {
+  await client.query(
+    `insert into quorate_move.held select id, version, shape, true from ${TOLD} where shape is not null
+         on conflict (id) do update set aligned = held.version = excluded.version`,
+    [shapes],
+  );
+}
+
+/** Takes shapes that wait behind a row which needs them. A start that was interrupted may have left a table missing. */
+export async function takeShapes(client: Client, shapes: string): Promise<void> {
+  await client.query(`select quorate_move.follow(told) from ${TOLD}`, [shapes]);
+  await client.query(`
+    select quorate_move.stand_in(shape, ${namesIn("shape")}) from quorate_move.held
+     where not ${namesIn("shape")} <@ ${namesOf(`to_regclass(${nameIn("shape")})`)}`);
+}
+
+/** Nothing says that the rows of these are right: tables that are not held, and those whose changes the old side has not published. */
+export async function removeUnproven(client: Client, shapes: string, unpublished: readonly string[]): Promise<void> {
+  await client.query(
+    `select quorate_move.remove(oid) from pg_catalog.pg_class where relkind in ('r', 'p') and oid in (
+       select to_regclass(${nameIn("shape")}) from ${TOLD} where shape ? 'columns' and id not in (select id from quorate_move.held)
+       union select to_regclass(name) from unnest($2::text[]) as name) order by relkind desc`,
+    [shapes, unpublished],
+  );
+}
+
+/**
+ * A worker that catches up after a first copy reads the changes of all tables, and needs the names that they had then. So it fails
+ * for ever once the other worker has dropped or renamed one. @returns whether there was such a copy.
+ */
+export async function giveUpCatchUps(client: Client): Promise<boolean> {
+  const { rowCount } = await client.query(`
+    update quorate_move.held set aligned = false
+     where to_regclass(${nameIn("shape")}) in (select srrelid from pg_subscription_rel where srsubstate = 'f')
+    returning quorate_move.stand_in(shape, '{}')`);
+  return rowCount !== 0;
+}
+
+/** The next start copies these tables again. @param changed what was done to the new side alone, as `fingerprints.ts` names it. */
+export async function distrust(client: Client, changed: readonly string[]): Promise<void> {
+  await client.query(
+    `update quorate_move.held set version = 0, aligned = false, shape = shape || '{"frame": "unknown"}'
+      where 'table ' || to_regclass(${nameIn("shape")}) = any($1)`,
+    [changed],
+  );
+}
+
+export async function unaligned(client: Client): Promise<readonly string[]> {
+  const kind = "case when shape ? 'labels' then 'type ' else 'table ' end";
+  const sql = `select ${kind} || ${nameIn("shape")} as name from quorate_move.held where not aligned`;
+  return (await rowsOf(client, sql)).map(({ name }) => name ?? "");
+}

@@ -1,0 +1,114 @@
+/** Which definitions of a database have changed. Every catalog counts, also one of a later version, unless it is excepted here. */
+import type { Client } from "pg";
+import { one, rowsOf } from "../session.js";
+import type { Moving } from "../state.js";
+
+/** Rows of applications, statistics, what follows from other catalogs, and replication, which does not move. */
+const CATALOGS = `
+  select relname as name, exists (select from pg_attribute where attrelid = c.oid and attname = 'oid')::text as numbered
+    from pg_catalog.pg_class c
+   where relnamespace = 'pg_catalog'::regnamespace and relkind = 'r' and not relisshared and has_table_privilege(oid, 'select')
+     and relname !~ '^pg_(largeobject|publication|subscription|(statistic|statistic_ext_data|depend|init_privs)$)' order by 1`;
+
+const ofTable = (column: string) => `'pg_class'::regclass, ${column}`;
+
+/** For rows that are a part of something else: its catalog, and its oid. */
+const PART_OF: ReadonlyMap<string, string> = new Map([
+  ["pg_aggregate", "'pg_proc'::regclass, aggfnoid::oid"],
+  ["pg_attrdef", ofTable("adrelid")],
+  ["pg_attribute", ofTable("attrelid")],
+  [
+    "pg_constraint",
+    "(case conrelid when 0 then 'pg_type' else 'pg_class' end)::regclass, greatest(conrelid, contypid)",
+  ],
+  ["pg_description", "classoid::regclass, objoid"],
+  ["pg_enum", "'pg_type'::regclass, enumtypid"],
+  ["pg_foreign_table", ofTable("ftrelid")],
+  ["pg_index", ofTable("indexrelid")],
+  ["pg_inherits", ofTable("inhrelid")],
+  ["pg_partitioned_table", ofTable("partrelid")],
+  ["pg_policy", ofTable("polrelid")],
+  ["pg_range", "'pg_type'::regclass, rngtypid"],
+  ["pg_rewrite", ofTable("ev_class")],
+  ["pg_seclabel", "classoid::regclass, objoid"],
+  ["pg_sequence", ofTable("seqrelid")],
+  ["pg_trigger", ofTable("tgrelid")],
+  ["pg_ts_config_map", "'pg_ts_config'::regclass, mapcfg"],
+  [
+    "pg_type",
+    `(case typrelid when 0 then 'pg_type' else 'pg_class' end)::regclass,
+     case when typrelid <> 0 then typrelid when typarray <> 0 then oid end`,
+  ],
+]);
+
+/**
+ * Mostly the whole row. VACUUM and TRUNCATE write into pg_class. A column that is given its own type again, or a table its own
+ * name, looks as before, and its rows may not.
+ */
+const CONTENT: ReadonlyMap<string, string> = new Map([
+  [
+    "pg_class",
+    `row(oid, relname, relnamespace, reloftype, relowner, relam, reltablespace, relpersistence, relrowsecurity, relforcerowsecurity,
+         relreplident, relacl, reloptions, relpartbound)`,
+  ],
+  ["pg_attribute", "row(attnum, xmin)"],
+  ["pg_type", "row(oid, xmin)"],
+]);
+
+/** The schema `public` is the one object that comes with Postgres and that people change. */
+const PUBLIC = "'pg_namespace'::regclass, 2200::oid";
+
+/** Catalogs know roles by their oids, which stay when a role is renamed. It also has grants on what comes with Postgres. */
+const ROLES = `
+  select classid::regclass, objid, pg_get_userbyid(refobjid)::text from pg_catalog.pg_shdepend
+   where dbid = (select oid from pg_catalog.pg_database where datname = current_database()) and refclassid = 'pg_authid'::regclass
+     and classid::regclass::text !~ '^pg_(largeobject|publication|subscription)'`;
+
+/** By the kind and the name of each object. */
+export type Fingerprints = ReadonlyMap<string, string>;
+
+export async function fingerprintsOf(client: Client): Promise<Fingerprints> {
+  const parts = (await rowsOf(client, CATALOGS)).map(({ name, numbered }) => {
+    const object = PART_OF.get(name ?? "") ?? (numbered === "true" ? "tableoid::regclass, oid" : PUBLIC);
+    return `select ${object}, (${CONTENT.get(name ?? "") ?? "c"})::text from pg_catalog.${name} c`;
+  });
+  const rows = await rowsOf(
+    client,
+    `select type || ' ' || identity as name, print
+       from (select catalog, id, sum(hashtextextended(content collate "C", 0))::text as print
+               from (select * from (${parts.join(" union all ")}) as part(catalog, id, content)
+                      where id >= 16384 or (catalog, id) = (${PUBLIC}) union all ${ROLES}) as part
+              group by catalog, id) as object,
+            pg_catalog.pg_identify_object(catalog, id, 0)
+      where identity is not null
+        and case type when 'schema' then name else coalesce(schema, '') end !~ '^(pg_temp|pg_toast|quorate$|quorate_move$)'`,
+  );
+  return new Map(rows.map(({ name, print }) => [name ?? "", print ?? ""]));
+}
+
+/** While it stays the same, no definition has changed. It takes milliseconds where the fingerprints of a large schema take a second. */
+export async function traceOfChanges(client: Client): Promise<string> {
+  const sums = (await rowsOf(client, CATALOGS)).map(
+    ({ name }) => `(select count(*) || ' ' || sum(xmin::text::bigint) from pg_catalog.${name})`,
+  );
+  return (await one(client, `select array[${sums.join(", ")}]::text`)) ?? "";
+}
+
+/** What was made, changed or dropped. */
+export function differing(before: Fingerprints, now: Fingerprints): readonly string[] {
+  return [...new Set([...before.keys(), ...now.keys()])].filter((name) => before.get(name) !== now.get(name)).sort();
+}
+
+/** @param notes of the same side. @param prints from when both sides had the same definitions. */
+export async function noteFingerprints(notes: Client, { name }: Moving, prints: Fingerprints): Promise<void> {
+  await notes.query(
+    "insert into quorate_move.definitions values ($1, $2) on conflict (database) do update set state = excluded.state",
+    [name, JSON.stringify([...prints])],
+  );
+}
+
+/** Without a note, everything counts as changed. */
+export async function changedIn(notes: Client, client: Client, { name }: Moving): Promise<readonly string[]> {
+  const noted = await one(notes, "select state from quorate_move.definitions where database = $1", [name]);
+  return differing(new Map(JSON.parse(noted ?? "[]") as [string, string][]), await fingerprintsOf(client));
+}

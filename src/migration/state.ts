@@ -1,0 +1,206 @@
+/**
+ * What a move notes on each side, in a database of its own: how its door stands, and what has to be put back at the end. A
+ * program that goes on after another one died reads it.
+ */
+
+import { type Client, escapeIdentifier, escapeLiteral } from "pg";
+import type { Side } from "./api.js";
+import type { Door, DoorState } from "./cutover/write_block_rules.js";
+import { MoveRefused } from "./error.js";
+import { NOTES, one, rowsOf, within } from "./session.js";
+
+/** A database that moves. */
+export interface Moving {
+  readonly name: string;
+  /** Digits for the name of its slot: its oid on the old side, then the system identifier of the new one. */
+  readonly id: string;
+}
+
+/** A database that was dropped since must not stop the others. */
+export const EXISTING = (columns: string) => `
+  select ${columns} from quorate_move.databases as each where exists (select from pg_catalog.pg_database where datname = each.name)`;
+
+const SCHEMA = [
+  "create schema quorate_move",
+  `create table quorate_move.door (
+     one boolean primary key default true check (one),
+     state text not null,
+     turn int not null,
+     attempt text,
+     since timestamptz not null default pg_catalog.clock_timestamp(),
+     leader text,
+     began text,
+     other text not null,
+     converts boolean not null default false)`,
+  "create table quorate_move.served (one boolean primary key default true check (one), since pg_lsn not null)",
+  `create table quorate_move.databases (
+     name text primary key,
+     id text not null,
+     connection_limit int not null,
+     read_only text)`,
+  `create table quorate_move.identities (
+     database text,
+     relation oid,
+     before text not null,
+     primary key (database, relation))`,
+  // Nodes that may lead no more while this side follows.
+  "create table quorate_move.kept (node text primary key)",
+  "create table quorate_move.definitions (database text primary key, state text not null)",
+  "create table quorate_move.brought (what text primary key, statements text not null)",
+  // What sidecars are to do for the clients of poolers. Without an attempt they only look more often.
+  `create table quorate_move.clients (
+     one boolean primary key default true check (one),
+     attempt text,
+     until timestamptz not null,
+     said text)`,
+];
+
+/** The databases of a side that was let go stay as they are, and its sidecars have to know that clients belong elsewhere. */
+const LEFT = "left";
+
+export interface Note {
+  readonly door: Door;
+  readonly since: string;
+  /** Who led when this side began to follow; null: it does not. */
+  readonly leader: string | null;
+  /** The system identifier of the other side. */
+  readonly other: string;
+  readonly databases: readonly Moving[];
+}
+
+/** Null: no move concerns this side. */
+export async function readNote(side: Side): Promise<Note | null> {
+  const there = await within(side, "template1", (client) =>
+    one(client, "select 1 from pg_catalog.pg_database where datname = $1", [NOTES]),
+  );
+  return there === null ? null : within(side, NOTES, noteIn);
+}
+
+/** Notes of an earlier version have no column `other`. */
+const DOOR = `
+  select state, turn::text, attempt, since::text, leader, pg_catalog.to_jsonb(door) ->> 'other' as other from quorate_move.door`;
+
+export async function noteIn(client: Client): Promise<Note | null> {
+  if ((await one(client, "select pg_catalog.to_regclass('quorate_move.door')::text")) === null) return null;
+  const [row] = await rowsOf(client, DOOR);
+  if (row === undefined || row.state === LEFT) return null;
+  if (row.other == null)
+    throw new MoveRefused(
+      "an earlier version of Quorate began this move, and its notes do not name the other side",
+      "go on with the command of that version, until quorate move end or quorate move cancel",
+    );
+  const databases = await rowsOf(client, `${EXISTING("name, id")} order by name`);
+  return {
+    door: { state: row.state as DoorState, turn: Number(row.turn), attempt: row.attempt ?? null },
+    since: row.since ?? "",
+    leader: row.leader ?? null,
+    other: row.other,
+    databases: databases.map(({ name, id }) => ({ name: name ?? "", id: id ?? "" })),
+  };
+}
+
+/** The end of a move drops that database. */
+const OF_A_USER = `
+  select c.oid::pg_catalog.regclass::text from pg_catalog.pg_class c join pg_catalog.pg_namespace n on n.oid = relnamespace
+   where c.oid >= 16384 and relkind = 'r' and relpersistence <> 't' and nspname not in ('quorate_move', 'information_schema')`;
+
+/** Makes the database of the notes. The first call decides how the door stands. */
+export async function makeNotes(side: Side, state: "open" | "follows", other: string): Promise<void> {
+  await within(side, "template1", async (client) => {
+    const there = await one(client, "select 1 from pg_catalog.pg_database where datname = $1", [NOTES]);
+    if (there === null) await client.query(`create database ${NOTES} template template0`);
+  });
+  await within(side, NOTES, async (client) => {
+    if ((await noteIn(client)) !== null) return;
+    const table = await one(client, OF_A_USER);
+    if (table !== null)
+      throw new MoveRefused(
+        `${side.name} has a database ${NOTES} with the table ${table}, and a move needs that name for its notes`,
+        `alter database ${NOTES} rename to another name`,
+      );
+    const insert = `insert into quorate_move.door (state, turn, other) values ('${state}', 0, ${escapeLiteral(other)})`;
+    await inTransaction(client, async () => {
+      for (const text of ["drop schema if exists quorate_move cascade", ...SCHEMA, insert]) await client.query(text);
+    });
+  });
+}
+
+/** Notes a database of this side with the settings that the move changes. Only behind an open door they are as their owner wants them. */
+export async function noteDatabase(client: Client, { name, id }: Moving): Promise<void> {
+  await client.query(
+    `insert into quorate_move.databases values (
+       $1::text, $2,
+       coalesce((select datconnlimit from pg_catalog.pg_database where datname::text = $1), -1),
+       (select pg_catalog.split_part(each, '=', 2)
+          from pg_catalog.pg_db_role_setting s join pg_catalog.pg_database d on d.oid = s.setdatabase, unnest(setconfig) as each
+         where d.datname::text = $1 and setrole = 0 and each like 'default_transaction_read_only=%'))
+     on conflict (name) do update set id = excluded.id, connection_limit = excluded.connection_limit, read_only = excluded.read_only
+      where databases.id <> excluded.id or exists (select from quorate_move.door where state = 'open')`,
+    [name, id],
+  );
+}
+
+/** The side that opens gets the settings which the serving one has now. */
+export async function carryDoorSettings({ from, to }: { from: Client; to: Client }, database: Moving): Promise<void> {
+  const [noted] = await rowsOf(from, "select * from quorate_move.databases where name = $1", [database.name]);
+  await to.query("update quorate_move.databases set connection_limit = $2, read_only = $3 where name = $1", [
+    database.name,
+    noted?.connection_limit,
+    noted?.read_only,
+  ]);
+}
+
+/** Until the new side takes over, it can be read, and writes there are refused by default. */
+export async function makeReadable(client: Client, { name }: Moving): Promise<void> {
+  await client.query(`alter database ${escapeIdentifier(name)} set default_transaction_read_only = on`);
+}
+
+export async function removeNotes(side: Side): Promise<void> {
+  await within(side, "template1", (client) => client.query(`drop database if exists ${NOTES} with (force)`));
+}
+
+/** To all but its sidecars it is as if there had been no move. */
+export async function noteLeft(side: Side): Promise<void> {
+  await within(side, NOTES, (client) => client.query("update quorate_move.door set state = $1", [LEFT]));
+}
+
+/** Commits only once a quorum has it. */
+async function inTransaction(client: Client, use: () => Promise<void>): Promise<void> {
+  await client.query("begin");
+  try {
+    await use();
+    await durably(client, "commit");
+  } catch (error) {
+    await client.query("rollback").catch(() => undefined);
+    throw error;
+  }
+}
+
+/** Writes something, so that a commit has to wait for the quorum. */
+const SEAL = "select pg_catalog.pg_logical_emit_message(true, 'quorate_move', '')";
+
+/** A commit whose session was ended can be read before a quorum has it. Afterwards no failover takes back what was read. */
+export function seal(client: Client): Promise<void> {
+  return durably(client, SEAL);
+}
+
+/**
+ * A commit whose wait for the quorum was cancelled returns with a warning alone. The next one waits for all before it.
+ * @param text commits.
+ */
+export async function durably(client: Client, text: string): Promise<void> {
+  let warned = false;
+  const warn = () => {
+    warned = true;
+  };
+  client.on("notice", warn);
+  try {
+    await client.query(text);
+    while (warned) {
+      warned = false;
+      await client.query(SEAL);
+    }
+  } finally {
+    client.off("notice", warn);
+  }
+}

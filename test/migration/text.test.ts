@@ -1,0 +1,36 @@
+import { expect, test } from "vitest";
+import { progressText, waitLine } from "../../src/cli/migration_text.js";
+import type { DatabaseProgress, Progress } from "../../src/migration/api.js";
+
+const MB = 1024 ** 2;
+const SHOP: DatabaseProgress = {
+  name: "shop",
+  tables: 40,
+  copied: 0,
+  bytes: 100 * MB,
+  bytes_copied: 0,
+  bytes_behind: 0,
+  flows: true,
+  errors: 0,
+  changed: [],
+  lasts_s: null,
+};
+
+function progress(phase: Progress["phase"], more: Partial<DatabaseProgress>): Progress {
+  return { phase, serves: "old", since: "", broken: null, databases: [{ ...SHOP, ...more }] };
+}
+
+test("the estimate goes by the bytes, or by the tables if many small ones are left", () => {
+  const line = (more: Partial<DatabaseProgress>) =>
+    waitLine(progress("copying", more), progress("copying", {}), 10_000);
+  expect(line({})).toMatch(/^\.{20} 0 %.* 0 of 40 tables$/);
+  expect(line({ bytes_copied: 25 * MB })).toMatch(/^#{5}\.{15} 25 %.*, 30 s left$/);
+  expect(line({ bytes_copied: 99 * MB, copied: 10 })).toMatch(/10 of 40 tables, 30 s left$/);
+});
+
+test("the new side is ready only while changes arrive, and are close", () => {
+  const text = (more: Partial<DatabaseProgress>) => progressText(progress("following", more));
+  expect(text({})).toContain("ready for quorate move switch");
+  expect(text({ bytes_behind: 500 * MB })).toContain("lacks its last changes");
+  expect(text({ flows: false })).toMatch(/lacks its last changes.*no worker takes the changes of shop/s);
+});

@@ -1,0 +1,116 @@
+/** A move between two single Postgres: what happens to definitions and rows needs no cluster. */
+import { execFile, execFileSync } from "node:child_process";
+import { chmod } from "node:fs/promises";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import type { CheckAsked, Side, StartAsked, TurnAsked } from "../../../src/migration/api.js";
+import { moveParts } from "../../../src/migration/index.js";
+import { tempDir } from "../../temp_dir.js";
+import { clusterBinaries } from "./binaries.js";
+import { HEAL_MS } from "./cluster.js";
+import { OldSide } from "./old_side.js";
+import { waitFor } from "./waiting.js";
+
+/** After an error Postgres tries again at once, and not after 5 s. */
+const CONF = ["fsync = off", "wal_retrieve_retry_interval = 100ms", "max_prepared_transactions = 2"];
+
+const ROWS = `
+  select json_object_agg(c.oid::regclass, (xpath('//r/text()', query_to_xml(format(
+           'select string_agg(to_jsonb(t.*)::text, %L order by to_jsonb(t.*)::text collate "C") as r from only %s as t', ' ', c.oid::regclass),
+           false, false, '')))[1]::text)::text
+    from pg_class c
+   where relkind = 'r' and relpersistence = 'p' and c.oid >= 16384 and relnamespace::regnamespace::text <> 'quorate_move'`;
+
+export class TwoSides {
+  readonly said: string[] = [];
+  readonly from: Side;
+  readonly to: Side;
+  private readonly say = (line: string) => void this.said.push(line);
+
+  private constructor(
+    readonly old: OldSide,
+    readonly fresh: OldSide,
+    private readonly binDir: string,
+    private readonly role: string,
+  ) {
+    this.from = { name: "the old side", uri: old.uri.replace("postgres@", `${role}@`), logins: null };
+    this.to = { name: "the new side", uri: fresh.uri, logins: null };
+  }
+
+  /**
+   * @param role owns the database `shop`, and moves it. `boss` is no superuser, as at a managed service.
+   * @param disk a folder for the new side.
+   */
+  static async begin(role: "postgres" | "boss" = "postgres", database = "", disk?: string): Promise<TwoSides> {
+    const folder = await tempDir();
+    await chmod(folder, 0o755);
+    const of = await clusterBinaries();
+    const old = await OldSide.start(folder, { conf: CONF });
+    const fresh = await OldSide.start(disk ?? folder, { of, conf: CONF });
+    await old.ask("create role guest login");
+    await old.ask(
+      "create role boss login replication createdb createrole in role guest, pg_signal_backend, pg_monitor",
+    );
+    await old.ask(`create database shop owner ${role} ${database}`);
+    return new TwoSides(old, fresh, of.binDir, role);
+  }
+
+  /** On the old side, each in a transaction of its own. */
+  async run(...statements: readonly string[]): Promise<void> {
+    for (const sql of statements) await this.old.ask(sql, "shop", this.role);
+  }
+
+  check(rooms: CheckAsked["rooms"] = []) {
+    return moveParts.check({ from: this.from, to: this.to, rooms, binDirs: [this.binDir], say: this.say });
+  }
+
+  start(more: Partial<StartAsked> = {}) {
+    const { from, to, say } = this;
+    const usual = { anew: false, convert: false, binDirs: [this.binDir], keepLeader: async () => undefined };
+    return moveParts.start({ from, to, say, ...usual, ...more });
+  }
+
+  progress() {
+    return moveParts.progressOf(this.from, this.to);
+  }
+
+  /** `quorate move start`, and `quorate move status --wait`. */
+  async follow(more: Partial<StartAsked> = {}): Promise<void> {
+    await this.start(more);
+    await waitFor("all tables to be copied", HEAL_MS, async () => (await this.progress())?.phase === "following");
+  }
+
+  switch(more: Partial<TurnAsked> = {}) {
+    const { from, to, say } = this;
+    const usual = { deadlineMs: HEAL_MS, force: false, leaveDefinitions: false, binDirs: [this.binDir] };
+    return moveParts.turn({ from, to, say, settleLeaders: async () => undefined, ...usual, ...more });
+  }
+
+  back(more: Partial<TurnAsked> = {}) {
+    return this.switch({ from: this.to, to: this.from, ...more });
+  }
+
+  /** All rows, by table. */
+  async rowsOf(side: OldSide): Promise<unknown> {
+    return JSON.parse((await side.ask(`set timezone = 'UTC'; ${ROWS}`, "shop")) ?? "{}");
+  }
+
+  definitionsOf(side: OldSide, database = "shop"): string {
+    const script = execFileSync(join(this.binDir, "pg_dump"), ["--schema-only", side.uri + database]).toString();
+    return script.replaceAll(/^\\(un)?restrict .*$/gm, "");
+  }
+
+  /** Roles, databases, definitions and rows. */
+  async everythingOf(side: OldSide): Promise<string> {
+    const { stdout } = await promisify(execFile)(join(this.binDir, "pg_dumpall"), ["--dbname", side.uri]);
+    return stdout.replaceAll(/^\\(un)?restrict .*$/gm, "");
+  }
+
+  /** Those of the old side, as the new version writes them after a plain dump and restore. */
+  async restoredDefinitions(): Promise<string> {
+    await this.fresh.ask("create database restored");
+    const args = ["-Xq", "-v", "ON_ERROR_STOP=1", `${this.fresh.uri}restored`];
+    execFileSync(join(this.binDir, "psql"), args, { input: this.definitionsOf(this.old) });
+    return this.definitionsOf(this.fresh, "restored");
+  }
+}
