@@ -151,11 +151,11 @@ process.exitCode = await runCli(
       });
     }),
     part(["move"], async () => {
-      const [{ registerMove }, { moveParts }] = await Promise.all([
+      const [{ registerMove }, { migration }] = await Promise.all([
         import("./cli/commands/move.js"),
         import("./migration/index.js"),
       ]);
-      return registerMove({ ...moveParts, environment: asStarted });
+      return registerMove({ ...migration, environment: asStarted });
     }),
     part(["pooler"], async () => {
       const [{ registerPooler }, { checkBouncer }, { startAgent }] = await Promise.all([

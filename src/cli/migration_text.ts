@@ -1,5 +1,12 @@
 /** What `quorate move` prints for people. */
-import type { Checked, DatabaseProgress, Finished, Progress, Started, Turned } from "../migration/api.js";
+import type {
+  CheckResult,
+  CutoverResult,
+  DatabaseProgress,
+  FinishResult,
+  Progress,
+  StartResult,
+} from "../migration/api.js";
 import { leftText, megabytes } from "./rejoin_text.js";
 import { renderTable } from "./render.js";
 
@@ -18,7 +25,7 @@ const behind = ({ databases }: Progress) => Math.max(0, ...databases.map(({ byte
 export const isClose = (progress: Progress): boolean =>
   standing(progress).length === 0 && behind(progress) < CLOSE_BYTES;
 
-export function checkedText({ databases, bytes, findings }: Checked): string {
+export function checkedText({ databases, bytes, findings }: CheckResult): string {
   const stops = findings.filter(({ kind }) => kind === "stop").length;
   const what = `${databases.join(", ")} (${megabytes(bytes)})`;
   const verdict = stops === 0 ? `nothing stops the move of ${what}` : `${stops} things would stop the move of ${what}`;
@@ -29,7 +36,7 @@ export function checkedText({ databases, bytes, findings }: Checked): string {
   return [verdict, ...lines].join("\n");
 }
 
-export function doneText({ databases, withPasswords }: Started): string {
+export function doneText({ databases, withPasswords }: StartResult): string {
   const passwords = "the old side does not tell the passwords of its roles: set them on the new side before the switch";
   return [
     `${databases.join(", ")}: being copied, and then kept up to date. Applications write on as before`,
@@ -147,7 +154,7 @@ function notesOf(progress: Progress): readonly string[] {
 const READ_ONLY_BY_DEFAULT =
   "the new side refuses writes by default only: stop programs that know its address alone and send `begin read write`, since their rows would stay there";
 
-export function turnedText(what: "switch" | "back", { pausedMs, noWayBack }: Turned): string {
+export function turnedText(what: "switch" | "back", { pausedMs, noWayBack }: CutoverResult): string {
   const side = what === "switch" ? "the new side" : "the old side";
   const paused = pausedMs === null ? "" : `; no client could write for ${Math.round(pausedMs)} ms`;
   const back =
@@ -156,7 +163,7 @@ export function turnedText(what: "switch" | "back", { pausedMs, noWayBack }: Tur
   return [...lines, ...(what === "back" ? [READ_ONLY_BY_DEFAULT] : [])].join("\n");
 }
 
-export function finishedText(what: "end" | "cancel", { databases, left }: Finished): string {
+export function finishedText(what: "end" | "cancel", { databases, left }: FinishResult): string {
   const names = databases.join(", ");
   const said =
     what === "end"

@@ -1,15 +1,20 @@
 /** What `quorate move` asks and gets. */
 import type { Logins } from "../feed/login.js";
 
-/** One end of a move: a cluster or a single Postgres, of which only the node that takes writes counts. */
-export interface Side {
-  /** As messages call it. */
-  readonly name: "the old side" | "the new side";
+/** The source or the target: a cluster or a single server. Only its primary is used. */
+export interface Endpoint {
+  /** It does not change at a cutover: the source is the cluster that the migration started from. */
+  readonly kind: "source" | "target";
+  /** For messages only. */
+  readonly name: string;
   /** All hosts. */
   readonly uri: string;
   /** Null: the role and the password of the address. */
   readonly logins: Logins | null;
 }
+
+export const SOURCE = { kind: "source", name: "the source cluster" } as const;
+export const TARGET = { kind: "target", name: "the target cluster" } as const;
 
 export interface Finding {
   /** *Stop:* the move fails on it. *Note:* it goes on, and something is slower, empty or has to be made again. */
@@ -20,66 +25,66 @@ export interface Finding {
   readonly next: string;
 }
 
-export interface CheckAsked {
-  readonly from: Side;
+export interface CheckRequest {
+  readonly source: Endpoint;
   /** Null: there is no new side yet. */
-  readonly to: Side | null;
+  readonly target: Endpoint | null;
   /** Of the nodes of the new side that have data. */
-  readonly rooms: readonly { readonly node: string; readonly freeBytes: number }[];
+  readonly freeSpace: readonly { readonly node: string; readonly freeBytes: number }[];
   readonly binDirs: readonly string[];
-  readonly say: (line: string) => void;
+  readonly report: (line: string) => void;
 }
 
-export interface Checked {
+export interface CheckResult {
   readonly databases: readonly string[];
   readonly bytes: number;
   readonly findings: readonly Finding[];
 }
 
-export interface StartAsked {
-  readonly from: Side;
-  readonly to: Side;
+export interface StartRequest {
+  readonly source: Endpoint;
+  readonly target: Endpoint;
   /** Copies everything again. */
-  readonly anew: boolean;
+  readonly resync: boolean;
   /** Databases get the encoding and the locale of the new side. It holds until the move ends. */
   readonly convert: boolean;
   /** Where the programs of Postgres may be. */
   readonly binDirs: readonly string[];
   /** Sees to it that no other node of the new side leads. */
   readonly keepLeader: () => Promise<void>;
-  readonly say: (line: string) => void;
+  readonly report: (line: string) => void;
 }
 
-export interface Started {
+export interface StartResult {
   readonly databases: readonly string[];
   /** False: the old side tells no passwords of its roles. */
   readonly withPasswords: boolean;
 }
 
-export interface TurnAsked {
+export interface CutoverRequest {
   /** The side that serves. */
-  readonly from: Side;
-  readonly to: Side;
+  readonly from: Endpoint;
+  readonly to: Endpoint;
   /** How long writes may wait before everything is taken back. */
   readonly deadlineMs: number;
   /** Ends transactions behind a pooler that run for too long, instead of refusing. */
   readonly force: boolean;
   /** Goes back although definitions of the new side have changed. */
-  readonly leaveDefinitions: boolean;
+  readonly ignoreSchemaChanges: boolean;
   /** Once the other side serves: lets all nodes of the new side lead, or only one if it is to follow. */
   readonly settleLeaders: () => Promise<void>;
   readonly binDirs: readonly string[];
-  readonly say: (line: string) => void;
+  readonly report: (line: string) => void;
 }
 
-export interface Turned {
+export interface CutoverResult {
   /** How long no side took writes; null: an earlier program had decided it, and this one has opened the door. */
   readonly pausedMs: number | null;
   /** Why there is no way back; null: there is one. */
   readonly noWayBack: string | null;
 }
 
-export interface Finished {
+export interface FinishResult {
   readonly databases: readonly string[];
   /** Why the side that is let go keeps notes and subscriptions of the move; null: it does not. */
   readonly left: string | null;

@@ -1,10 +1,12 @@
-/** A move that cannot go on, with the reason and what to do next. Nothing is half done. */
-export class MoveRefused extends Error {
-  override readonly name = "MoveRefused";
+/** A migration command that stopped without leaving anything half done. */
+export class MigrationRefused extends Error {
+  override readonly name = "MigrationRefused";
 
+  /** @param code identifies the cause, for programs and tests. */
   constructor(
     readonly reason: string,
     readonly next: string,
+    readonly code = "refused",
   ) {
     super(`${reason}; next: ${next}`);
   }

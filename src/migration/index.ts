@@ -1,23 +1,23 @@
-/** All that `quorate move` does, for its command. */
+/** The operations behind `quorate move`. */
 
-import { turn } from "./cutover/cutover.js";
-import { MoveRefused } from "./error.js";
+import { cutover } from "./cutover/cutover.js";
+import { MigrationRefused } from "./error.js";
 import { finish } from "./finish.js";
 import { check } from "./preflight/check.js";
-import { forgetKept, keptNodes, noteKept } from "./replication/leader_tracking.js";
-import { knownOldSide } from "./source_address.js";
+import { clearExcludedNodes, excludedNodes, recordExcludedNodes } from "./replication/leader_tracking.js";
+import { recordedSourceAddress } from "./source_address.js";
 import { start } from "./start.js";
 import { progressOf } from "./status.js";
 
-export const moveParts = {
+export const migration = {
   check,
   start,
-  turn,
+  cutover,
   finish,
   progressOf,
-  knownOldSide,
-  keptNodes,
-  noteKept,
-  forgetKept,
-  MoveRefused,
+  recordedSourceAddress,
+  excludedNodes,
+  recordExcludedNodes,
+  clearExcludedNodes,
+  MigrationRefused,
 };

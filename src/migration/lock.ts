@@ -4,11 +4,11 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "pg";
-import type { Side } from "./api.js";
-import { MoveRefused } from "./error.js";
+import type { Endpoint } from "./api.js";
+import { MigrationRefused } from "./error.js";
 import { dropSlot } from "./replication/subscription.js";
-import { one, within } from "./session.js";
-import { type Moving, readNote } from "./state.js";
+import { firstValue, withSession } from "./session.js";
+import { type MigratedDatabase, readState } from "./state.js";
 
 /** "quor" and "move" as numbers. */
 const KEY = [0x71756f72, 0x6d6f7665];
@@ -21,14 +21,14 @@ const WITHIN_MS = 5_000;
 const TRY_EVERY_MS = 20;
 
 /** Holds as long as the session. @param client in a database of the side that follows. */
-export async function claim(client: Client): Promise<void> {
+export async function takeMigrationLock(client: Client): Promise<void> {
   if (await take(client, () => client.query(END_OTHER, KEY))) return;
-  throw new MoveRefused("another command changes the sides, and does not end", "stop it, and repeat the command");
+  throw new MigrationRefused("another command changes the sides, and does not end", "stop it, and repeat the command");
 }
 
 async function take(client: Client, meanwhile: () => Promise<unknown>): Promise<boolean> {
   const untilMs = performance.now() + WITHIN_MS;
-  while ((await one(client, TAKE, KEY)) !== "true") {
+  while ((await firstValue(client, TAKE, KEY)) !== "true") {
     if (performance.now() > untilMs) return false;
     await meanwhile();
     await sleep(TRY_EVERY_MS);
@@ -37,11 +37,15 @@ async function take(client: Client, meanwhile: () => Promise<unknown>): Promise<
 }
 
 /** They would keep WAL for no reader, unless another command has used them since. */
-export async function dropUnusedSlots(side: Side, turn: number, databases: readonly Moving[]): Promise<void> {
+export async function dropUnusedSlots(
+  side: Endpoint,
+  turn: number,
+  databases: readonly MigratedDatabase[],
+): Promise<void> {
   for (const database of databases)
-    await within(side, database.name, async (client) => {
+    await withSession(side, database.name, async (client) => {
       if (!(await take(client, async () => undefined))) return;
-      const door = (await readNote(side))?.door;
+      const door = (await readState(side))?.access;
       if (door?.state === "follows" && door.turn === turn) await dropSlot(client, database);
     });
 }

@@ -4,13 +4,13 @@
  */
 
 import { type Client, escapeIdentifier, escapeLiteral } from "pg";
-import type { Side } from "./api.js";
-import type { Door, DoorState } from "./cutover/write_block_rules.js";
-import { MoveRefused } from "./error.js";
-import { NOTES, one, rowsOf, within } from "./session.js";
+import type { Endpoint } from "./api.js";
+import type { Access, AccessState } from "./cutover/write_block_rules.js";
+import { MigrationRefused } from "./error.js";
+import { firstValue, rowsOf, STATE_DATABASE, withSession } from "./session.js";
 
 /** A database that moves. */
-export interface Moving {
+export interface MigratedDatabase {
   readonly name: string;
   /** Digits for the name of its slot: its oid on the old side, then the system identifier of the new one. */
   readonly id: string;
@@ -58,40 +58,40 @@ const SCHEMA = [
 /** The databases of a side that was let go stay as they are, and its sidecars have to know that clients belong elsewhere. */
 const LEFT = "left";
 
-export interface Note {
-  readonly door: Door;
+export interface MigrationState {
+  readonly access: Access;
   readonly since: string;
   /** Who led when this side began to follow; null: it does not. */
   readonly leader: string | null;
   /** The system identifier of the other side. */
   readonly other: string;
-  readonly databases: readonly Moving[];
+  readonly databases: readonly MigratedDatabase[];
 }
 
 /** Null: no move concerns this side. */
-export async function readNote(side: Side): Promise<Note | null> {
-  const there = await within(side, "template1", (client) =>
-    one(client, "select 1 from pg_catalog.pg_database where datname = $1", [NOTES]),
+export async function readState(side: Endpoint): Promise<MigrationState | null> {
+  const there = await withSession(side, "template1", (client) =>
+    firstValue(client, "select 1 from pg_catalog.pg_database where datname = $1", [STATE_DATABASE]),
   );
-  return there === null ? null : within(side, NOTES, noteIn);
+  return there === null ? null : withSession(side, STATE_DATABASE, stateIn);
 }
 
 /** Notes of an earlier version have no column `other`. */
 const DOOR = `
   select state, turn::text, attempt, since::text, leader, pg_catalog.to_jsonb(door) ->> 'other' as other from quorate_move.door`;
 
-export async function noteIn(client: Client): Promise<Note | null> {
-  if ((await one(client, "select pg_catalog.to_regclass('quorate_move.door')::text")) === null) return null;
+export async function stateIn(client: Client): Promise<MigrationState | null> {
+  if ((await firstValue(client, "select pg_catalog.to_regclass('quorate_move.door')::text")) === null) return null;
   const [row] = await rowsOf(client, DOOR);
   if (row === undefined || row.state === LEFT) return null;
   if (row.other == null)
-    throw new MoveRefused(
+    throw new MigrationRefused(
       "an earlier version of Quorate began this move, and its notes do not name the other side",
       "go on with the command of that version, until quorate move end or quorate move cancel",
     );
   const databases = await rowsOf(client, `${EXISTING("name, id")} order by name`);
   return {
-    door: { state: row.state as DoorState, turn: Number(row.turn), attempt: row.attempt ?? null },
+    access: { state: row.state as AccessState, turn: Number(row.turn), attempt: row.attempt ?? null },
     since: row.since ?? "",
     leader: row.leader ?? null,
     other: row.other,
@@ -105,18 +105,18 @@ const OF_A_USER = `
    where c.oid >= 16384 and relkind = 'r' and relpersistence <> 't' and nspname not in ('quorate_move', 'information_schema')`;
 
 /** Makes the database of the notes. The first call decides how the door stands. */
-export async function makeNotes(side: Side, state: "open" | "follows", other: string): Promise<void> {
-  await within(side, "template1", async (client) => {
-    const there = await one(client, "select 1 from pg_catalog.pg_database where datname = $1", [NOTES]);
-    if (there === null) await client.query(`create database ${NOTES} template template0`);
+export async function createState(side: Endpoint, state: "open" | "follows", other: string): Promise<void> {
+  await withSession(side, "template1", async (client) => {
+    const there = await firstValue(client, "select 1 from pg_catalog.pg_database where datname = $1", [STATE_DATABASE]);
+    if (there === null) await client.query(`create database ${STATE_DATABASE} template template0`);
   });
-  await within(side, NOTES, async (client) => {
-    if ((await noteIn(client)) !== null) return;
-    const table = await one(client, OF_A_USER);
+  await withSession(side, STATE_DATABASE, async (client) => {
+    if ((await stateIn(client)) !== null) return;
+    const table = await firstValue(client, OF_A_USER);
     if (table !== null)
-      throw new MoveRefused(
-        `${side.name} has a database ${NOTES} with the table ${table}, and a move needs that name for its notes`,
-        `alter database ${NOTES} rename to another name`,
+      throw new MigrationRefused(
+        `${side.name} has a database ${STATE_DATABASE} with the table ${table}, and a move needs that name for its notes`,
+        `alter database ${STATE_DATABASE} rename to another name`,
       );
     const insert = `insert into quorate_move.door (state, turn, other) values ('${state}', 0, ${escapeLiteral(other)})`;
     await inTransaction(client, async () => {
@@ -126,7 +126,7 @@ export async function makeNotes(side: Side, state: "open" | "follows", other: st
 }
 
 /** Notes a database of this side with the settings that the move changes. Only behind an open door they are as their owner wants them. */
-export async function noteDatabase(client: Client, { name, id }: Moving): Promise<void> {
+export async function recordDatabase(client: Client, { name, id }: MigratedDatabase): Promise<void> {
   await client.query(
     `insert into quorate_move.databases values (
        $1::text, $2,
@@ -141,7 +141,10 @@ export async function noteDatabase(client: Client, { name, id }: Moving): Promis
 }
 
 /** The side that opens gets the settings which the serving one has now. */
-export async function carryDoorSettings({ from, to }: { from: Client; to: Client }, database: Moving): Promise<void> {
+export async function copyAccessSettings(
+  { from, to }: { from: Client; to: Client },
+  database: MigratedDatabase,
+): Promise<void> {
   const [noted] = await rowsOf(from, "select * from quorate_move.databases where name = $1", [database.name]);
   await to.query("update quorate_move.databases set connection_limit = $2, read_only = $3 where name = $1", [
     database.name,
@@ -151,17 +154,19 @@ export async function carryDoorSettings({ from, to }: { from: Client; to: Client
 }
 
 /** Until the new side takes over, it can be read, and writes there are refused by default. */
-export async function makeReadable(client: Client, { name }: Moving): Promise<void> {
+export async function makeReadable(client: Client, { name }: MigratedDatabase): Promise<void> {
   await client.query(`alter database ${escapeIdentifier(name)} set default_transaction_read_only = on`);
 }
 
-export async function removeNotes(side: Side): Promise<void> {
-  await within(side, "template1", (client) => client.query(`drop database if exists ${NOTES} with (force)`));
+export async function dropState(side: Endpoint): Promise<void> {
+  await withSession(side, "template1", (client) =>
+    client.query(`drop database if exists ${STATE_DATABASE} with (force)`),
+  );
 }
 
 /** To all but its sidecars it is as if there had been no move. */
-export async function noteLeft(side: Side): Promise<void> {
-  await within(side, NOTES, (client) => client.query("update quorate_move.door set state = $1", [LEFT]));
+export async function recordRetired(side: Endpoint): Promise<void> {
+  await withSession(side, STATE_DATABASE, (client) => client.query("update quorate_move.door set state = $1", [LEFT]));
 }
 
 /** Commits only once a quorum has it. */
@@ -180,7 +185,7 @@ async function inTransaction(client: Client, use: () => Promise<void>): Promise<
 const SEAL = "select pg_catalog.pg_logical_emit_message(true, 'quorate_move', '')";
 
 /** A commit whose session was ended can be read before a quorum has it. Afterwards no failover takes back what was read. */
-export function seal(client: Client): Promise<void> {
+export function awaitQuorum(client: Client): Promise<void> {
   return durably(client, SEAL);
 }
 

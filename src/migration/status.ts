@@ -1,45 +1,45 @@
 /** How far a move is, and how long it can go on. */
 
 import type { Client } from "pg";
-import type { DatabaseProgress, Progress, Side } from "./api.js";
-import { leftBehind } from "./cutover/completeness.js";
-import type { DoorState } from "./cutover/write_block_rules.js";
-import { MoveRefused } from "./error.js";
-import { howToFinish, NO_LEADER, whyRowsMayMiss } from "./replication/leader_tracking.js";
+import type { DatabaseProgress, Endpoint, Progress } from "./api.js";
+import { schemaDifferences } from "./cutover/completeness.js";
+import type { AccessState } from "./cutover/write_block_rules.js";
+import { MigrationRefused } from "./error.js";
+import { howToFinish, leaderChangeSince, NO_LEADER } from "./replication/leader_tracking.js";
 import { errorsOf, slotOf } from "./replication/subscription.js";
-import { messageOf, NOTES, one, type Row, rowsOf, within } from "./session.js";
-import { mustBeSame } from "./source_address.js";
-import { type Moving, type Note, readNote } from "./state.js";
+import { firstValue, messageOf, type Row, rowsOf, STATE_DATABASE, withSession } from "./session.js";
+import { requireSameMigration } from "./source_address.js";
+import { type MigratedDatabase, type MigrationState, readState } from "./state.js";
 
 /** One that has ended the move serves as well. */
-const SERVING: ReadonlySet<DoorState> = new Set(["open", "ended"]);
+const SERVING: ReadonlySet<AccessState> = new Set(["open", "ended"]);
 
 /** Null: no move is under way. */
-export async function progressOf(from: Side, to: Side): Promise<Progress | null> {
-  const [old, fresh] = [await readNote(from), await readNote(to)];
-  if (old === null && fresh?.door.state === "follows")
-    throw new MoveRefused(
+export async function progressOf(from: Endpoint, to: Endpoint): Promise<Progress | null> {
+  const [old, fresh] = [await readState(from), await readState(to)];
+  if (old === null && fresh?.access.state === "follows")
+    throw new MigrationRefused(
       "the move was cancelled on the old side alone",
       "quorate move cancel clears the new side too",
     );
   if (old === null || fresh === null) return null;
-  await mustBeSame(to, fresh, from);
-  await mustBeSame(from, old, to);
-  if (SERVING.has(old.door.state) && SERVING.has(fresh.door.state))
-    throw new MoveRefused(
+  await requireSameMigration(to, fresh, from);
+  await requireSameMigration(from, old, to);
+  if (SERVING.has(old.access.state) && SERVING.has(fresh.access.state))
+    throw new MigrationRefused(
       "both sides say that they serve: they have changed this very moment, or one was restored from a backup",
       "repeat the command. If it stays so, keep applications away from the side that was restored",
     );
-  if (old.door.state === "shut" || fresh.door.state === "shut")
+  if (old.access.state === "shut" || fresh.access.state === "shut")
     return { phase: "changing", serves: null, since: old.since, broken: null, databases: [] };
   const copies = new Set(fresh.databases.map(({ name }) => name));
   const missing = old.databases.filter(({ name }) => !copies.has(name)).map(({ name }) => name);
-  if (missing.length > 0 && old.door.state === "open")
-    throw new MoveRefused(
+  if (missing.length > 0 && old.access.state === "open")
+    throw new MigrationRefused(
       `quorate move start has not come to ${missing.join(", ")}`,
       "repeat it: it says what stops it. Or quorate move cancel",
     );
-  const serves = SERVING.has(old.door.state) ? "old" : SERVING.has(fresh.door.state) ? "new" : null;
+  const serves = SERVING.has(old.access.state) ? "old" : SERVING.has(fresh.access.state) ? "new" : null;
   const [source, target] = serves === "new" ? [to, from] : [from, to];
   const follower = serves === "new" ? old : fresh;
   const databases: DatabaseProgress[] = [];
@@ -57,8 +57,8 @@ export async function progressOf(from: Side, to: Side): Promise<Progress | null>
 }
 
 async function whyBroken(
-  side: Side,
-  { leader, door }: Note,
+  side: Endpoint,
+  { leader, access: door }: MigrationState,
   databases: readonly DatabaseProgress[],
 ): Promise<string | null> {
   if (leader === null) return `${side.name} does not follow yet; next: ${howToFinish(side, door)}`;
@@ -66,7 +66,7 @@ async function whyBroken(
   const lost = databases.filter(({ bytes_behind: behind }) => behind === null).map(({ name }) => name);
   if (lost.length > 0)
     return `the log that ${side.name} needs for ${lost.join(", ")} is gone: the other side had a failover, or it was away for too long`;
-  return whyRowsMayMiss(side, leader).catch(messageOf);
+  return leaderChangeSince(side, leader).catch(messageOf);
 }
 
 const RELATIONS = `
@@ -87,15 +87,19 @@ const PLACE = `
 export const RATE = `
   select (wal_bytes / greatest(1, extract(epoch from pg_catalog.now() - stats_reset)))::text from pg_catalog.pg_stat_wal`;
 
-async function databaseProgress(source: Side, target: Side, database: Moving): Promise<DatabaseProgress> {
+async function databaseProgress(
+  source: Endpoint,
+  target: Endpoint,
+  database: MigratedDatabase,
+): Promise<DatabaseProgress> {
   const name = slotOf(database);
-  const there = await within(target, database.name, async (client) => ({
+  const there = await withSession(target, database.name, async (client) => ({
     relations: await rowsOf(client, RELATIONS, [name]),
     copying: await rowsOf(client, COPYING),
     errors: await errorsOf(client, database),
   }));
-  const sizes = await within(source, database.name, (client) => rowsOf(client, SIZES));
-  const place = await within(source, NOTES, (client) => placeOf(client, name));
+  const sizes = await withSession(source, database.name, (client) => rowsOf(client, SIZES));
+  const place = await withSession(source, STATE_DATABASE, (client) => placeOf(client, name));
   const ready = there.relations.filter(({ state }) => state === "r").map((row) => row.name ?? null);
   const sizeOf = new Map(sizes.map((row) => [row.name ?? null, Number(row.bytes)]));
   const published = there.relations.map((row) => row.name ?? null);
@@ -121,15 +125,17 @@ function copiedOf(copy: Row, table: Row | undefined): number {
   return Math.min(bytes, rows > 0 ? Math.round((bytes * Number(copy.rows)) / rows) : Number(copy.bytes));
 }
 
-function changed(source: Side, target: Side, database: Moving): Promise<readonly string[]> {
+function changed(source: Endpoint, target: Endpoint, database: MigratedDatabase): Promise<readonly string[]> {
   const inBoth = <T>(name: string, use: (sessions: { from: Client; to: Client }) => Promise<T>) =>
-    within(source, name, (from) => within(target, name, (to) => use({ from, to })));
-  return inBoth(NOTES, (notes) => inBoth(database.name, (ends) => leftBehind(notes, { database, ...ends }, source)));
+    withSession(source, name, (from) => withSession(target, name, (to) => use({ from, to })));
+  return inBoth(STATE_DATABASE, (notes) =>
+    inBoth(database.name, (ends) => schemaDifferences(notes, { database, ...ends }, source)),
+  );
 }
 
 async function placeOf(client: Client, name: string) {
   const [place] = await rowsOf(client, PLACE, [name]);
-  const rate = Number((await one(client, RATE)) ?? 0);
+  const rate = Number((await firstValue(client, RATE)) ?? 0);
   const spared = place?.spared == null ? null : Number(place.spared);
   return {
     bytes_behind: place === undefined ? null : Math.max(0, Number(place.behind)),

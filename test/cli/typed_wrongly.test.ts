@@ -17,7 +17,7 @@ import { registerRestart } from "../../src/cli/commands/restart.js";
 import { registerStatus } from "../../src/cli/commands/status.js";
 import { registerUri } from "../../src/cli/commands/uri.js";
 import { freePorts } from "../../src/demo/free_ports.js";
-import { moveParts } from "../../src/migration/index.js";
+import { migration } from "../../src/migration/index.js";
 import { tempDir } from "../temp_dir.js";
 import { cli } from "./cli_run.js";
 
@@ -44,7 +44,7 @@ const COMMANDS = [
     outsideParts: UNUSED,
   }),
   registerUri,
-  registerMove({ ...moveParts, environment: {} }),
+  registerMove({ ...migration, environment: {} }),
   registerPsql(UNUSED),
 ];
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { rolesToBring, statementsOf } from "../../src/migration/schema/roles.js";
+import { rolesToCopy, statementsOf } from "../../src/migration/schema/roles.js";
 
 test("roles of users come along, also those whose names begin like Quorate's", () => {
   const users = [
@@ -14,12 +14,12 @@ test("roles of users come along, also those whose names begin like Quorate's", (
     "GRANT pg_monitor TO quorate_sidecar;",
     "GRANT quorate_feed TO shop;",
   ];
-  expect(rolesToBring([...own, ...users].join("\n"), "postgres")).toBe(users.join("\n"));
+  expect(rolesToCopy([...own, ...users].join("\n"), "postgres")).toBe(users.join("\n"));
 });
 
 test("the superuser keeps its password, also if its name has to be quoted", () => {
   const lines = ['CREATE ROLE "Admin";', "ALTER ROLE \"Admin\" WITH SUPERUSER PASSWORD 'x';", "CREATE ROLE shop;"];
-  expect(rolesToBring(lines.join("\n"), "Admin")).toBe("CREATE ROLE shop;");
+  expect(rolesToCopy(lines.join("\n"), "Admin")).toBe("CREATE ROLE shop;");
 });
 
 test("lines within a value are no statements", () => {

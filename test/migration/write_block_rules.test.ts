@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import {
-  type Door,
-  type Knows,
+  type Access,
+  type Attempt,
   STEPS,
   type StepName,
   take,
@@ -16,7 +16,7 @@ import {
 type SideName = "old" | "new";
 
 interface Side {
-  readonly door: Door;
+  readonly door: Access;
   /** One bit for each acknowledged row. */
   readonly rows: number;
 }
@@ -24,9 +24,9 @@ interface Side {
 interface Command {
   readonly from: SideName;
   readonly at: "reads" | "finishes" | "shuts" | "brings" | "leaves" | "enters" | "ended";
-  readonly knows: Knows;
+  readonly knows: Attempt;
   /** The door of `from`, at its first look. */
-  readonly seen: Door | null;
+  readonly seen: Access | null;
 }
 
 interface World {
@@ -39,7 +39,7 @@ interface World {
 interface Rules {
   readonly take: typeof take;
   /** @param other the door of the side that is to enter, at a later look. */
-  readonly turnToEnter: (left: Door, other: Door) => number;
+  readonly turnToEnter: (left: Access, other: Access) => number;
 }
 
 const RULES: Rules = { take, turnToEnter };
@@ -47,7 +47,7 @@ const RULES: Rules = { take, turnToEnter };
 const ROWS_MAX = 3;
 const other = (side: SideName): SideName => (side === "old" ? "new" : "old");
 
-function withDoor(world: World, side: SideName, door: Door): World {
+function withDoor(world: World, side: SideName, door: Access): World {
   return { ...world, [side]: { ...world[side], door } };
 }
 
@@ -61,7 +61,7 @@ function goOn(world: World, i: number, rules: Rules): World {
     ...changed,
     commands: changed.commands.map((one, j) => (j === i ? { ...one, ...next } : one)),
   });
-  const tries = (side: SideName, name: StepName, what: Knows, next: Command["at"]): World => {
+  const tries = (side: SideName, name: StepName, what: Attempt, next: Command["at"]): World => {
     const door = rules.take(world[side].door, name, what);
     return door === null ? at({ at: "ended" }) : at({ at: next }, withDoor(world, side, door));
   };
@@ -105,7 +105,7 @@ function nextOf(world: World, rules: Rules): readonly World[] {
   return next;
 }
 
-const serves = ({ state }: Door) => state === "open" || state === "ended";
+const serves = ({ state }: Access) => state === "open" || state === "ended";
 
 function wrongIn({ old, new: fresh, written }: World): string | null {
   if (serves(old.door) && serves(fresh.door)) return "both sides take writes";
@@ -158,7 +158,7 @@ test.each(COMMANDS.map((directions) => ({ directions })))(
 const [LOST, TWO] = ["a side serves, and lacks an acknowledged row", "both sides take writes"];
 
 /** @param blind makes of the real door and of what is known something that fits. */
-function careless(name: StepName, blind: (door: Door, knows: Knows) => readonly [Door, Knows]): Rules {
+function careless(name: StepName, blind: (door: Access, knows: Attempt) => readonly [Access, Attempt]): Rules {
   const changed: Rules["take"] = (door, step, knows) => {
     const [seen, known] = step === name ? blind(door, knows) : [door, knows];
     return take(seen, step, known);

@@ -1,13 +1,13 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import { tempDir } from "../temp_dir.js";
 import { HEAL_MS } from "./cluster/cluster.js";
-import { TwoSides } from "./cluster/migration_pair.js";
+import { MigrationPair } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
 import type { OldSide } from "./cluster/old_side.js";
 import { mayMountDisks, SmallDisk } from "./cluster/small_disk.js";
 import { waitFor } from "./cluster/waiting.js";
 
-type Act = (sides: TwoSides) => Promise<unknown>;
+type Act = (sides: MigrationPair) => Promise<unknown>;
 
 interface Sentence {
   readonly kind: "stop" | "note";
@@ -27,7 +27,7 @@ const LARGE =
 
 const asSuperuser =
   (...statements: readonly string[]): Act =>
-  async ({ old }) => {
+  async ({ source: old }) => {
     for (const sql of statements) await old.ask(sql, "shop");
   };
 
@@ -58,11 +58,11 @@ const staysBehind =
     await sides.follow();
     await sides.switch();
     const count = (side: OldSide) => side.ask(`select count(*) from ${rows}`, "shop");
-    expect([await count(sides.old), await count(sides.fresh)]).toEqual(["1", "0"]);
+    expect([await count(sides.source), await count(sides.target)]).toEqual(["1", "0"]);
   };
 
 /** A subscription without Quorate, into the database `postgres` of the new side. */
-async function subscribeByHand({ from, fresh }: TwoSides, definitions: string): Promise<void> {
+async function subscribeByHand({ from, target: fresh }: MigrationPair, definitions: string): Promise<void> {
   await fresh.ask(definitions);
   await fresh.ask(`create subscription own connection '${from.uri}shop' publication own`);
   const copied = async () => (await fresh.ask("select bool_and(srsubstate = 'r') from pg_subscription_rel")) === "true";
@@ -85,7 +85,7 @@ const SENTENCES: readonly Sentence[] = [
     cause: asSuperuser(GENERATED),
     harm: async (sides) => {
       await startFails(/generated column/)(sides);
-      const { fresh } = sides;
+      const { target: fresh } = sides;
       await fresh.ask(`${GENERATED}; alter table sums replica identity full; create publication own for table sums`);
       const refused = await fresh.ask("update sums set a = 1").then(
         () => false,
@@ -101,7 +101,7 @@ const SENTENCES: readonly Sentence[] = [
     harm: async (sides) => {
       await startFails(/fires for replicated rows/)(sides);
       await subscribeByHand(sides, `${ORDERS}; ${DOUBLES}`);
-      expect(await sides.fresh.ask("select id from orders")).toBe("2");
+      expect(await sides.target.ask("select id from orders")).toBe("2");
     },
   },
   {
@@ -112,7 +112,7 @@ const SENTENCES: readonly Sentence[] = [
     harm: async (sides) => {
       await startFails(/row security hides/)(sides);
       await subscribeByHand(sides, ORDERS);
-      expect(await sides.fresh.ask("select count(*) from orders")).toBe("0");
+      expect(await sides.target.ask("select count(*) from orders")).toBe("0");
     },
   },
   {
@@ -122,7 +122,7 @@ const SENTENCES: readonly Sentence[] = [
     harm: async (sides) => {
       await subscribeByHand(sides, ORDERS);
       await sides.start();
-      await fails(sides.fresh);
+      await fails(sides.target);
     },
   },
   ...(
@@ -139,7 +139,7 @@ const SENTENCES: readonly Sentence[] = [
       harm: async (sides) => {
         await sides.follow();
         await sides.run("delete from papers");
-        await fails(sides.fresh);
+        await fails(sides.target);
       },
     }),
   ),
@@ -147,7 +147,7 @@ const SENTENCES: readonly Sentence[] = [
     kind: "stop",
     words: /constraint large on table public\.orders is not valid/,
     cause: asSuperuser("alter table orders add constraint large check (id > 1) not valid"),
-    harm: (sides) => sides.start().then(() => fails(sides.fresh)),
+    harm: (sides) => sides.start().then(() => fails(sides.target)),
   },
   {
     kind: "stop",
@@ -159,19 +159,19 @@ const SENTENCES: readonly Sentence[] = [
   {
     kind: "stop",
     words: /1 walsenders of the old side are free/,
-    cause: ({ old }) => restartWith(old, "max_wal_senders = 1"),
+    cause: ({ source: old }) => restartWith(old, "max_wal_senders = 1"),
     harm: startFails(/do not arrive/),
   },
   {
     kind: "stop",
     words: /max_worker_processes of the new side is 2/,
-    cause: ({ fresh }) => restartWith(fresh, "max_worker_processes = 2"),
+    cause: ({ target: fresh }) => restartWith(fresh, "max_worker_processes = 2"),
     harm: startFails(/do not arrive/),
   },
   {
     kind: "stop",
     words: /max_replication_slots of the new side is 0/,
-    cause: ({ fresh }) => restartWith(fresh, "max_replication_slots = 0"),
+    cause: ({ target: fresh }) => restartWith(fresh, "max_replication_slots = 0"),
     // Up to Postgres 17 it is also the number of origins, which a subscription needs.
     harm: (sides) =>
       expect(sides.follow().then(() => sides.switch())).rejects.toThrow(/max_replication_slots|do not arrive/),
@@ -180,13 +180,13 @@ const SENTENCES: readonly Sentence[] = [
     kind: "stop",
     words: /max_active_replication_origins of the new side is 1/,
     from: 18,
-    cause: ({ fresh }) => restartWith(fresh, "max_active_replication_origins = 1"),
+    cause: ({ target: fresh }) => restartWith(fresh, "max_active_replication_origins = 1"),
     harm: startFails(/do not arrive/),
   },
   {
     kind: "stop",
     words: /the new side cannot have such a database: .*locale/,
-    cause: async ({ old }) => {
+    cause: async ({ source: old }) => {
       await old.restartWithLocale("xx_XX.utf8");
       await old.ask(
         "create database abroad template template0 locale_provider libc encoding 'UTF8' locale 'xx_XX.utf8'",
@@ -197,7 +197,7 @@ const SENTENCES: readonly Sentence[] = [
   {
     kind: "note",
     words: /max_logical_replication_workers of the old side is 0/,
-    cause: ({ old }) => restartWith(old, "max_logical_replication_workers = 0"),
+    cause: ({ source: old }) => restartWith(old, "max_logical_replication_workers = 0"),
     harm: async (sides) => {
       await sides.follow();
       await sides.switch();
@@ -218,7 +218,7 @@ const SENTENCES: readonly Sentence[] = [
       create function plus(int, int) returns int immutable language sql as 'select $1 + $2';
       create function twice(int) returns int immutable language plpgsql as 'begin return plus($1, $1); end';
       alter table orders add check (twice(id) > 0)`),
-    harm: (sides) => sides.start().then(() => fails(sides.fresh)),
+    harm: (sides) => sides.start().then(() => fails(sides.target)),
   },
   {
     kind: "stop",
@@ -253,7 +253,7 @@ const SENTENCES: readonly Sentence[] = [
     cause: asSuperuser("select lo_from_bytea(7000, convert_to(repeat('x', 101 * 1024 * 1024), 'UTF8'))"),
     harm: async (sides) => {
       await sides.follow();
-      expect(await sides.fresh.ask("select count(*) from pg_largeobject_metadata", "shop")).toBe("0");
+      expect(await sides.target.ask("select count(*) from pg_largeobject_metadata", "shop")).toBe("0");
     },
   },
   {
@@ -265,25 +265,25 @@ const SENTENCES: readonly Sentence[] = [
   {
     kind: "stop",
     words: /wal_level of the old side is replica/,
-    cause: ({ old }) => restartWith(old, "wal_level = replica"),
+    cause: ({ source: old }) => restartWith(old, "wal_level = replica"),
     harm: startFails(/wal_level/),
   },
   {
     kind: "stop",
     words: /1 replication slots of the old side are free/,
-    cause: ({ old }) => restartWith(old, "max_replication_slots = 1"),
+    cause: ({ source: old }) => restartWith(old, "max_replication_slots = 1"),
     harm: startFails(/do not arrive/),
   },
   {
     kind: "stop",
     words: /wal_level of the new side is replica/,
-    cause: ({ fresh }) => restartWith(fresh, "wal_level = replica"),
+    cause: ({ target: fresh }) => restartWith(fresh, "wal_level = replica"),
     harm: switchFails(/wal_level/),
   },
   {
     kind: "stop",
     words: /max_logical_replication_workers of the new side is 1/,
-    cause: ({ fresh }) => restartWith(fresh, "max_logical_replication_workers = 1"),
+    cause: ({ target: fresh }) => restartWith(fresh, "max_logical_replication_workers = 1"),
     harm: startFails(/do not arrive/),
   },
   {
@@ -315,7 +315,7 @@ const SENTENCES: readonly Sentence[] = [
       await sides.run("update keyless set n = -n");
       await sides.switch();
       const scans = () =>
-        sides.fresh.ask("select seq_scan >= 100 from pg_stat_user_tables where relname = 'keyless'", "shop");
+        sides.target.ask("select seq_scan >= 100 from pg_stat_user_tables where relname = 'keyless'", "shop");
       await waitFor("a search of the table for each row", HEAL_MS, async () => (await scans()) === "true");
     },
   },
@@ -325,10 +325,10 @@ const SENTENCES: readonly Sentence[] = [
     cause: asSuperuser(LARGE, "alter system set max_slot_wal_keep_size = '1MB'", "select pg_reload_conf()"),
     harm: async (sides) => {
       await sides.start();
-      await sides.fresh.kill();
+      await sides.target.kill();
       for (let n = 2; n < 6; n++) await sides.run(`insert into orders values (${n})`, "select pg_switch_wal()");
       await sides.run("checkpoint");
-      await sides.fresh.run();
+      await sides.target.run();
       expect((await sides.progress())?.broken).toEqual(expect.any(String));
     },
   },
@@ -338,7 +338,7 @@ const SENTENCES: readonly Sentence[] = [
     cause: asSuperuser("alter role guest set default_transaction_read_only = off; grant all on orders to guest"),
     harm: async (sides) => {
       await sides.follow();
-      expect(await sides.fresh.ask("insert into orders values (7) returning id", "shop", "guest")).toBe("7");
+      expect(await sides.target.ask("insert into orders values (7) returning id", "shop", "guest")).toBe("7");
     },
   },
   ...(
@@ -364,8 +364,8 @@ const SENTENCES: readonly Sentence[] = [
   ).map(([words, sql, rows]): Sentence => ({ kind: "note", words, cause: asSuperuser(sql), harm: staysBehind(rows) })),
 ];
 
-async function shop(role?: "boss"): Promise<TwoSides> {
-  const sides = await TwoSides.begin(role);
+async function shop(role?: "boss"): Promise<MigrationPair> {
+  const sides = await MigrationPair.begin(role);
   await sides.run(`${ORDERS}; insert into orders values (1)`);
   return sides;
 }
@@ -387,7 +387,7 @@ describe.skipIf(!HAS_DUMP)("quorate move check", () => {
     const folder = await tempDir();
     const disk = new SmallDisk(folder, 500);
     onTestFinished(() => disk.unmount());
-    const sides = await TwoSides.begin("postgres", "", folder);
+    const sides = await MigrationPair.begin("postgres", "", folder);
     await sides.run(LARGE);
     const said = async () => (await sides.check([{ node: "n1", freeBytes: disk.freeMb * 2 ** 20 }])).findings;
     expect(await said()).toEqual([]);
@@ -400,13 +400,13 @@ describe.skipIf(!HAS_DUMP)("quorate move check", () => {
     await waitFor(
       "the disk to be full",
       HEAL_MS,
-      async () => (await sides.fresh.log()).includes("No space left") || disk.freeMb < 1,
+      async () => (await sides.target.log()).includes("No space left") || disk.freeMb < 1,
     );
   });
 
   test.for(SENTENCES)("says $words, and is right", async ({ kind, words, role, from = 0, cause, harm }, { skip }) => {
     const sides = await shop(role);
-    if (Number(await sides.fresh.ask("show server_version_num")) < from * 10_000) skip();
+    if (Number(await sides.target.ask("show server_version_num")) < from * 10_000) skip();
     await cause(sides);
     const said = { kind, what: expect.stringMatching(words), next: expect.stringMatching(/\w/) };
     expect((await sides.check()).findings).toContainEqual(expect.objectContaining(said));

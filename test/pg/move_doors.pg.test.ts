@@ -4,17 +4,17 @@ import { promisify } from "node:util";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connect, hangUp } from "../../src/demo/client.js";
 import { HOST } from "../../src/demo/plan.js";
-import type { Side } from "../../src/migration/api.js";
+import type { Endpoint } from "../../src/migration/api.js";
 import { step } from "../../src/migration/cutover/write_block.js";
-import { type Door, STEPS, type StepName, take } from "../../src/migration/cutover/write_block_rules.js";
+import { type Access, STEPS, type StepName, take } from "../../src/migration/cutover/write_block_rules.js";
 import { finish } from "../../src/migration/finish.js";
-import { NOTES, within } from "../../src/migration/session.js";
-import { makeNotes, noteIn } from "../../src/migration/state.js";
+import { STATE_DATABASE, withSession } from "../../src/migration/session.js";
+import { createState, stateIn } from "../../src/migration/state.js";
 import { progressOf } from "../../src/migration/status.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { Cable } from "./cluster/cables.js";
 import { HEAL_MS } from "./cluster/cluster.js";
-import { TwoSides } from "./cluster/migration_pair.js";
+import { MigrationPair } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
 import type { OldSide } from "./cluster/old_side.js";
 import { waitFor } from "./cluster/waiting.js";
@@ -26,29 +26,29 @@ const PASSES = `create function passes(n int) returns boolean language plpgsql a
   while exists (select from pg_roles where rolname = 'gate' || n) loop perform pg_sleep(0.05); end loop; return true; end $$`;
 const AT_A_GATE = "select exists (select from pg_stat_activity where wait_event = 'PgSleep')";
 
-async function shop(role?: "postgres" | "boss"): Promise<TwoSides> {
-  const sides = await TwoSides.begin(role);
+async function shop(role?: "postgres" | "boss"): Promise<MigrationPair> {
+  const sides = await MigrationPair.begin(role);
   await sides.run(ORDERS);
   return sides;
 }
 
 const until = (side: OldSide, sql: string, database = "postgres") =>
   waitFor(sql, HEAL_MS, async () => (await side.ask(sql, database)) === "true");
-const doorOf = (side: OldSide) => side.ask("select state from quorate_move.door", NOTES);
+const doorOf = (side: OldSide) => side.ask("select state from quorate_move.door", STATE_DATABASE);
 const rowsOn = (side: OldSide, database = "shop") =>
   side.ask("select string_agg(n::text, ' ' order by n) from orders", database);
 const waitsFor = (table: string) =>
   `select exists (select from pg_locks where not granted and relation = '${table}'::regclass)`;
 
 /** Who writes into the table waits. @returns what lets them go on. */
-async function hold(side: OldSide, table: string, database = NOTES): Promise<() => void> {
+async function hold(side: OldSide, table: string, database = STATE_DATABASE): Promise<() => void> {
   const client = await connect({ host: HOST, port: side.port, database });
   await client.query(`begin; lock table ${table} in share mode`);
   return () => hangUp(client);
 }
 
 /** The old side, behind a network that may break. */
-async function overCable({ old, from }: TwoSides): Promise<{ cable: Cable; from: Side }> {
+async function overCable({ source: old, from }: MigrationPair): Promise<{ cable: Cable; from: Endpoint }> {
   const cable = await Cable.lay(["new", "old"], old.port);
   onTestFinished(() => cable.close());
   return { cable, from: { ...from, uri: from.uri.replace(`${old.port}`, `${cable.port}`) } };
@@ -76,21 +76,21 @@ function tryToWrite({ port }: OldSide, database: string): () => Promise<number> 
 
 describe.skipIf(!HAS_DUMP)("the doors of a move", () => {
   test("take each step in Postgres as they do in the model", async () => {
-    const { from } = await TwoSides.begin();
-    await makeNotes(from, "open", "1");
+    const { from } = await MigrationPair.begin();
+    await createState(from, "open", "1");
     const doors = (["open", "shut", "follows", "ended"] as const).flatMap((state) =>
       [0, 1].flatMap((turn) =>
-        (state === "shut" ? ["a", "b"] : [null]).map((attempt): Door => ({ state, turn, attempt })),
+        (state === "shut" ? ["a", "b"] : [null]).map((attempt): Access => ({ state, turn, attempt })),
       ),
     );
     const knows = { turn: 1, attempt: "a" };
-    await within(from, NOTES, async (client) => {
+    await withSession(from, STATE_DATABASE, async (client) => {
       for (const door of doors)
         for (const name of Object.keys(STEPS) as StepName[]) {
           const sql = "update quorate_move.door set state = $1, turn = $2, attempt = $3";
           await client.query(sql, [door.state, door.turn, door.attempt]);
           const wanted = take(door, name, knows);
-          const found = [await step(client, name, knows), (await noteIn(client))?.door];
+          const found = [await step(client, name, knows), (await stateIn(client))?.access];
           expect([name, door, ...found]).toEqual([name, door, wanted !== null, wanted ?? door]);
         }
     });
@@ -98,7 +98,7 @@ describe.skipIf(!HAS_DUMP)("the doors of a move", () => {
 
   test("lead an ordinary role by one address to the side that serves, also after the way back", async () => {
     const sides = await shop();
-    const { old, fresh } = sides;
+    const { source: old, target: fresh } = sides;
     const address = `postgresql://guest@${HOST}:${fresh.port},${HOST}:${old.port}/shop?target_session_attrs=read-write`;
     const psql = join((await clusterBinaries()).binDir, "psql");
     const port = async () =>
@@ -115,13 +115,13 @@ describe.skipIf(!HAS_DUMP)("the doors of a move", () => {
 
   test.for(["shop", "postgres"])("take no write into %s on the new side before a switch", async (database) => {
     const sides = await shop();
-    await sides.old.ask(`${ORDERS}; alter database shop set default_transaction_read_only = off`);
-    const written = tryToWrite(sides.fresh, database);
+    await sides.source.ask(`${ORDERS}; alter database shop set default_transaction_read_only = off`);
+    const written = tryToWrite(sides.target, database);
     await sides.start();
-    await sides.start({ anew: true });
+    await sides.start({ resync: true });
     await finish(sides.from, sides.to);
     expect(await written()).toBe(0);
-    await expect(sides.fresh.ask("insert into orders values (2)", database)).rejects.toThrow(/read-only/);
+    await expect(sides.target.ask("insert into orders values (2)", database)).rejects.toThrow(/read-only/);
   });
 
   test.for([
@@ -129,31 +129,31 @@ describe.skipIf(!HAS_DUMP)("the doors of a move", () => {
     ["process", "client_connection_check_interval = 10"],
   ])("open again by themselves if the command loses its %s, on a server with %s", async ([what, setting]) => {
     const sides = await shop();
-    await sides.old.ask(`alter system set ${setting}`);
-    await sides.old.ask("select pg_reload_conf()");
+    await sides.source.ask(`alter system set ${setting}`);
+    await sides.source.ask("select pg_reload_conf()");
     await sides.follow();
     const { cable, from } = await overCable(sides);
-    const free = await hold(sides.fresh, "quorate_move.served");
+    const free = await hold(sides.target, "quorate_move.served");
     sides.switch({ from, deadlineMs: 3_000 }).catch(() => undefined);
-    await until(sides.fresh, waitsFor("quorate_move.served"), NOTES);
+    await until(sides.target, waitsFor("quorate_move.served"), STATE_DATABASE);
     if (what === "network") cable.cut = true;
     else await cable.close();
-    await waitFor("the old side to open", HEAL_MS, async () => (await doorOf(sides.old)) === "open");
+    await waitFor("the old side to open", HEAL_MS, async () => (await doorOf(sides.source)) === "open");
     free();
     await sides.run("insert into orders values (2)");
   });
 
   test("are not left shut by a command that loses its network in the middle of the decision", async () => {
     const sides = await shop();
-    const { old, fresh } = sides;
+    const { source: old, target: fresh } = sides;
     await sides.follow();
     const { cable, from } = await overCable(sides);
     const lastRows = await hold(fresh, "quorate_move.served");
     sides.switch({ from, deadlineMs: 10_000 }).catch(() => undefined);
-    await until(fresh, waitsFor("quorate_move.served"), NOTES);
+    await until(fresh, waitsFor("quorate_move.served"), STATE_DATABASE);
     const decision = await hold(old, "quorate_move.door");
     lastRows();
-    await until(old, waitsFor("quorate_move.door"), NOTES);
+    await until(old, waitsFor("quorate_move.door"), STATE_DATABASE);
     cable.cut = true;
     decision();
     await waitFor("the decision", HEAL_MS, async () => (await doorOf(old)) !== "shut");
@@ -167,7 +167,7 @@ describe.skipIf(!HAS_DUMP)("the doors of a move", () => {
     await sides.run("alter database shop set default_transaction_read_only = true");
     await sides.follow();
     await sides.switch();
-    expect(await sides.fresh.ask("show transaction_read_only", "shop")).toBe("on");
+    expect(await sides.target.ask("show transaction_read_only", "shop")).toBe("on");
   });
 
   test("let no start drop a copy to which a switch has gone meanwhile", async () => {
@@ -175,28 +175,28 @@ describe.skipIf(!HAS_DUMP)("the doors of a move", () => {
     await sides.follow();
     const keepLeader = async () => {
       await sides.switch();
-      await sides.fresh.ask("insert into orders values (2)", "shop");
+      await sides.target.ask("insert into orders values (2)", "shop");
     };
-    await expect(sides.start({ anew: true, keepLeader })).rejects.toThrow(/the new side has served/);
-    expect(await rowsOn(sides.fresh)).toBe("1 2");
+    await expect(sides.start({ resync: true, keepLeader })).rejects.toThrow(/the new side has served/);
+    expect(await rowsOn(sides.target)).toBe("1 2");
   });
 
   test("let no command mix two moves, and no new side that was given up take the rows of the next one", async () => {
     const [sides, other] = [await shop(), await shop()];
     await sides.follow();
-    await expect(sides.start({ to: other.to })).rejects.toThrow(/the old side has a move to another cluster/);
+    await expect(sides.start({ target: other.to })).rejects.toThrow(/the old side has a move to another cluster/);
     await other.follow();
     await expect(sides.switch({ from: other.from })).rejects.toThrow(/another old side/);
     await expect(progressOf(other.from, sides.to)).rejects.toThrow(/another old side/);
     expect((await finish(other.from, sides.to)).left).toMatch(/another old side/);
     await expect(other.start()).rejects.toThrow(/cancel did not come to its end/);
     expect(await finish(other.from, other.to)).toEqual({ databases: ["shop"], left: null });
-    await other.fresh.ask("drop database shop with (force)");
+    await other.target.ask("drop database shop with (force)");
 
     await finish(sides.from, null);
-    await sides.start({ to: other.to });
+    await sides.start({ target: other.to });
     const slot = "select subslotname from pg_subscription";
-    expect(await other.fresh.ask(slot)).not.toBe(await sides.fresh.ask(slot));
+    expect(await other.target.ask(slot)).not.toBe(await sides.target.ask(slot));
   });
 });
 
@@ -209,39 +209,39 @@ describe.skipIf(!HAS_DUMP)("rows move there and back", () => {
     );
     await sides.follow();
     expect((await sides.switch()).noWayBack).toBeNull();
-    await sides.fresh.ask("insert into orders values (2)", "shop");
+    await sides.target.ask("insert into orders values (2)", "shop");
     await sides.back();
     await sides.switch();
     await finish(sides.to, sides.from);
-    expect([await rowsOn(sides.old), await rowsOn(sides.fresh)]).toEqual(["1 2", "1 2"]);
+    expect([await rowsOn(sides.source), await rowsOn(sides.target)]).toEqual(["1 2", "1 2"]);
     const acl = "select array(select unnest(datacl)::text order by 1) from pg_database where datname = 'shop'";
-    expect(await sides.fresh.ask(acl)).toBe(await sides.old.ask(acl));
+    expect(await sides.target.ask(acl)).toBe(await sides.source.ask(acl));
   });
 
   test("also if the old side cannot log in at the new one at first", async () => {
     const sides = await shop();
     await sides.follow();
-    await sides.fresh.reject("quorate_move", true);
+    await sides.target.reject("quorate_move", true);
     expect((await sides.switch()).noWayBack).toMatch(/pg_hba.*next, once that is mended: quorate move switch/s);
-    await sides.fresh.ask("insert into orders values (2)", "shop");
-    await sides.fresh.reject("quorate_move", false);
+    await sides.target.ask("insert into orders values (2)", "shop");
+    await sides.target.reject("quorate_move", false);
     expect((await sides.switch()).noWayBack).toBeNull();
     await sides.back();
-    expect(await rowsOn(sides.old)).toBe("1 2");
+    expect(await rowsOn(sides.source)).toBe("1 2");
   });
 
   test("no more if the new side loses its slot after it has opened, and the switch says so", async () => {
     const sides = await shop();
     await sides.follow();
     const settleLeaders = async () =>
-      void (await sides.fresh.ask("select pg_drop_replication_slot(slot_name) from pg_replication_slots"));
+      void (await sides.target.ask("select pg_drop_replication_slot(slot_name) from pg_replication_slots"));
     expect((await sides.switch({ settleLeaders })).noWayBack).toMatch(/the new side has lost the log of shop/);
     await expect(sides.back()).rejects.toThrow(/the old side does not follow/);
   });
 
   test("also if a failover of the old side takes the slot by which a first copy catches up", async () => {
-    const sides = await TwoSides.begin();
-    const { old, fresh } = sides;
+    const sides = await MigrationPair.begin();
+    const { source: old, target: fresh } = sides;
     await fresh.ask("create role gate1; create role gate2");
     await sides.run(PASSES, "create table orders (n int primary key check (passes(n))); insert into orders values (1)");
     await sides.start();
@@ -261,7 +261,7 @@ describe.skipIf(!HAS_DUMP)("rows move there and back", () => {
 
   test("after a new copy, if the new side was away for longer than the old one keeps its log", async () => {
     const sides = await shop();
-    const { old, fresh } = sides;
+    const { source: old, target: fresh } = sides;
     await sides.follow();
     await fresh.kill();
     await old.ask("alter system set max_slot_wal_keep_size = '1MB'");
@@ -272,7 +272,7 @@ describe.skipIf(!HAS_DUMP)("rows move there and back", () => {
     await old.ask("select pg_reload_conf()");
     await fresh.run();
     expect((await sides.progress())?.broken).toMatch(/the log that the new side needs for shop is gone/);
-    await sides.follow({ anew: true });
+    await sides.follow({ resync: true });
     await sides.switch();
     expect(await rowsOn(fresh)).toBe("1 2 3 4");
   });
@@ -294,7 +294,7 @@ describe.skipIf(!HAS_DUMP)("a move that is cancelled", () => {
     ["after the way back", "postgres"],
   ] as const)("%s leaves the old side as it was: %s", async ([when, role]) => {
     const sides = await shop(role);
-    const { old, fresh } = sides;
+    const { source: old, target: fresh } = sides;
     await sides.run(TABLES, "alter database shop connection limit 40");
     await old.ask("create role quorate_move; alter role boss nocreaterole");
     if (when.startsWith("during")) {
@@ -315,25 +315,25 @@ describe.skipIf(!HAS_DUMP)("a move that is cancelled", () => {
 
   test("has never begun where a user has a database of the name of its notes", async () => {
     const sides = await shop();
-    await sides.old.ask(`create database ${NOTES}`);
-    await sides.old.ask(ORDERS, NOTES);
+    await sides.source.ask(`create database ${STATE_DATABASE}`);
+    await sides.source.ask(ORDERS, STATE_DATABASE);
     await expect(sides.start()).rejects.toThrow(/has a database quorate_move with the table public\.orders/);
     await expect(finish(sides.from, sides.to)).rejects.toThrow(/no move concerns/);
-    expect(await rowsOn(sides.old, NOTES)).toBe("1");
+    expect(await rowsOn(sides.source, STATE_DATABASE)).toBe("1");
   });
 });
 
 describe.skipIf(!HAS_DUMP)("the progress of a move", () => {
   test("counts the tables of the user, and the rows of a copy whatever room they take", async () => {
-    const sides = await TwoSides.begin();
-    await sides.fresh.ask("create role gate500");
+    const sides = await MigrationPair.begin();
+    await sides.target.ask("create role gate500");
     await sides.run(
       PASSES,
       "create table large (n int primary key check (passes(n)), pad text)",
       "insert into large select n, repeat('x', 50000) from generate_series(1, 1000) as n; analyze large",
     );
     await sides.start();
-    await until(sides.fresh, AT_A_GATE);
+    await until(sides.target, AT_A_GATE);
     const [{ tables, copied, bytes, bytes_copied } = { tables: 0, copied: 0, bytes: 0, bytes_copied: 0 }] =
       (await sides.progress())?.databases ?? [];
     expect([copied, tables, Math.round((10 * bytes_copied) / bytes)]).toEqual([0, 1, 5]);
@@ -344,17 +344,17 @@ describe.skipIf(!HAS_DUMP)("the progress of a move", () => {
     await sides.follow();
     const flows = async () => (await sides.progress())?.databases[0]?.flows;
     expect(await flows()).toBe(true);
-    const name = await sides.fresh.ask("select subname from pg_subscription");
-    await sides.fresh.ask(`begin read write; alter subscription ${name} disable; commit`, "shop");
+    const name = await sides.target.ask("select subname from pg_subscription");
+    await sides.target.ask(`begin read write; alter subscription ${name} disable; commit`, "shop");
     await waitFor("the progress to say so", HEAL_MS, async () => (await flows()) === false);
   });
 });
 
 test.skipIf(!HAS_DUMP)("notes that name no other side are refused, and nothing is changed", async () => {
-  const sides = await TwoSides.begin();
+  const sides = await MigrationPair.begin();
   await sides.run("create table orders (id int primary key)");
   await sides.follow();
-  for (const side of [sides.old, sides.fresh])
+  for (const side of [sides.source, sides.target])
     await side.ask("alter table quorate_move.door drop other", "quorate_move");
   await expect(sides.switch()).rejects.toThrow(/an earlier version of Quorate began this move/);
   await expect(sides.start()).rejects.toThrow(/an earlier version of Quorate began this move/);

@@ -1,14 +1,16 @@
 /** An ordinary role creates an object under a name that Quorate uses. Quorate must not run its code or trust its rows. */
+
 import { appendFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import type { MoveNotes } from "../../src/core/messages/move_notes.js";
-import type { Side } from "../../src/migration/api.js";
-import { MoveRefused } from "../../src/migration/error.js";
-import { sourceOf, subscribe } from "../../src/migration/replication/subscription.js";
-import { within } from "../../src/migration/session.js";
-import { noteOldSide } from "../../src/migration/source_address.js";
-import { makeNotes, readNote } from "../../src/migration/state.js";
+import type { Endpoint } from "../../src/migration/api.js";
+import { SOURCE, TARGET } from "../../src/migration/api.js";
+import { MigrationRefused } from "../../src/migration/error.js";
+import { publisherOf, subscribe } from "../../src/migration/replication/subscription.js";
+import { withSession } from "../../src/migration/session.js";
+import { recordSourceAddress } from "../../src/migration/source_address.js";
+import { createState, readState } from "../../src/migration/state.js";
 import { repairReplicationRole, repairSidecarRole } from "../../src/postgres/roles/repairs.js";
 import { readLeadershipLog } from "../../src/postgres/rulesets/leadership_table.js";
 import {
@@ -48,8 +50,8 @@ describe.each(testBinaries)("objects of other roles on Postgres $version", (bina
     await client.query(sql).finally(() => client.end());
   }
 
-  const side = (user: string): Side => ({
-    name: "the old side",
+  const side = (user: string): Endpoint => ({
+    ...SOURCE,
     uri: `postgresql://${user}:${user}@127.0.0.1:${home.port}/`,
     logins: null,
   });
@@ -113,24 +115,28 @@ describe.each(testBinaries)("objects of other roles on Postgres $version", (bina
       for (const [user, sql] of more) await as(user, NOTES, sql);
       expect(await watched()).toEqual({ state: null, codes: ["move_database_untrusted"] });
       const ours = side(SUPERUSER);
-      for (const use of [() => readNote(ours), () => makeNotes(ours, "open", "1"), () => noteOldSide(ours, ours)])
-        await expect(use()).rejects.toThrow(MoveRefused);
+      for (const use of [
+        () => readState(ours),
+        () => createState(ours, "open", "1"),
+        () => recordSourceAddress(ours, ours),
+      ])
+        await expect(use()).rejects.toThrow(MigrationRefused);
       expect(await admin("select from pg_class where relname = 'old_side'", NOTES)).toEqual([]);
       expect(await callers(NOTES)).toEqual([]);
     });
 
     it("is ignored when a role that cannot replicate has filled it with plain tables", async () => {
-      await makeNotes(side("app"), "follows", "1");
+      await createState(side("app"), "follows", "1");
       expect(await watched()).toEqual({ state: null, codes: ["move_database_untrusted"] });
     });
 
     it("is not taken over while it is empty", async () => {
       await as("app", "postgres", `create database ${NOTES}`);
-      await expect(makeNotes(side(SUPERUSER), "open", "1")).rejects.toThrow(MoveRefused);
+      await expect(createState(side(SUPERUSER), "open", "1")).rejects.toThrow(MigrationRefused);
     });
 
     it.for([SUPERUSER, "mover"])("of a migration by %s is read and written as that role", async (owner) => {
-      await makeNotes(side(owner), "open", "1");
+      await createState(side(owner), "open", "1");
       await as(
         owner,
         NOTES,
@@ -144,7 +150,7 @@ describe.each(testBinaries)("objects of other roles on Postgres $version", (bina
       expect(await watched()).toEqual({ state: "open", codes: ["move_under_way"] });
       await said;
       expect(await callers(NOTES)).toEqual([owner]);
-      expect((await readNote(side(owner)))?.door.state).toBe("open");
+      expect((await readState(side(owner)))?.access.state).toBe("open");
     });
   });
 
@@ -224,12 +230,16 @@ describe.each(testBinaries)("objects of other roles on Postgres $version", (bina
 
     it("receives no privilege from quorate move", async () => {
       await admin("create role quorate_move; create role quorate_move_apply");
-      const target: Side = { ...side(SUPERUSER), name: "the new side" };
+      const target: Endpoint = { ...side(SUPERUSER), ...TARGET };
       const source = { uri: target.uri, major: binaries.major };
-      await within(target, "postgres", async (client) => {
-        await expect(sourceOf(target, client)).rejects.toThrow(MoveRefused);
-        const subscribing = subscribe(client, { name: "postgres", id: "1" }, { side: target, source, after: "0/1" });
-        await expect(subscribing).rejects.toThrow(MoveRefused);
+      await withSession(target, "postgres", async (client) => {
+        await expect(publisherOf(target, client)).rejects.toThrow(MigrationRefused);
+        const subscribing = subscribe(
+          client,
+          { name: "postgres", id: "1" },
+          { subscriber: target, publisher: source, after: "0/1" },
+        );
+        await expect(subscribing).rejects.toThrow(MigrationRefused);
       });
       const privileged =
         "select rolname from pg_roles where rolname ~ '^quorate_move' and (rolsuper or rolreplication)";

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { MoveNotes } from "../../src/core/messages/move_notes.js";
 import { type Route, routeInMove } from "../../src/core/view/route.js";
-import { type Door, type StepName, take } from "../../src/migration/cutover/write_block_rules.js";
+import { type Access, type StepName, take } from "../../src/migration/cutover/write_block_rules.js";
 import { askedBy, freshHolder, type Holder, hear, type News } from "../../src/pooler/holder.js";
 import { hostsText } from "../../src/pooler/hosts_file.js";
 import { singleAt } from "../../src/pooler/single_postgres.js";
@@ -81,12 +81,12 @@ describe("clients whose databases move to another cluster", () => {
     });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-        const doors: Record<Side, Door> = {
+        const doors: Record<Side, Access> = {
           old: { state: "open", turn: 0, attempt: null },
           fresh: { state: "follows", turn: 0, attempt: null },
         };
-        const sent: Record<Side, Door[]> = { old: [doors.old], fresh: [doors.fresh] };
-        const last: Partial<Record<Side, Door>> = {};
+        const sent: Record<Side, Access[]> = { old: [doors.old], fresh: [doors.fresh] };
+        const last: Partial<Record<Side, Access>> = {};
         let [holder, nowMs] = [freshHolder(NODES), 0];
         const listen = (side: Side) => {
           const door = sent[side].shift();

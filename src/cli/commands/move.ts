@@ -5,16 +5,17 @@ import { parseDuration } from "../../config/duration.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
 import type { Login } from "../../feed/login.js";
 import type {
-  CheckAsked,
-  Checked,
-  Finished,
+  CheckRequest,
+  CheckResult,
+  CutoverRequest,
+  CutoverResult,
+  Endpoint,
+  FinishResult,
   Progress,
-  Side,
-  StartAsked,
-  Started,
-  TurnAsked,
-  Turned,
+  StartRequest,
+  StartResult,
 } from "../../migration/api.js";
+import { SOURCE, TARGET } from "../../migration/api.js";
 import { ask, best } from "../answers.js";
 import { requireMaterialOf } from "../certificates.js";
 import { requireClusterUri, uriFor } from "../client_uri.js";
@@ -60,17 +61,17 @@ const NO_WORKER_MS = 60_000;
 
 /** What main.ts hands in. */
 export interface MoveParts {
-  readonly check: (asked: CheckAsked) => Promise<Checked>;
-  readonly start: (asked: StartAsked) => Promise<Started>;
-  readonly turn: (asked: TurnAsked) => Promise<Turned>;
-  readonly finish: (serves: Side, follows: Side | null) => Promise<Finished>;
-  readonly progressOf: (from: Side, to: Side) => Promise<Progress | null>;
-  readonly knownOldSide: (to: Side) => Promise<string | null>;
+  readonly check: (asked: CheckRequest) => Promise<CheckResult>;
+  readonly start: (asked: StartRequest) => Promise<StartResult>;
+  readonly cutover: (asked: CutoverRequest) => Promise<CutoverResult>;
+  readonly finish: (serves: Endpoint, follows: Endpoint | null) => Promise<FinishResult>;
+  readonly progressOf: (from: Endpoint, to: Endpoint) => Promise<Progress | null>;
+  readonly recordedSourceAddress: (to: Endpoint) => Promise<string | null>;
   /** Nodes of the new side that a move keeps from leading. */
-  readonly keptNodes: (side: Side) => Promise<readonly string[]>;
-  readonly noteKept: (side: Side, nodes: readonly string[]) => Promise<void>;
-  readonly forgetKept: (side: Side) => Promise<void>;
-  readonly MoveRefused: new (...reason: never[]) => Error;
+  readonly excludedNodes: (side: Endpoint) => Promise<readonly string[]>;
+  readonly recordExcludedNodes: (side: Endpoint, nodes: readonly string[]) => Promise<void>;
+  readonly clearExcludedNodes: (side: Endpoint) => Promise<void>;
+  readonly MigrationRefused: new (...reason: never[]) => Error;
   /** The user's own variables: PGPASSWORD and the like. */
   readonly environment: NodeJS.ProcessEnv;
 }
@@ -86,8 +87,8 @@ interface MoveOptions extends CommonOptions {
 
 interface Sides {
   readonly config: ClusterConfig;
-  readonly from: Side;
-  readonly to: Side;
+  readonly from: Endpoint;
+  readonly to: Endpoint;
 }
 
 interface Asked {
@@ -115,7 +116,8 @@ export function registerMove(parts: MoveParts): RegisterCommand {
           if (address !== undefined)
             warnOfPassword(context, "the address", address, "set PGPASSWORD, or write it into ~/.pgpass (mode 600)");
           await action({ context, parts, options: self.opts<MoveOptions>(), address }).catch((error: unknown) => {
-            if (error instanceof parts.MoveRefused) throw new CommandFailed(EXIT.refused, `refused: ${error.message}`);
+            if (error instanceof parts.MigrationRefused)
+              throw new CommandFailed(EXIT.refused, `refused: ${error.message}`);
             // A TypeError is of this program. Others are what Postgres, its programs or the network say.
             if (!(error instanceof Error) || error instanceof TypeError || error instanceof CommandFailed) throw error;
             throw new CommandFailed(EXIT.failed, `failed: ${error.message}; next: mend that, and repeat the command`);
@@ -144,23 +146,23 @@ export function registerMove(parts: MoveParts): RegisterCommand {
   };
 }
 
-async function newSide(context: CliContext, options: MoveOptions): Promise<{ config: ClusterConfig; to: Side }> {
+async function newSide(context: CliContext, options: MoveOptions): Promise<{ config: ClusterConfig; to: Endpoint }> {
   const config = await requireConfig(context, { config: options.config, secrets: "skip" });
   const uri = uriFor(await requireClusterUri(context, config, options.node), {
     database: "postgres",
     preferStandby: false,
   });
   const logins = async (): Promise<readonly Login[]> => [{ user: null, password: await passwordHere(context, config) }];
-  return { config, to: { name: "the new side", uri, logins } };
+  return { config, to: { ...TARGET, uri, logins } };
 }
 
-function oldSide(uri: string): Side {
-  return { name: "the old side", uri, logins: null };
+function oldSide(uri: string): Endpoint {
+  return { ...SOURCE, uri, logins: null };
 }
 
 async function sidesOf({ context, parts, options, address }: Asked): Promise<Sides> {
   const { config, to } = await newSide(context, options);
-  const uri = address ?? (await parts.knownOldSide(to));
+  const uri = address ?? (await parts.recordedSourceAddress(to));
   if (uri !== null) return { config, to, from: oldSide(uri) };
   throw new CommandFailed(
     EXIT.refused,
@@ -170,7 +172,11 @@ async function sidesOf({ context, parts, options, address }: Asked): Promise<Sid
 
 const binDirsOf = ({ nodes }: ClusterConfig) => nodes.flatMap(({ postgres }) => postgres.bin_dir ?? []);
 
-async function roomsOf(context: CliContext, config: ClusterConfig, options: MoveOptions): Promise<CheckAsked["rooms"]> {
+async function roomsOf(
+  context: CliContext,
+  config: ClusterConfig,
+  options: MoveOptions,
+): Promise<CheckRequest["freeSpace"]> {
   const status = best(await ask(config, await requireMaterialOf(context, config, options.node)));
   return (status?.nodes ?? [])
     .filter(hasPostgres)
@@ -189,7 +195,13 @@ const runCheck: Action = async ({ context, parts, options, address }) => {
   const say = (line: string) => writeLines(context.stderr, line);
   const binDirs = fresh === null ? [] : binDirsOf(fresh.config);
   const rooms = fresh === null ? [] : await roomsOf(context, fresh.config, options);
-  const found = await parts.check({ from: oldSide(address), to: fresh?.to ?? null, rooms, binDirs, say });
+  const found = await parts.check({
+    source: oldSide(address),
+    target: fresh?.to ?? null,
+    freeSpace: rooms,
+    binDirs,
+    report: say,
+  });
   const ok = !found.findings.some(({ kind }) => kind === "stop");
   context.exitWith(ok ? EXIT.done : EXIT.refused);
   if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_check/1", ok, ...found });
@@ -203,7 +215,15 @@ const runStart: Action = async (asked) => {
   const cluster = { config, tls: await requireMaterialOf(context, config, options.node) };
   const keepLeader = () => keepOthers(asked, cluster, to);
   const [anew, convert] = [options.anew === true, options.convert === true];
-  const started = await parts.start({ from, to, anew, convert, binDirs: binDirsOf(config), keepLeader, say });
+  const started = await parts.start({
+    source: from,
+    target: to,
+    resync: anew,
+    convert,
+    binDirs: binDirsOf(config),
+    keepLeader,
+    report: say,
+  });
   if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_start/1", ok: true, ...started });
   else writeLines(context.stdout, doneText(started));
 };
@@ -238,15 +258,15 @@ const runStatus: Action = async (asked) => {
 };
 
 /** Only a side that follows may lose rows by a failover of its own. */
-async function keepOthers({ context, parts }: Asked, cluster: Cluster, to: Side): Promise<void> {
+async function keepOthers({ context, parts }: Asked, cluster: Cluster, to: Endpoint): Promise<void> {
   const nodes = await successors(cluster);
-  await parts.noteKept(to, nodes);
+  await parts.recordExcludedNodes(to, nodes);
   await letLead(context, cluster, nodes, false);
 }
 
-async function letOthers({ context, parts }: Asked, cluster: Cluster, to: Side): Promise<void> {
-  await letLead(context, cluster, await parts.keptNodes(to), true);
-  await parts.forgetKept(to);
+async function letOthers({ context, parts }: Asked, cluster: Cluster, to: Endpoint): Promise<void> {
+  await letLead(context, cluster, await parts.excludedNodes(to), true);
+  await parts.clearExcludedNodes(to);
 }
 
 const runTurn =
@@ -259,7 +279,11 @@ const runTurn =
     const { config, from, to } = await sidesOf(asked);
     const say = (line: string) => writeLines(context.stderr, line);
     const [leaves, enters] = what === "switch" ? [from, to] : [to, from];
-    const wishes = { deadlineMs, force: options.force === true, leaveDefinitions: options.leaveDefinitions === true };
+    const wishes = {
+      deadlineMs,
+      force: options.force === true,
+      ignoreSchemaChanges: options.leaveDefinitions === true,
+    };
     const cluster = { config, tls: await requireMaterialOf(context, config, options.node) };
     const settleLeaders = () =>
       (what === "back" ? keepOthers : letOthers)(asked, cluster, to).catch((error: unknown) => {
@@ -268,15 +292,15 @@ const runTurn =
         throw new Error(`the nodes of the new side could not be told which of them may lead: ${why}`);
       });
     const binDirs = binDirsOf(config);
-    const turned = await parts.turn({ from: leaves, to: enters, binDirs, settleLeaders, say, ...wishes });
+    const turned = await parts.cutover({ from: leaves, to: enters, binDirs, settleLeaders, report: say, ...wishes });
     if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_turn/1", ok: true, ...turned });
     else writeLines(context.stdout, turnedText(what, turned));
   };
 
-async function finishBoth(what: "end" | "cancel", asked: Asked, { config, from, to }: Sides): Promise<Finished> {
+async function finishBoth(what: "end" | "cancel", asked: Asked, { config, from, to }: Sides): Promise<FinishResult> {
   const { context, parts, options } = asked;
   const cluster = { config, tls: await requireMaterialOf(context, config, options.node) };
-  const kept = await parts.keptNodes(to);
+  const kept = await parts.excludedNodes(to);
   const finished = await (what === "end" ? parts.finish(to, from) : parts.finish(from, to));
   // A new side that was not let go may still follow.
   if (what === "end" || finished.left === null) await letLead(context, cluster, kept, true);
@@ -284,14 +308,14 @@ async function finishBoth(what: "end" | "cancel", asked: Asked, { config, from, 
 }
 
 /** The slots of the old side keep its log until its disk is full, so it must be possible to clear it without the new one. */
-async function cancel(asked: Asked): Promise<Finished> {
+async function cancel(asked: Asked): Promise<FinishResult> {
   const { context, parts, options, address } = asked;
   const silent = await newSide(context, options)
-    .then(({ to }) => parts.keptNodes(to))
+    .then(({ to }) => parts.excludedNodes(to))
     .then(
       () => null,
       (error: unknown) => {
-        if (error instanceof parts.MoveRefused || error instanceof CommandFailed) return error;
+        if (error instanceof parts.MigrationRefused || error instanceof CommandFailed) return error;
         throw error;
       },
     );

@@ -1,24 +1,24 @@
 /** What applications have made since the move began, and what a switch would leave behind. */
 import type { Client } from "pg";
-import type { Side, TurnAsked } from "../api.js";
-import { MoveRefused } from "../error.js";
+import type { CutoverRequest, Endpoint } from "../api.js";
+import { MigrationRefused } from "../error.js";
 import type { Pair } from "../replication/markers.js";
-import { movingDatabases, PUBLICATION, publishedTables, unpublished } from "../replication/publication.js";
-import { slotOf, stillCopied } from "../replication/subscription.js";
-import { distrust, unaligned } from "../schema/ddl_apply.js";
+import { databasesToMigrate, PUBLICATION, publishedTables, unpublished } from "../replication/publication.js";
+import { slotOf, tablesStillCopying } from "../replication/subscription.js";
+import { markForResync, unsynchronizedTables } from "../schema/ddl_apply.js";
 import { changedIn } from "../schema/fingerprints.js";
-import { one, rowsOf } from "../session.js";
-import type { Moving } from "../state.js";
+import { firstValue, rowsOf } from "../session.js";
+import type { MigratedDatabase } from "../state.js";
 import { hiddenSequences } from "./unreplicated.js";
 
 /** Applications may make databases at any time. */
-export async function mustBeAll(from: Side, databases: readonly Moving[]): Promise<void> {
+export async function requireAllDatabases(from: Endpoint, databases: readonly MigratedDatabase[]): Promise<void> {
   const known = databases.map(({ name }) => name);
-  const others = (await movingDatabases(from, known)).map(({ name }) => name);
+  const others = (await databasesToMigrate(from, known)).map(({ name }) => name);
   if (others.length === 0) return;
-  throw new MoveRefused(
+  throw new MigrationRefused(
     `${from.name} has databases that were made since the move began: ${others.join(", ")}`,
-    from.name === "the old side"
+    from.kind === "source"
       ? "quorate move start brings them along"
       : "bring them to the old side by pg_dump, and drop them on the new one",
   );
@@ -38,55 +38,61 @@ async function unsubscribed({ from, to }: Ends): Promise<readonly string[]> {
 type Notes = Pick<Pair, "from" | "to">;
 
 /** All definitions in which the two sides may differ. */
-export async function leftBehind(notes: Notes, ends: Ends, serves: Side): Promise<readonly string[]> {
+export async function schemaDifferences(notes: Notes, ends: Ends, serves: Endpoint): Promise<readonly string[]> {
   const tables = (await unsubscribed(ends)).map((name) => `table ${name}`);
   const changed = [...tables, ...(await changedIn(notes.from, ends.from, ends.database))];
-  if (serves.name === "the old side")
-    changed.push(...(await unaligned(ends.to)), ...(await changedIn(notes.to, ends.to, ends.database)));
+  if (serves.kind === "source")
+    changed.push(...(await unsynchronizedTables(ends.to)), ...(await changedIn(notes.to, ends.to, ends.database)));
   return [...new Set(changed)];
 }
 
-export async function mustBeComplete(
+export async function requireSameSchema(
   notes: Notes,
   ends: Ends,
-  { from: side, leaveDefinitions }: TurnAsked,
+  { from: side, ignoreSchemaChanges: leaveDefinitions }: CutoverRequest,
 ): Promise<void> {
   const { database, from, to } = ends;
   const { name } = database;
   const missing = await unsubscribed(ends);
   if (missing.length > 0)
-    throw new MoveRefused(
+    throw new MigrationRefused(
       `${name} has tables that the other side does not get: ${missing.join(", ")}`,
-      side.name === "the old side"
+      side.kind === "source"
         ? "quorate move start brings them along"
         : `as a superuser on the old side: set default_transaction_read_only = off, and make them there. On the new side: alter publication ${PUBLICATION} add table ${missing.join(", ")}. On the old side: alter subscription ${slotOf(database)} refresh publication`,
     );
   const hidden = await hiddenSequences(from);
   if (hidden.length > 0)
-    throw new MoveRefused(
+    throw new MigrationRefused(
       `the role that moves ${name} may not read its sequences ${hidden.join(", ")}`,
       `on ${side.name}: grant select on all sequences in schema ... to that role`,
     );
-  const isBack = side.name === "the new side";
-  const changed = await leftBehind(notes, ends, side);
-  if (isBack && leaveDefinitions) await distrust(from, changed);
+  const isBack = side.kind === "target";
+  const changed = await schemaDifferences(notes, ends, side);
+  if (isBack && leaveDefinitions) await markForResync(from, changed);
   else if (changed.length > 0)
-    throw new MoveRefused(
+    throw new MigrationRefused(
       `definitions of ${name} have changed: ${changed.join(", ")}`,
       isBack
         ? "make the changes that you need on the old side too (as a superuser: set default_transaction_read_only = off), then quorate move back --leave-definitions, which gives up the others with what they hold"
         : "quorate move start brings the changes along",
     );
-  const copying = await stillCopied(to);
+  const copying = await tablesStillCopying(to);
   if (copying > 0)
-    throw new MoveRefused(`${copying} tables of ${name} are still being copied`, "wait: quorate move status --wait");
-  await mustHaveEnded(database, from);
+    throw new MigrationRefused(
+      `${copying} tables of ${name} are still being copied`,
+      "wait: quorate move status --wait",
+    );
+  await requireNoPreparedTransactions(database, from);
 }
 
-export async function mustHaveEnded({ name }: Moving, from: Client): Promise<void> {
+export async function requireNoPreparedTransactions({ name }: MigratedDatabase, from: Client): Promise<void> {
   const prepared =
     "select count(*)::text from pg_catalog.pg_prepared_xacts where database = pg_catalog.current_database()";
-  const open = await one(from, prepared);
+  const open = await firstValue(from, prepared);
   if (open !== "0")
-    throw new MoveRefused(`${open} prepared transactions of ${name} are open`, "commit prepared, or rollback prepared");
+    throw new MigrationRefused(
+      `${open} prepared transactions of ${name} are open`,
+      "commit prepared, or rollback prepared",
+    );
 }

@@ -7,31 +7,46 @@ import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "pg";
 import { hangUp } from "../../feed/sessions.js";
-import type { Side, TurnAsked, Turned } from "../api.js";
-import { MoveRefused } from "../error.js";
-import { claim, dropUnusedSlots } from "../lock.js";
-import { howToFinish, NO_LEADER, whyRowsMayMiss } from "../replication/leader_tracking.js";
-import { type Pair, passMarks, untilClose } from "../replication/markers.js";
+import type { CutoverRequest, CutoverResult, Endpoint } from "../api.js";
+import { MigrationRefused } from "../error.js";
+import { dropUnusedSlots, takeMigrationLock } from "../lock.js";
+import { howToFinish, leaderChangeSince, NO_LEADER } from "../replication/leader_tracking.js";
+import { awaitLowLag, type Pair, passMarkers } from "../replication/markers.js";
 import { publish } from "../replication/publication.js";
-import { makeLostSlots, wayBack } from "../replication/reverse.js";
+import { recreateLostSlots, startReverseReplication } from "../replication/reverse.js";
 import { dropSlot, makeSlot } from "../replication/subscription.js";
-import { copyingOf } from "../schema/copy.js";
-import { traceOfChanges } from "../schema/fingerprints.js";
-import { bringRoles, bringSettings } from "../schema/roles.js";
-import { enter, messageOf, NOTES, one, within } from "../session.js";
-import { mustBeSame } from "../source_address.js";
-import { carryDoorSettings, durably, type Moving, type Note, noteDatabase, noteIn, readNote, seal } from "../state.js";
-import { mustBeAll, mustBeComplete, mustHaveEnded } from "./completeness.js";
-import { holdClients, letClients } from "./pause_clients.js";
-import { closeSessions } from "./terminate_sessions.js";
-import { analyze, carryIdentities, carryLargeObjects, carrySequences, fillViews } from "./unreplicated.js";
-import { shutFor, step } from "./write_block.js";
-import { type Knows, turnToEnter } from "./write_block_rules.js";
+import { schemaCopyOf } from "../schema/copy.js";
+import { catalogVersion } from "../schema/fingerprints.js";
+import { copyDatabaseSettings, copyRoles } from "../schema/roles.js";
+import { connectPrimary, firstValue, messageOf, STATE_DATABASE, withSession } from "../session.js";
+import { requireSameMigration } from "../source_address.js";
+import {
+  awaitQuorum,
+  copyAccessSettings,
+  durably,
+  type MigratedDatabase,
+  type MigrationState,
+  readState,
+  recordDatabase,
+  stateIn,
+} from "../state.js";
+import { requireAllDatabases, requireNoPreparedTransactions, requireSameSchema } from "./completeness.js";
+import { pauseClients, resumeClients } from "./pause_clients.js";
+import { terminateSessions } from "./terminate_sessions.js";
+import {
+  analyze,
+  copyLargeObjects,
+  copyReplicaIdentities,
+  copySequences,
+  refreshMaterializedViews,
+} from "./unreplicated.js";
+import { blockWritesFor, step } from "./write_block.js";
+import { type Attempt, turnToEnter } from "./write_block_rules.js";
 
-interface Work extends TurnAsked {
+interface Work extends CutoverRequest {
   readonly pairs: readonly Pair[];
   readonly notes: { readonly from: Client; readonly to: Client };
-  readonly knows: Knows;
+  readonly knows: Attempt;
   readonly sessions: readonly Client[];
   /** Process ids of the sessions on the side that serves. */
   readonly own: readonly string[];
@@ -43,120 +58,124 @@ const CLEANED_WITHIN_MS = 5_000;
 const REACHED_WITHIN_MS = 60_000;
 const REACH_EVERY_MS = 500;
 
-export async function turn(asked: TurnAsked): Promise<Turned> {
+export async function cutover(asked: CutoverRequest): Promise<CutoverResult> {
   const [from, to] = [await needNote(asked.from), await needNote(asked.to)];
-  await mustBeSame(asked.to, to, asked.from);
-  await mustBeSame(asked.from, from, asked.to);
-  if (from.door.state === "follows") return finishTurn(asked, from, to);
+  await requireSameMigration(asked.to, to, asked.from);
+  await requireSameMigration(asked.from, from, asked.to);
+  if (from.access.state === "follows") return finishTurn(asked, from, to);
   // A side that was restored from a backup knows nothing of a later switch.
-  if (to.door.state !== "follows" || to.door.turn !== from.door.turn)
-    throw new MoveRefused(
+  if (to.access.state !== "follows" || to.access.turn !== from.access.turn)
+    throw new MigrationRefused(
       `the notes of both sides do not fit together: ${ANOTHER}, or a side was restored from a backup`,
       "see quorate move status, and let applications write on one side alone",
     );
-  if (from.door.state === "shut") await takeBackOf(asked.from, from);
+  if (from.access.state === "shut") await takeBackOf(asked.from, from);
   await mustBeWhole(asked.to, to);
   const work = await prepare(asked, from);
   try {
     const pausedMs = await change(work);
-    return { pausedMs, noWayBack: await wayBack(asked, from.databases, from.door.turn + 1) };
+    return { pausedMs, noWayBack: await startReverseReplication(asked, from.databases, from.access.turn + 1) };
   } finally {
     for (const client of work.sessions) hangUp(client);
   }
 }
 
 /** @param from has left, or has never served. */
-async function finishTurn(asked: TurnAsked, from: Note, to: Note): Promise<Turned> {
-  if (to.door.state === "follows" && to.door.turn > from.door.turn)
-    throw new MoveRefused(`no side serves, and ${asked.to.name} has left`, howToFinish(asked.to, to.door));
-  if (from.leader !== null || from.door.turn === 0)
-    throw new MoveRefused(`${asked.to.name} serves already`, "see quorate move status");
-  asked.say(`an earlier command has decided that ${asked.to.name} serves: this one finishes its work`);
-  await within(asked.from, NOTES, seal);
+async function finishTurn(asked: CutoverRequest, from: MigrationState, to: MigrationState): Promise<CutoverResult> {
+  if (to.access.state === "follows" && to.access.turn > from.access.turn)
+    throw new MigrationRefused(`no side serves, and ${asked.to.name} has left`, howToFinish(asked.to, to.access));
+  if (from.leader !== null || from.access.turn === 0)
+    throw new MigrationRefused(`${asked.to.name} serves already`, "see quorate move status");
+  asked.report(`an earlier command has decided that ${asked.to.name} serves: this one finishes its work`);
+  await withSession(asked.from, STATE_DATABASE, awaitQuorum);
   // Clients wait, so the side opens also without them. Then this command says that there is no way back.
-  await inTime(makeLostSlots(asked.to, from.databases), OPENS_WITHIN_MS, "no slot is made").catch((error: unknown) =>
-    asked.say(`the way back cannot be prepared: ${messageOf(error)}`),
+  await inTime(recreateLostSlots(asked.to, from.databases), OPENS_WITHIN_MS, "no slot is made").catch(
+    (error: unknown) => asked.report(`the way back cannot be prepared: ${messageOf(error)}`),
   );
   // It fits no more if that side has opened already.
-  await within(asked.to, NOTES, (client) => step(client, "enter", { turn: turnToEnter(from.door), attempt: "" }));
+  await withSession(asked.to, STATE_DATABASE, (client) =>
+    step(client, "enter", { turn: turnToEnter(from.access), attempt: "" }),
+  );
   // The wish of the one that died would have the clients of a single Postgres wait on.
-  const letGo = within(asked.from, NOTES, (client) => letClients(client, null));
+  const letGo = withSession(asked.from, STATE_DATABASE, (client) => resumeClients(client, null));
   await inTime(letGo, CLEANED_WITHIN_MS, "").catch(() => undefined);
-  return { pausedMs: null, noWayBack: await wayBack(asked, from.databases, from.door.turn) };
+  return { pausedMs: null, noWayBack: await startReverseReplication(asked, from.databases, from.access.turn) };
 }
 
-async function needNote(side: Side): Promise<Note> {
-  const note = await readNote(side);
+async function needNote(side: Endpoint): Promise<MigrationState> {
+  const note = await readState(side);
   if (note !== null) return note;
-  throw new MoveRefused(`no move concerns ${side.name}`, "begin one with quorate move start");
+  throw new MigrationRefused(`no move concerns ${side.name}`, "begin one with quorate move start");
 }
 
 /** Of a program that has died. */
-async function takeBackOf(side: Side, { door }: Note): Promise<void> {
-  await within(side, NOTES, (client) => step(client, "takeBack", { turn: door.turn, attempt: door.attempt ?? "" }));
+async function takeBackOf(side: Endpoint, { access: door }: MigrationState): Promise<void> {
+  await withSession(side, STATE_DATABASE, (client) =>
+    step(client, "takeBack", { turn: door.turn, attempt: door.attempt ?? "" }),
+  );
 }
 
-async function mustBeWhole(side: Side, { leader, door }: Note): Promise<void> {
-  if (leader === null) throw new MoveRefused(`${side.name} does not follow yet`, howToFinish(side, door));
-  if (leader === NO_LEADER) throw new MoveRefused(`${side.name} does not follow`, "quorate move status says why");
-  const why = await whyRowsMayMiss(side, leader);
+async function mustBeWhole(side: Endpoint, { leader, access: door }: MigrationState): Promise<void> {
+  if (leader === null) throw new MigrationRefused(`${side.name} does not follow yet`, howToFinish(side, door));
+  if (leader === NO_LEADER) throw new MigrationRefused(`${side.name} does not follow`, "quorate move status says why");
+  const why = await leaderChangeSince(side, leader);
   if (why !== null)
-    throw new MoveRefused(
+    throw new MigrationRefused(
       `${why}. The last rows before that may be missing there`,
       "quorate move start --anew copies everything again, if the new side has never served",
     );
 }
 
 /** Everything that is slow, while applications write. */
-async function prepare(asked: TurnAsked, { door, databases }: Note): Promise<Work> {
-  const { from, to, say } = asked;
+async function prepare(asked: CutoverRequest, { access: door, databases }: MigrationState): Promise<Work> {
+  const { from, to, report: say } = asked;
   const sessions: Client[] = [];
   const own: string[] = [];
-  const open = async (side: Side, database: string) => {
-    const client = await enter(side, database);
+  const open = async (side: Endpoint, database: string) => {
+    const client = await connectPrimary(side, database);
     sessions.push(client);
     // Event triggers of an application would write rows that the side which serves does not have.
     if (side === to) await client.query("set session_replication_role = replica");
-    if (side === from) own.push((await one(client, "select pg_catalog.pg_backend_pid()::text")) ?? "");
+    if (side === from) own.push((await firstValue(client, "select pg_catalog.pg_backend_pid()::text")) ?? "");
     return client;
   };
   try {
-    await mustBeAll(from, databases);
+    await requireAllDatabases(from, databases);
     const pairs: Pair[] = [];
     for (const database of databases) {
       const source = await open(from, database.name);
-      const trace = await traceOfChanges(source);
+      const trace = await catalogVersion(source);
       pairs.push({ database, from: source, to: await open(to, database.name), trace });
     }
-    const notes = { from: await open(from, NOTES), to: await open(to, NOTES) };
-    for (const pair of pairs) await claim(pair.to);
-    const [left, right] = [(await noteIn(notes.from))?.door, await noteIn(notes.to)];
-    if (left?.state !== "open" || left.turn !== door.turn || right?.door.state !== "follows")
-      throw new MoveRefused(ANOTHER, "see quorate move status");
+    const notes = { from: await open(from, STATE_DATABASE), to: await open(to, STATE_DATABASE) };
+    for (const pair of pairs) await takeMigrationLock(pair.to);
+    const [left, right] = [(await stateIn(notes.from))?.access, await stateIn(notes.to)];
+    if (left?.state !== "open" || left.turn !== door.turn || right?.access.state !== "follows")
+      throw new MigrationRefused(ANOTHER, "see quorate move status");
     // From here on a failover there, or a start that copies again, ends these sessions.
     await mustBeWhole(to, right);
-    for (const pair of pairs) await mustBeComplete(notes, pair, asked);
-    await untilClose(pairs, asked);
+    for (const pair of pairs) await requireSameSchema(notes, pair, asked);
+    await awaitLowLag(pairs, asked);
     // A shape that was still on its way may have cost a table.
-    for (const pair of pairs) await mustBeComplete(notes, pair, asked);
+    for (const pair of pairs) await requireSameSchema(notes, pair, asked);
     for (const { database, from: source, to: target } of pairs) {
       say(`${database.name}: fills views and statistics`);
-      await fillViews(source, target);
+      await refreshMaterializedViews(source, target);
       await analyze(target);
       await publish(notes.to, target, database);
       say(`${database.name}: prepares the way back, once transactions of ${to.name} have ended`);
       await dropSlot(target, database);
       await makeSlot(target, database);
-      await carrySequences(source, target);
-      await carryLargeObjects(source, target);
+      await copySequences(source, target);
+      await copyLargeObjects(source, target);
     }
-    for (const database of databases) await noteDatabase(notes.from, database);
-    if (to.name === "the new side") await prepareNewSide(asked, notes, pairs);
-    await untilClose(pairs, asked);
+    for (const database of databases) await recordDatabase(notes.from, database);
+    if (to.kind === "target") await prepareNewSide(asked, notes, pairs);
+    await awaitLowLag(pairs, asked);
     const attempt = randomUUID();
     const { deadlineMs, force } = asked;
     await inTime(
-      holdClients({ from, notes, attempt, deadlineMs, force }),
+      pauseClients({ from, notes, attempt, deadlineMs, force }),
       deadlineMs + OPENS_WITHIN_MS,
       `${from.name} does not say whether clients wait`,
     );
@@ -169,34 +188,36 @@ async function prepare(asked: TurnAsked, { door, databases }: Note): Promise<Wor
 }
 
 /** Passwords and grants change without a trace in any database, so they are brought as late as possible. */
-async function prepareNewSide(asked: TurnAsked, notes: Work["notes"], pairs: readonly Pair[]): Promise<void> {
-  asked.say("brings roles and settings that have changed");
-  const copying = await copyingOf(asked, notes);
-  await bringRoles(copying, notes.to);
+async function prepareNewSide(asked: CutoverRequest, notes: Work["notes"], pairs: readonly Pair[]): Promise<void> {
+  asked.report("brings roles and settings that have changed");
+  const copying = await schemaCopyOf(asked, notes);
+  await copyRoles(copying, notes.to);
   for (const pair of pairs) {
-    await bringSettings(copying, notes.to, pair.database);
-    await carryIdentities(notes, pair);
-    await carryDoorSettings(notes, pair.database);
+    await copyDatabaseSettings(copying, notes.to, pair.database);
+    await copyReplicaIdentities(notes, pair);
+    await copyAccessSettings(notes, pair.database);
   }
 }
 
 /** The next try drops those that are left. */
-async function dropSlots(side: Side, turn: number, databases: readonly Moving[]): Promise<void> {
+async function dropSlots(side: Endpoint, turn: number, databases: readonly MigratedDatabase[]): Promise<void> {
   await inTime(dropUnusedSlots(side, turn, databases), CLEANED_WITHIN_MS, "").catch(() => undefined);
 }
 
 /** @returns for how long no side took writes. */
 async function change(work: Work): Promise<number> {
-  const { from, to, notes, knows, deadlineMs, say } = work;
-  const guard = await enter(from, NOTES);
+  const { from, to, notes, knows, deadlineMs, report: say } = work;
+  const guard = await connectPrimary(from, STATE_DATABASE);
   const shutMs = performance.now();
   try {
-    if (!(await inTime(shutFor(guard, notes.from, knows, deadlineMs), deadlineMs, `${from.name} does not answer`)))
-      throw new MoveRefused(ANOTHER, "see quorate move status");
+    if (
+      !(await inTime(blockWritesFor(guard, notes.from, knows, deadlineMs), deadlineMs, `${from.name} does not answer`))
+    )
+      throw new MigrationRefused(ANOTHER, "see quorate move status");
     say(`${from.name} takes no more writes`);
     await inTime(bringLast(work, shutMs + deadlineMs), deadlineMs, `${to.name} does not answer`);
     if (!(await inTime(step(notes.from, "leave", knows), deadlineMs, `${from.name} does not answer`)))
-      throw new MoveRefused(
+      throw new MigrationRefused(
         `it took longer than ${deadlineMs / 1000} s`,
         "repeat the command, or allow more by --deadline",
       );
@@ -208,7 +229,7 @@ async function change(work: Work): Promise<number> {
   await inTime(step(notes.to, "enter", knows), OPENS_WITHIN_MS, `${to.name} has everything, and does not open yet`);
   const pausedMs = performance.now() - shutMs;
   // Poolers before a single Postgres listen to the side that has left. If it does not answer, the wish ends by itself.
-  await inTime(letClients(notes.from, knows.attempt), CLEANED_WITHIN_MS, "").catch(() => undefined);
+  await inTime(resumeClients(notes.from, knows.attempt), CLEANED_WITHIN_MS, "").catch(() => undefined);
   say(`${to.name} takes writes, after ${Math.round(pausedMs)} ms without`);
   return pausedMs;
 }
@@ -218,7 +239,7 @@ async function inTime<T>(work: Promise<T>, withinMs: number, what: string): Prom
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, fail) => {
     timer = setTimeout(
-      () => fail(new MoveRefused(`${what} within ${withinMs / 1000} s`, "repeat the command")),
+      () => fail(new MigrationRefused(`${what} within ${withinMs / 1000} s`, "repeat the command")),
       withinMs,
     );
   });
@@ -240,21 +261,21 @@ async function bringLast(work: Work, untilMs: number): Promise<void> {
   const { from: side, pairs, notes, own } = work;
   const databases = pairs.map(({ database }) => database);
   const names = databases.map(({ name }) => name);
-  await closeSessions(notes.from, names, own, untilMs);
+  await terminateSessions(notes.from, names, own, untilMs);
   // Until now applications could make tables, and prepare transactions.
   const [late] = await Promise.all([
-    passMarks(pairs, untilMs),
-    mustBeAll(side, databases),
-    ...pairs.map(({ database, from }) => mustHaveEnded(database, from)),
+    passMarkers(pairs, untilMs),
+    requireAllDatabases(side, databases),
+    ...pairs.map(({ database, from }) => requireNoPreparedTransactions(database, from)),
   ]);
   if (late.length > 0)
-    throw new MoveRefused(`the last changes of ${late.join(", ")} did not arrive in time`, "repeat the command");
+    throw new MigrationRefused(`the last changes of ${late.join(", ")} did not arrive in time`, "repeat the command");
   await Promise.all(
     pairs.map(async (pair) => {
       const { from, to, trace } = pair;
-      if ((await traceOfChanges(from)) !== trace) await mustBeComplete(notes, pair, work);
-      await carrySequences(from, to);
-      await carryLargeObjects(from, to);
+      if ((await catalogVersion(from)) !== trace) await requireSameSchema(notes, pair, work);
+      await copySequences(from, to);
+      await copyLargeObjects(from, to);
     }),
   );
   // The workers that apply rows wait for no quorum. This commit does, for itself and for all before it.
@@ -277,22 +298,22 @@ async function untilReached<T>(work: () => Promise<T>, late: () => void): Promis
 
 /** @throws the error, with what has become of the move. It returns if the other side has to open all the same. */
 async function takeBackUnlessDecided(
-  { from, to, notes, pairs, sessions, knows, say }: Work,
+  { from, to, notes, pairs, sessions, knows, report: say }: Work,
   error: unknown,
 ): Promise<void> {
   const takeBack = () =>
-    within(from, NOTES, async (client) => {
+    withSession(from, STATE_DATABASE, async (client) => {
       await step(client, "takeBack", knows);
-      await letClients(client, knows.attempt);
-      await inTime(letClients(notes.to, knows.attempt), CLEANED_WITHIN_MS, "").catch(() => undefined);
-      const door = (await noteIn(client))?.door;
-      if (door?.state === "follows") await seal(client);
+      await resumeClients(client, knows.attempt);
+      await inTime(resumeClients(notes.to, knows.attempt), CLEANED_WITHIN_MS, "").catch(() => undefined);
+      const door = (await stateIn(client))?.access;
+      if (door?.state === "follows") await awaitQuorum(client);
       return door;
     });
   const door = await untilReached(takeBack, () =>
     say(`${from.name} does not answer: opens it again as soon as it does`),
   ).catch((unreached: unknown) => {
-    throw new MoveRefused(
+    throw new MigrationRefused(
       `${messageOf(error)}; and ${from.name} does not say whether it has left: ${messageOf(unreached)}`,
       "repeat the command once it answers: until then perhaps no side serves, and nothing is lost",
     );
@@ -305,6 +326,6 @@ async function takeBackUnlessDecided(
     pairs.map(({ database }) => database),
   );
   const [reason, next] =
-    error instanceof MoveRefused ? [error.reason, error.next] : [messageOf(error), "repeat the command"];
-  throw new MoveRefused(`${reason}. It was taken back: ${from.name} serves as before, and nothing is lost`, next);
+    error instanceof MigrationRefused ? [error.reason, error.next] : [messageOf(error), "repeat the command"];
+  throw new MigrationRefused(`${reason}. It was taken back: ${from.name} serves as before, and nothing is lost`, next);
 }

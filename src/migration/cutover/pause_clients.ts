@@ -4,9 +4,9 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "pg";
-import type { Side, TurnAsked } from "../api.js";
-import { MoveRefused } from "../error.js";
-import { one, within } from "../session.js";
+import type { CutoverRequest, Endpoint } from "../api.js";
+import { MigrationRefused } from "../error.js";
+import { firstValue, withSession } from "../session.js";
 
 /** What the sidecar writes: src/sidecar/clients_route.ts */
 const HELD = "held";
@@ -21,7 +21,7 @@ const WISH = `
   values ($1, pg_catalog.clock_timestamp() + $2 * interval '1 millisecond')
   on conflict (one) do update set attempt = excluded.attempt, until = excluded.until, said = null`;
 
-interface Hold extends Pick<TurnAsked, "from" | "deadlineMs" | "force"> {
+interface Hold extends Pick<CutoverRequest, "from" | "deadlineMs" | "force"> {
   readonly notes: { readonly from: Client; readonly to: Client };
   readonly attempt: string;
 }
@@ -30,7 +30,7 @@ interface Hold extends Pick<TurnAsked, "from" | "deadlineMs" | "force"> {
  * @throws MoveRefused if a transaction behind a pooler runs for longer than half of the deadline. Then no client is held any more.
  * With `force` the shut door ends it.
  */
-export async function holdClients({ from, notes, attempt, deadlineMs, force }: Hold): Promise<void> {
+export async function pauseClients({ from, notes, attempt, deadlineMs, force }: Hold): Promise<void> {
   const forMs = 2 * deadlineMs + FORGOTTEN_AFTER_MS;
   // Its sidecar tells the poolers the sooner that it serves.
   await notes.to.query(WISH, [null, forMs]);
@@ -39,13 +39,13 @@ export async function holdClients({ from, notes, attempt, deadlineMs, force }: H
   await hearing.query(WISH, [attempt, forMs]);
   const startedMs = performance.now();
   for (;;) {
-    const said = await one(hearing, "select said from quorate_move.clients where attempt = $1", [attempt]);
+    const said = await firstValue(hearing, "select said from quorate_move.clients where attempt = $1", [attempt]);
     const tookMs = performance.now() - startedMs;
     if (said === HELD || (said === null && tookMs > HEARD_WITHIN_MS)) return;
     if (said !== null && tookMs > deadlineMs / 2) {
       if (force) return;
-      await letClients(hearing, attempt);
-      throw new MoveRefused(
+      await resumeClients(hearing, attempt);
+      throw new MigrationRefused(
         `${said}, for longer than ${deadlineMs / 2000} s. Nothing was changed`,
         "wait until it has ended, allow more by --deadline, or end it with --force",
       );
@@ -55,11 +55,11 @@ export async function holdClients({ from, notes, attempt, deadlineMs, force }: H
 }
 
 /** They go on where they were. @param attempt null: whichever command wants them to be held. */
-export async function letClients(notes: Client, attempt: string | null): Promise<void> {
+export async function resumeClients(notes: Client, attempt: string | null): Promise<void> {
   await notes.query("delete from quorate_move.clients where attempt = coalesce($1, attempt)", [attempt]);
 }
 
-async function hasSidecar(side: Side): Promise<boolean> {
+async function hasSidecar(side: Endpoint): Promise<boolean> {
   const sql = "select pg_catalog.to_regclass('quorate.leadership_history')::text";
-  return (await within(side, "postgres", (client) => one(client, sql))) !== null;
+  return (await withSession(side, "postgres", (client) => firstValue(client, sql))) !== null;
 }

@@ -1,8 +1,8 @@
 /** Ends all sessions of databases whose door was just shut, so that nothing is written there any more. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "pg";
-import { MoveRefused } from "../error.js";
-import { messageOf, one, rowsOf } from "../session.js";
+import { MigrationRefused } from "../error.js";
+import { firstValue, messageOf, rowsOf } from "../session.js";
 
 const LOOK_EVERY_MS = 3;
 
@@ -26,16 +26,16 @@ const BEGINNING = `
      and objid = any(array(select oid from pg_catalog.pg_database where datname = any($1)))`;
 
 /** @param own the sessions of the move itself. @throws MoveRefused if one cannot be ended in time. */
-export async function closeSessions(
+export async function terminateSessions(
   client: Client,
   databases: readonly string[],
   own: readonly string[],
   untilMs: number,
 ): Promise<void> {
   const about = [databases, own];
-  const since = await one(client, "select pg_catalog.clock_timestamp()::text");
+  const since = await firstValue(client, "select pg_catalog.clock_timestamp()::text");
   for (;;) {
-    const beginning = await one(client, BEGINNING, about);
+    const beginning = await firstValue(client, BEGINNING, about);
     const writers = await rowsOf(client, WRITERS, [...about, since]);
     if (beginning === "0" && writers.length === 0) return;
     const refused: string[] = [];
@@ -44,7 +44,7 @@ export async function closeSessions(
       await end.catch((error: unknown) => refused.push(`${usename} (${program}): ${messageOf(error)}`));
     }
     if (performance.now() > untilMs)
-      throw new MoveRefused(
+      throw new MigrationRefused(
         `sessions of the databases that move do not end: ${refused.join("; ") || writers.map(({ usename }) => usename).join(", ")}`,
         "stop these programs yourself, and repeat the command",
       );

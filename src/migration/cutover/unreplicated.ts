@@ -1,9 +1,9 @@
 /** What logical replication does not bring along: sequences, large objects, and the rows of materialized views. */
 import type { Client } from "pg";
-import { MoveRefused } from "../error.js";
+import { MigrationRefused } from "../error.js";
 import type { Pair } from "../replication/markers.js";
-import { identified, OWN_TABLES } from "../replication/publication.js";
-import { messageOf, one, rowsOf } from "../session.js";
+import { changedReplicaIdentities, OWN_TABLES } from "../replication/publication.js";
+import { firstValue, messageOf, rowsOf } from "../session.js";
 
 /** Names are quoted throughout: versions differ in the words that they reserve. */
 const SEQUENCES = `
@@ -25,7 +25,7 @@ async function sequencesOf(client: Client) {
   const all = await rowsOf(client, SEQUENCES);
   const unused = all.filter(({ value }) => value === null);
   const asked = unused.map(({ name }) => `(select last_value from ${name})`).join(", ");
-  const next = (await one(client, `select array_to_string(array[${asked}]::bigint[], ' ')`))?.split(" ") ?? [];
+  const next = (await firstValue(client, `select array_to_string(array[${asked}]::bigint[], ' ')`))?.split(" ") ?? [];
   return [
     ...all.filter(({ value }) => value !== null).map(({ name, value }) => ({ name, value, called: true })),
     ...unused.map(({ name }, i) => ({ name, value: next[i], called: false })),
@@ -33,7 +33,7 @@ async function sequencesOf(client: Client) {
 }
 
 /** Sets only those that differ: writes wait meanwhile. */
-export async function carrySequences(from: Client, to: Client): Promise<void> {
+export async function copySequences(from: Client, to: Client): Promise<void> {
   const [theirs, own] = await Promise.all([sequencesOf(from), sequencesOf(to)]);
   const known = new Set(own.map((each) => JSON.stringify(each)));
   const newer = theirs.filter((each) => !known.has(JSON.stringify(each)));
@@ -54,7 +54,7 @@ const OBJECTS = `
              from aclexplode(m.lomacl) where grantee <> m.lomowner order by 1), '') as access
     from pg_catalog.pg_largeobject_metadata m`;
 
-export async function carryLargeObjects(from: Client, to: Client): Promise<void> {
+export async function copyLargeObjects(from: Client, to: Client): Promise<void> {
   const [theirs, own] = await Promise.all([rowsOf(from, OBJECTS), rowsOf(to, OBJECTS)]);
   const but = (these: typeof own, those: typeof own) => {
     const known = new Set(those.map((each) => JSON.stringify(each)));
@@ -63,7 +63,7 @@ export async function carryLargeObjects(from: Client, to: Client): Promise<void>
   for (const { oid } of but(own, theirs)) await to.query("select pg_catalog.lo_unlink($1::oid)", [oid]);
   for (const { oid, access } of but(theirs, own)) {
     const read = "select encode(lo_get(oid), 'hex') from pg_catalog.pg_largeobject_metadata where oid = $1";
-    const bytes = await one(from, read, [oid]);
+    const bytes = await firstValue(from, read, [oid]);
     // An application has removed it meanwhile.
     if (bytes === null) continue;
     await to.query("select pg_catalog.lo_from_bytea($1::oid, pg_catalog.decode($2, 'hex'))", [oid, bytes]);
@@ -82,11 +82,11 @@ const FILLED_VIEWS = `
   select top::regclass::text as name from reads group by top order by max(depth)`;
 
 /** Each time: what an earlier try has filled may be days old. */
-export async function fillViews(from: Client, to: Client): Promise<void> {
+export async function refreshMaterializedViews(from: Client, to: Client): Promise<void> {
   for (const { name } of await rowsOf(from, FILLED_VIEWS))
-    if ((await one(to, "select pg_catalog.to_regclass($1)::text", [name])) !== null)
+    if ((await firstValue(to, "select pg_catalog.to_regclass($1)::text", [name])) !== null)
       await to.query(`refresh materialized view ${name}`).catch((error: unknown) => {
-        throw new MoveRefused(
+        throw new MigrationRefused(
           `the materialized view ${name} cannot be filled on the side that follows: ${messageOf(error)}`,
           "mend its query on the side that serves, or empty it there (refresh materialized view ... with no data)",
         );
@@ -94,11 +94,14 @@ export async function fillViews(from: Client, to: Client): Promise<void> {
 }
 
 /** The copies were made with the replica identities of the move, and get their own back at its end too. */
-export async function carryIdentities(notes: Pick<Pair, "from" | "to">, { database, from, to }: Pair): Promise<void> {
-  for (const { name, before } of await identified(notes.from, from, database))
+export async function copyReplicaIdentities(
+  notes: Pick<Pair, "from" | "to">,
+  { database, from, to }: Pair,
+): Promise<void> {
+  for (const { name, before } of await changedReplicaIdentities(notes.from, from, database))
     await notes.to.query("insert into quorate_move.identities values ($1, $2, $3) on conflict do nothing", [
       database.name,
-      await one(to, "select $1::regclass::oid", [name]),
+      await firstValue(to, "select $1::regclass::oid", [name]),
       before,
     ]);
 }

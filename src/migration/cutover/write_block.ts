@@ -4,9 +4,9 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, escapeLiteral } from "pg";
-import { hasCode, one } from "../session.js";
+import { firstValue, hasCode } from "../session.js";
 import { durably, EXISTING } from "../state.js";
-import { type Knows, type StepName, stepSql } from "./write_block_rules.js";
+import { type Attempt, type StepName, stepSql } from "./write_block_rules.js";
 
 const DOES_NOT_FIT = "QM001";
 const LOOK_EVERY_MS = 1;
@@ -38,7 +38,7 @@ function settingsOf(name: StepName, turn: number): string {
 /** Clients that wait for this side go on with the same commit. */
 const ENTERED = "delete from quorate_move.clients; update quorate_move.door set leader = null, began = null;";
 
-function body(name: StepName, { turn, attempt }: Knows): string {
+function body(name: StepName, { turn, attempt }: Attempt): string {
   return `
     ${stepSql(name, `${turn}`, escapeLiteral(attempt))};
     if not found then raise sqlstate '${DOES_NOT_FIT}' using message = 'the door of quorate move has changed meanwhile'; end if;
@@ -59,7 +59,7 @@ function fits(work: Promise<unknown>): Promise<boolean> {
 }
 
 /** Takes a step, and sets the databases accordingly. False: it does not fit any more, and nothing was changed. */
-export function step(client: Client, name: StepName, knows: Knows): Promise<boolean> {
+export function step(client: Client, name: StepName, knows: Attempt): Promise<boolean> {
   return fits(durably(client, block(body(name, knows))));
 }
 
@@ -68,7 +68,7 @@ export function step(client: Client, name: StepName, knows: Knows): Promise<bool
  * program dies, or the network to it breaks.
  * @param guard a session that is of no other use afterwards. @returns once the door is shut; false: the step does not fit.
  */
-export async function shutFor(guard: Client, notes: Client, knows: Knows, forMs: number): Promise<boolean> {
+export async function blockWritesFor(guard: Client, notes: Client, knows: Attempt, forMs: number): Promise<boolean> {
   // Else Postgres ends the statement when the command is gone.
   await guard.query("set client_connection_check_interval = 0");
   const guarding = guard.query(
@@ -84,7 +84,7 @@ export async function shutFor(guard: Client, notes: Client, knows: Knows, forMs:
   );
   const ended = fits(guarding);
   ended.catch(() => undefined);
-  while ((await one(notes, "select 1 from quorate_move.door where attempt = $1", [knows.attempt])) === null) {
+  while ((await firstValue(notes, "select 1 from quorate_move.door where attempt = $1", [knows.attempt])) === null) {
     const fitted = await Promise.race([ended, sleep(LOOK_EVERY_MS, null)]);
     if (fitted !== null) return fitted;
   }

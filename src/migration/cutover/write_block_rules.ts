@@ -4,10 +4,10 @@
  * docs/upgrade-postgres.md#what-decides
  */
 
-export type DoorState = "open" | "shut" | "follows" | "ended";
+export type AccessState = "open" | "shut" | "follows" | "ended";
 
-export interface Door {
-  readonly state: DoorState;
+export interface Access {
+  readonly state: AccessState;
   /** How often the two sides have changed their parts, as far as this side knows. */
   readonly turn: number;
   /** Who shut it, while it is shut. */
@@ -15,8 +15,8 @@ export interface Door {
 }
 
 interface Step {
-  readonly before: DoorState;
-  readonly after: DoorState;
+  readonly before: AccessState;
+  readonly after: AccessState;
   /** Whether the side has changed its part by it. */
   readonly turns: 0 | 1;
 }
@@ -39,14 +39,14 @@ export const STEPS = {
 export type StepName = keyof typeof STEPS;
 
 /** What the one who takes a step knows: a door that has moved on since is not touched. */
-export interface Knows {
+export interface Attempt {
   readonly turn: number;
   /** Taking back and leaving need the attempt that shut the door: rows may have been written since an earlier one. */
   readonly attempt: string;
 }
 
 /** Null: the step does not fit any more. `stepSql` does the same in Postgres. */
-export function take(door: Door, name: StepName, { turn, attempt }: Knows): Door | null {
+export function take(door: Access, name: StepName, { turn, attempt }: Attempt): Access | null {
   const { before, after, turns } = STEPS[name];
   if (door.state !== before || door.turn !== turn || (before === "shut" && door.attempt !== attempt)) return null;
   return { state: after, turn: turn + turns, attempt: after === "shut" ? attempt : null };
@@ -66,6 +66,6 @@ export function stepSql(name: StepName, turn: string, attempt: string): string {
  * The turn at which the other side may enter, once this door follows. What that side itself says is no proof: the sides may have
  * changed twice between a look at the one and a look at the other.
  */
-export function turnToEnter(left: Door): number {
+export function turnToEnter(left: Access): number {
   return left.turn - 1;
 }

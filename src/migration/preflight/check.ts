@@ -3,14 +3,14 @@
 import { randomBytes } from "node:crypto";
 import { type Client, escapeIdentifier, escapeLiteral } from "pg";
 import { intoDatabase } from "../../feed/sessions.js";
-import type { CheckAsked, Checked, Finding, Side } from "../api.js";
-import { movingDatabases } from "../replication/publication.js";
+import type { CheckRequest, CheckResult, Endpoint, Finding } from "../api.js";
+import { databasesToMigrate } from "../replication/publication.js";
 import { majorOf } from "../replication/subscription.js";
 import { findPrograms, load } from "../schema/client_programs.js";
-import { definitionsOf, loginOf } from "../schema/copy.js";
-import { messageOf, NOTES, one, rowsOf, whyNoReplication, within } from "../session.js";
-import type { Moving } from "../state.js";
-import { roomFindings, sizeOf } from "./disk_space.js";
+import { dumpSchema, loginOf } from "../schema/copy.js";
+import { firstValue, messageOf, replicationLoginError, rowsOf, STATE_DATABASE, withSession } from "../session.js";
+import type { MigratedDatabase } from "../state.js";
+import { diskSpaceFindings, sizeOf } from "./disk_space.js";
 import { findingsIn } from "./findings.js";
 
 /** Each database needs one for good, and two while its tables are copied. */
@@ -26,23 +26,29 @@ const OWNERLESS = ["--no-owner", "--no-privileges"];
 /** Policies and user mappings name them all the same. */
 const NO_SUCH_ROLE = /^role ".*" does not exist$/;
 
-export async function check({ from, to, rooms, binDirs, say }: CheckAsked): Promise<Checked> {
-  const databases = await movingDatabases(from);
+export async function check({
+  source: from,
+  target: to,
+  freeSpace: rooms,
+  binDirs,
+  report: say,
+}: CheckRequest): Promise<CheckResult> {
+  const databases = await databasesToMigrate(from);
   const findings: Finding[] = [
-    ...(await within(from, "template1", (client) => serverFindings(client, databases.length))),
+    ...(await withSession(from, "template1", (client) => serverFindings(client, databases.length))),
     ...(await replicationFindings(from)),
-    ...(await within(from, "template1", (client) => staying(client, databases))),
+    ...(await withSession(from, "template1", (client) => staying(client, databases))),
   ];
   for (const { name } of databases) {
     say(`${name}: looks at its tables, triggers and functions`);
-    findings.push(...(await within(from, name, (client) => findingsIn(client, name))));
+    findings.push(...(await withSession(from, name, (client) => findingsIn(client, name))));
   }
   if (to !== null) findings.push(...(await newSideFindings(to, databases.length)));
   if (to !== null && !findings.some(({ kind, database }) => kind === "stop" && database === null))
-    findings.push(...(await tryDefinitions(from, to, databases, { binDirs, say })));
+    findings.push(...(await tryDefinitions(from, to, databases, { binDirs, report: say })));
   const names = databases.map(({ name }) => name);
   const bytes = await sizeOf(from, names);
-  findings.push(...(await roomFindings({ from, to, rooms }, names, bytes)));
+  findings.push(...(await diskSpaceFindings({ source: from, target: to, freeSpace: rooms }, names, bytes)));
   // What stops the move comes first.
   const ordered = [
     ...findings.filter(({ kind }) => kind === "stop"),
@@ -52,7 +58,7 @@ export async function check({ from, to, rooms, binDirs, say }: CheckAsked): Prom
 }
 
 async function setting(client: Client, name: string): Promise<string> {
-  return (await one(client, "select setting from pg_catalog.pg_settings where name = $1", [name])) ?? "";
+  return (await firstValue(client, "select setting from pg_catalog.pg_settings where name = $1", [name])) ?? "";
 }
 
 function ofServer(what: string, next: string): Finding {
@@ -69,7 +75,7 @@ async function serverFindings(client: Client, databases: number): Promise<readon
     ["replication slots", "max_replication_slots", SLOTS_TAKEN],
     ["walsenders", "max_wal_senders", SENDERS_TAKEN],
   ] as const) {
-    const used = Number(await one(client, taken));
+    const used = Number(await firstValue(client, taken));
     const free = Number(await setting(client, name)) - used;
     if (free < needed)
       found.push(
@@ -102,8 +108,8 @@ async function serverFindings(client: Client, databases: number): Promise<readon
   return found;
 }
 
-async function staying(client: Client, moving: readonly Moving[]): Promise<readonly Finding[]> {
-  const known = ["postgres", "template0", "template1", NOTES, ...moving.map(({ name }) => name)];
+async function staying(client: Client, moving: readonly MigratedDatabase[]): Promise<readonly Finding[]> {
+  const known = ["postgres", "template0", "template1", STATE_DATABASE, ...moving.map(({ name }) => name)];
   const others = await rowsOf(client, "select datname from pg_catalog.pg_database where datname <> all($1)", [known]);
   return others.map(({ datname }) => ({
     kind: "note",
@@ -113,15 +119,15 @@ async function staying(client: Client, moving: readonly Moving[]): Promise<reado
   }));
 }
 
-async function replicationFindings(from: Side): Promise<readonly Finding[]> {
-  const why = await whyNoReplication(from, "template1");
+async function replicationFindings(from: Endpoint): Promise<readonly Finding[]> {
+  const why = await replicationLoginError(from, "template1");
   if (why === null) return [];
   const next = "alter role ... replication, as an administrator of the old side, or what its service has instead";
   return [ofServer(`this role may not replicate: ${why}`, next)];
 }
 
-async function newSideFindings(to: Side, databases: number): Promise<readonly Finding[]> {
-  return within(to, "template1", async (client) => {
+async function newSideFindings(to: Endpoint, databases: number): Promise<readonly Finding[]> {
+  return withSession(to, "template1", async (client) => {
     const found: Finding[] = [];
     const level = await setting(client, "wal_level");
     if (level !== "logical")
@@ -135,7 +141,7 @@ async function newSideFindings(to: Side, databases: number): Promise<readonly Fi
     const needs = {
       max_logical_replication_workers: databases + 1,
       max_worker_processes: databases + 2,
-      max_replication_slots: databases + 1 + Number(await one(client, SLOTS_TAKEN)),
+      max_replication_slots: databases + 1 + Number(await firstValue(client, SLOTS_TAKEN)),
       max_active_replication_origins: databases + 1,
     };
     for (const [name, needed] of Object.entries(needs)) {
@@ -152,24 +158,24 @@ async function newSideFindings(to: Side, databases: number): Promise<readonly Fi
 
 /** Loads the definitions into a database that is dropped afterwards: only the new version knows what it refuses. */
 async function tryDefinitions(
-  from: Side,
-  to: Side,
-  databases: readonly Moving[],
-  { binDirs, say }: Pick<CheckAsked, "binDirs" | "say">,
+  from: Endpoint,
+  to: Endpoint,
+  databases: readonly MigratedDatabase[],
+  { binDirs, report: say }: Pick<CheckRequest, "binDirs" | "report">,
 ): Promise<readonly Finding[]> {
   const found: Finding[] = [];
-  const source = await within(from, "template1", async (client) => ({
+  const source = await withSession(from, "template1", async (client) => ({
     login: loginOf(client, from.uri),
     major: await majorOf(client),
   }));
-  await within(to, "template1", async (client) => {
+  await withSession(to, "template1", async (client) => {
     const folder = await findPrograms(binDirs, source.major, await majorOf(client));
     for (const { name } of databases) {
       say(`${name}: tries its definitions on the new side`);
       const trial = `quorate_move_check_${randomBytes(4).toString("hex")}`;
       try {
         await client.query(await createLike(from, name, trial));
-        const script = await definitionsOf(folder, source.login, name, OWNERLESS);
+        const script = await dumpSchema(folder, source.login, name, OWNERLESS);
         const target = loginOf(client, intoDatabase(to.uri, trial));
         for (const { text } of (await load(folder, script, target)).filter(({ text }) => !NO_SUCH_ROLE.test(text)))
           found.push({
@@ -195,10 +201,10 @@ function nextFor(text: string): string {
     : "change the definition on the old side, so that both versions take it";
 }
 
-async function createLike(from: Side, name: string, trial: string): Promise<string> {
+async function createLike(from: Endpoint, name: string, trial: string): Promise<string> {
   const sql = `select pg_catalog.pg_encoding_to_char(encoding) as encoding, datcollate, datctype, datlocprovider::text as provider
     from pg_catalog.pg_database where datname = $1`;
-  const [row] = await within(from, "template1", (client) => rowsOf(client, sql, [name]));
+  const [row] = await withSession(from, "template1", (client) => rowsOf(client, sql, [name]));
   const like = [
     `encoding ${escapeLiteral(row?.encoding ?? "")}`,
     `lc_collate ${escapeLiteral(row?.datcollate ?? "")}`,

@@ -1,6 +1,6 @@
 /** Whether the disks of the new side take the databases, and whether the old side keeps its log until they are copied. */
-import type { CheckAsked, Finding, Side } from "../api.js";
-import { one, within } from "../session.js";
+import type { CheckRequest, Endpoint, Finding } from "../api.js";
+import { firstValue, withSession } from "../session.js";
 import { RATE } from "../status.js";
 
 const MB = 2 ** 20;
@@ -12,13 +12,13 @@ const SIZE =
 /** No row: slots keep the log for ever. */
 const KEPT_MB = "select setting from pg_catalog.pg_settings where name = 'max_slot_wal_keep_size' and setting <> '-1'";
 
-export async function sizeOf(side: Side, databases: readonly string[]): Promise<number> {
-  return Number(await within(side, "template1", (client) => one(client, SIZE, [databases])));
+export async function sizeOf(side: Endpoint, databases: readonly string[]): Promise<number> {
+  return Number(await withSession(side, "template1", (client) => firstValue(client, SIZE, [databases])));
 }
 
 /** Both are notes: a copy has no dead rows and may be far smaller, and the rate of the log is an average. */
-export async function roomFindings(
-  { from, to, rooms }: Pick<CheckAsked, "from" | "to" | "rooms">,
+export async function diskSpaceFindings(
+  { source: from, target: to, freeSpace: rooms }: Pick<CheckRequest, "source" | "target" | "freeSpace">,
   databases: readonly string[],
   bytes: number,
 ): Promise<readonly Finding[]> {
@@ -44,10 +44,10 @@ export async function roomFindings(
   return found;
 }
 
-function logLastsS(side: Side): Promise<number> {
-  return within(side, "template1", async (client) => {
-    const keptMb = await one(client, KEPT_MB);
+function logLastsS(side: Endpoint): Promise<number> {
+  return withSession(side, "template1", async (client) => {
+    const keptMb = await firstValue(client, KEPT_MB);
     if (keptMb === null) return Number.POSITIVE_INFINITY;
-    return (Number(keptMb) * MB) / Math.max(1, Number(await one(client, RATE)));
+    return (Number(keptMb) * MB) / Math.max(1, Number(await firstValue(client, RATE)));
   });
 }

@@ -2,7 +2,7 @@
 
 import type { Client } from "pg";
 import type { Finding } from "../api.js";
-import { MoveRefused } from "../error.js";
+import { MigrationRefused } from "../error.js";
 import { NAMESAKES, OWN_TABLES, PUBLICATION, WITHOUT_KEY } from "../replication/publication.js";
 import { hasCode, messageOf, type Row, rowsOf } from "../session.js";
 
@@ -188,10 +188,10 @@ function lacksOperator(error: unknown): false {
 }
 
 /** For those who have not typed `quorate move check`, or not since the last migration. */
-export async function mustNotSpoilRows(client: Client): Promise<void> {
+export async function requireReplicableRows(client: Client): Promise<void> {
   for (const { sql } of QUESTIONS.filter(({ spoils }) => spoils)) {
     const [found] = await rowsOf(client, sql);
-    if (found !== undefined) throw new MoveRefused(`${client.database}: ${found.what}`, found.next ?? "");
+    if (found !== undefined) throw new MigrationRefused(`${client.database}: ${found.what}`, found.next ?? "");
   }
 }
 

@@ -1,10 +1,10 @@
 /** Waits for the workers of a subscription, which try again for ever after an error. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { MoveRefused } from "../error.js";
-import { one } from "../session.js";
+import { MigrationRefused } from "../error.js";
+import { firstValue } from "../session.js";
 import type { Pair } from "./markers.js";
-import { hasMark, mark } from "./publication.js";
-import { errorsOf, slotOf, stillCopied } from "./subscription.js";
+import { hasMarker, writeMarker } from "./publication.js";
+import { errorsOf, slotOf, tablesStillCopying } from "./subscription.js";
 
 interface Waiting extends Omit<Pair, "trace"> {
   readonly say: (line: string) => void;
@@ -24,27 +24,30 @@ const WORKER = `
                                   then relid is not null else subname = $1 end`;
 
 /** @param remedy is tried whenever it stands still, and says whether it has changed anything. */
-export async function mustArrive(work: Waiting, remedy = async () => false): Promise<void> {
-  do if (await arrives(work, "everything")) return;
+export async function requireCatchUp(work: Waiting, remedy = async () => false): Promise<void> {
+  do if (await catchesUp(work, "everything")) return;
   while (await remedy());
-  throw new MoveRefused(
+  throw new MigrationRefused(
     `changes of ${work.database.name} do not arrive: the log of Postgres on the new side says why`,
     "mend that and repeat the command, or copy again by quorate move start --anew",
   );
 }
 
 /** Waits for what is written by now, for as long as Postgres gets on with it. *Changes:* without the first copies of tables. */
-export async function arrives({ database, from, to, say }: Waiting, what: "changes" | "everything"): Promise<boolean> {
-  const [n, copies] = [await mark(from), what === "everything"];
+export async function catchesUp(
+  { database, from, to, say }: Waiting,
+  what: "changes" | "everything",
+): Promise<boolean> {
+  const [n, copies] = [await writeMarker(from), what === "everything"];
   let [saidMs, workedMs] = [performance.now(), performance.now()];
   let progress = { tables: -1, errors: 0, atMs: 0 };
   for (;;) {
-    const tables = copies ? await stillCopied(to) : 0;
-    if (tables === 0 && (await hasMark(to, n))) return true;
+    const tables = copies ? await tablesStillCopying(to) : 0;
+    if (tables === 0 && (await hasMarker(to, n))) return true;
     const [errors, nowMs] = [await errorsOf(to, database, copies), performance.now()];
     if (tables !== progress.tables) progress = { tables, errors, atMs: nowMs };
     if (errors >= progress.errors + LASTING_ERRORS && nowMs - progress.atMs > LASTING_MS) return false;
-    if ((await one(to, WORKER, [slotOf(database), copies])) !== null) workedMs = nowMs;
+    if ((await firstValue(to, WORKER, [slotOf(database), copies])) !== null) workedMs = nowMs;
     if (nowMs - workedMs > NO_WORKER_MS) return false;
     if (nowMs - saidMs > SAY_EVERY_MS) {
       saidMs = nowMs;

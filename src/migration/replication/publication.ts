@@ -2,10 +2,10 @@
 
 import { randomInt } from "node:crypto";
 import type { Client } from "pg";
-import type { Side } from "../api.js";
-import { MoveRefused } from "../error.js";
-import { NOTES, one, type Row, rowsOf, within } from "../session.js";
-import type { Moving } from "../state.js";
+import type { Endpoint } from "../api.js";
+import { MigrationRefused } from "../error.js";
+import { firstValue, type Row, rowsOf, STATE_DATABASE, withSession } from "../session.js";
+import type { MigratedDatabase } from "../state.js";
 
 export const PUBLICATION = "quorate_move";
 /** A row that is committed last on one side, and then seen on the other one, proves that everything has arrived. */
@@ -13,7 +13,7 @@ const MARKS = "quorate_move.mark";
 /** See shapes_told.ts. */
 export const SHAPES = "quorate_move.shapes";
 /** The event triggers that write there. */
-export const WATCHERS = { ddl_command_end: "quorate_move_changes", sql_drop: "quorate_move_drops" } as const;
+export const EVENT_TRIGGERS = { ddl_command_end: "quorate_move_changes", sql_drop: "quorate_move_drops" } as const;
 /** An application must not wait for long behind a lock that this one waits for. */
 const SHORT_LOCKS = "set local lock_timeout = '3s'";
 
@@ -41,20 +41,23 @@ export const WITHOUT_KEY = `
  * databases of its own, which no role of a customer may enter.
  * @param but names that are left out.
  */
-export async function movingDatabases(side: Side, but: readonly string[] = []): Promise<readonly Moving[]> {
-  const found = await within(side, "template1", (client) =>
+export async function databasesToMigrate(
+  side: Endpoint,
+  but: readonly string[] = [],
+): Promise<readonly MigratedDatabase[]> {
+  const found = await withSession(side, "template1", (client) =>
     rowsOf(
       client,
       `select datname as name, oid::text as oid from pg_catalog.pg_database
         where datallowconn and not datistemplate and datname <> all($1)
           and pg_catalog.has_database_privilege(oid, 'connect') order by datname`,
-      [[NOTES, ...but]],
+      [[STATE_DATABASE, ...but]],
     ),
   );
-  const moving: Moving[] = [];
+  const moving: MigratedDatabase[] = [];
   for (const { name, oid } of found) {
     const one = { name: name ?? "", id: oid ?? "" };
-    if (one.name !== "postgres" || (await within(side, one.name, publishedTables)).length > 0) moving.push(one);
+    if (one.name !== "postgres" || (await withSession(side, one.name, publishedTables)).length > 0) moving.push(one);
   }
   return moving;
 }
@@ -95,15 +98,15 @@ export const OTHERS_ONLY_READ = `
   end $body$`;
 
 /** The owner of a schema could put its own code into the place of what a superuser runs. */
-export async function makeOwnSchema(client: Client): Promise<void> {
+export async function createOwnSchema(client: Client): Promise<void> {
   await client.query("create schema if not exists quorate_move");
-  const stranger = await one(
+  const stranger = await firstValue(
     client,
     `select rolname from pg_catalog.pg_namespace join pg_catalog.pg_roles r on r.oid = nspowner
       where nspname = 'quorate_move' and not rolsuper and rolname <> current_user`,
   );
   if (stranger !== null)
-    throw new MoveRefused(
+    throw new MigrationRefused(
       `${client.database} has a schema quorate_move that belongs to ${stranger}`,
       "move as that role, or alter schema quorate_move rename to another name",
     );
@@ -111,7 +114,11 @@ export async function makeOwnSchema(client: Client): Promise<void> {
 }
 
 /** Before a table is published: else the application's updates fail. It notes what it changes before it changes it. */
-export async function identifyRows(notes: Client, client: Client, { name: database }: Moving): Promise<void> {
+export async function setReplicaIdentities(
+  notes: Client,
+  client: Client,
+  { name: database }: MigratedDatabase,
+): Promise<void> {
   for (const { name, before, oid } of await rowsOf(client, WITHOUT_KEY)) {
     const noted = "insert into quorate_move.identities values ($1, $2, $3) on conflict do nothing";
     await notes.query(noted, [database, oid, before]);
@@ -120,7 +127,11 @@ export async function identifyRows(notes: Client, client: Client, { name: databa
 }
 
 /** The tables whose replica identity the move has changed, by the names that they have now. */
-export async function identified(notes: Client, client: Client, { name }: Moving): Promise<readonly Row[]> {
+export async function changedReplicaIdentities(
+  notes: Client,
+  client: Client,
+  { name }: MigratedDatabase,
+): Promise<readonly Row[]> {
   const noted = await rowsOf(notes, "select relation, before from quorate_move.identities where database = $1", [name]);
   return rowsOf(
     client,
@@ -131,18 +142,18 @@ export async function identified(notes: Client, client: Client, { name }: Moving
   );
 }
 
-export async function publish(notes: Client, client: Client, database: Moving): Promise<void> {
+export async function publish(notes: Client, client: Client, database: MigratedDatabase): Promise<void> {
   // A table that is made in between has no replica identity yet.
   const tables = await publishedTables(client);
-  await identifyRows(notes, client, database);
+  await setReplicaIdentities(notes, client, database);
   await setPublished(client, tables);
 }
 
 export async function setPublished(client: Client, tables: readonly string[]): Promise<void> {
   // Shapes go one way only.
-  const tells = (await one(client, "select pg_catalog.to_regproc('quorate_move.tell')::text")) !== null;
+  const tells = (await firstValue(client, "select pg_catalog.to_regproc('quorate_move.tell')::text")) !== null;
   const all = [MARKS, ...(tells ? [SHAPES] : []), ...tables].map((name) => `only ${name}`).join(", ");
-  const there = await one(client, "select 1 from pg_catalog.pg_publication where pubname = $1", [PUBLICATION]);
+  const there = await firstValue(client, "select 1 from pg_catalog.pg_publication where pubname = $1", [PUBLICATION]);
   const command = there === null ? `create publication ${PUBLICATION} for` : `alter publication ${PUBLICATION} set`;
   await client.query(`${SHORT_LOCKS}; ${command} table ${all}`);
 }
@@ -155,10 +166,10 @@ export async function unpublished(client: Client): Promise<readonly string[]> {
 }
 
 /** Puts a database back as it was before the move. */
-export async function unpublish(notes: Client, client: Client, database: Moving): Promise<void> {
-  for (const name of Object.values(WATCHERS)) await client.query(`drop event trigger if exists ${name}`);
+export async function unpublish(notes: Client, client: Client, database: MigratedDatabase): Promise<void> {
+  for (const name of Object.values(EVENT_TRIGGERS)) await client.query(`drop event trigger if exists ${name}`);
   await client.query(`drop publication if exists ${PUBLICATION}`);
-  for (const { name, before } of await identified(notes, client, database))
+  for (const { name, before } of await changedReplicaIdentities(notes, client, database))
     await client.query(
       `${SHORT_LOCKS}; alter table ${name} replica identity ${before === "n" ? "nothing" : "default"}`,
     );
@@ -166,12 +177,12 @@ export async function unpublish(notes: Client, client: Client, database: Moving)
 }
 
 /** Drawn, and not counted: a side that was restored, or has failed over, would count to marks that the other one has already. */
-export async function mark(client: Client): Promise<string> {
+export async function writeMarker(client: Client): Promise<string> {
   const n = `${randomInt(2 ** 48 - 1)}`;
   await client.query(`insert into ${MARKS} values ($1)`, [n]);
   return n;
 }
 
-export async function hasMark(client: Client, n: string): Promise<boolean> {
-  return (await one(client, `select 1 from ${MARKS} where n = $1`, [n])) !== null;
+export async function hasMarker(client: Client, n: string): Promise<boolean> {
+  return (await firstValue(client, `select 1 from ${MARKS} where n = $1`, [n])) !== null;
 }

@@ -3,7 +3,7 @@ import { execFile, spawn } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import { MoveRefused } from "../error.js";
+import { MigrationRefused } from "../error.js";
 
 const DISTRIBUTION = "/usr/lib/postgresql";
 const NEEDED = ["pg_dump", "pg_dumpall", "psql"] as const;
@@ -32,7 +32,7 @@ export async function findPrograms(binDirs: readonly string[], oldest: number, n
     if (major >= oldest && major <= newest && major > (best?.major ?? 0)) best = { folder, major };
   }
   if (best !== null) return best.folder;
-  throw new MoveRefused(
+  throw new MigrationRefused(
     `pg_dump and psql of Postgres ${newest} are not on this host`,
     `install postgresql-client-${newest}, or run the command on a host of the new cluster`,
   );

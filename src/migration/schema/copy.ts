@@ -1,24 +1,24 @@
 /** Brings databases and their definitions to the new side, by the programs of Postgres. */
 import { type Client, escapeIdentifier } from "pg";
 import { intoDatabase } from "../../feed/sessions.js";
-import type { Side } from "../api.js";
-import { MoveRefused } from "../error.js";
-import { WATCHERS } from "../replication/publication.js";
+import type { Endpoint } from "../api.js";
+import { MigrationRefused } from "../error.js";
+import { EVENT_TRIGGERS } from "../replication/publication.js";
 import { majorOf } from "../replication/subscription.js";
 import { dump, findPrograms, type Login, load, type SqlError } from "./client_programs.js";
 import { readOnlyFromBirth, withoutEventTriggers } from "./dump_entries.js";
 
-export interface Copying {
+export interface SchemaCopy {
   /** With pg_dump and psql. */
   readonly folder: string;
   readonly from: Login;
   readonly to: Login;
 }
 
-export async function copyingOf(
-  { from, to, binDirs }: { readonly from: Side; readonly to: Side; readonly binDirs: readonly string[] },
+export async function schemaCopyOf(
+  { from, to, binDirs }: { readonly from: Endpoint; readonly to: Endpoint; readonly binDirs: readonly string[] },
   sessions: { readonly from: Client; readonly to: Client },
-): Promise<Copying> {
+): Promise<SchemaCopy> {
   return {
     folder: await findPrograms(binDirs, await majorOf(sessions.from), await majorOf(sessions.to)),
     from: loginOf(sessions.from, from.uri),
@@ -40,7 +40,7 @@ const DEFINITIONS = [
 ];
 
 /** A script with everything but the rows, and without what belongs to Quorate. */
-export async function definitionsOf(
+export async function dumpSchema(
   folder: string,
   login: Login,
   name: string,
@@ -48,12 +48,12 @@ export async function definitionsOf(
 ): Promise<string> {
   const from = { ...login, uri: intoDatabase(login.uri, name) };
   const script = await dump({ folder, program: "pg_dump", args: [...DEFINITIONS, ...more], from });
-  return withoutEventTriggers(script, Object.values(WATCHERS));
+  return withoutEventTriggers(script, Object.values(EVENT_TRIGGERS));
 }
 
 /** @param of the database that the script is of. */
-export async function loadDefinitions(
-  { folder, to }: Copying,
+export async function restoreSchema(
+  { folder, to }: SchemaCopy,
   script: string,
   into: string,
   of: string,
@@ -66,17 +66,17 @@ export async function loadDefinitions(
  * The database `postgres` is there already; a first try may have filled it in part.
  * @param convert whether it gets the encoding and the locale of the new side.
  */
-export async function bringDatabase(copying: Copying, name: string, convert: boolean): Promise<void> {
+export async function createDatabase(copying: SchemaCopy, name: string, convert: boolean): Promise<void> {
   const more = name === "postgres" ? ["--clean", "--if-exists"] : ["--create"];
-  const script = await definitionsOf(copying.folder, copying.from, name, more);
+  const script = await dumpSchema(copying.folder, copying.from, name, more);
   const loaded = name === "postgres" ? script : readOnlyFromBirth(script, escapeIdentifier(name), !convert);
-  await loadDefinitions(copying, loaded, "postgres", name);
+  await restoreSchema(copying, loaded, "postgres", name);
 }
 
-export function refusedBy(what: string, errors: readonly SqlError[]): MoveRefused {
+export function refusedBy(what: string, errors: readonly SqlError[]): MigrationRefused {
   const [first] = errors;
   const more = errors.length > 1 ? `, and ${errors.length - 1} more` : "";
-  return new MoveRefused(
+  return new MigrationRefused(
     `the new side refuses definitions of ${what}: ${first?.text}${more}`,
     "quorate move check names each, and what to do about it",
   );

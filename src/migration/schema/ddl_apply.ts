@@ -4,7 +4,7 @@
  * the table: rows for it are skipped, all others go on, and the next `quorate move start` copies it again.
  */
 import type { Client } from "pg";
-import { makeOwnSchema, OTHERS_ONLY_READ, SHAPES } from "../replication/publication.js";
+import { createOwnSchema, OTHERS_ONLY_READ, SHAPES } from "../replication/publication.js";
 import { rowsOf } from "../session.js";
 import { olderValue, PLAIN_SESSION, SHAPES_TABLE } from "./ddl_capture.js";
 
@@ -192,15 +192,15 @@ const HEAR = [
 const TOLD = `pg_catalog.jsonb_populate_recordset(null::${SHAPES}, $1) as told`;
 
 /** @param shapes of the old side, from before its definitions were dumped. */
-export async function beginToHold(client: Client, shapes: string): Promise<void> {
+export async function installDdlApply(client: Client, shapes: string): Promise<void> {
   await client.query("drop schema if exists quorate_move cascade");
-  await makeOwnSchema(client);
+  await createOwnSchema(client);
   const routines = [REMOVE, STAND, KEEPS_ROWS, RENAME, RESHAPE, FOLLOW_TABLE, FOLLOW_ENUM, FOLLOW];
   await client.query([SHAPES_TABLE, HELD, ...routines, ...HEAR, OTHERS_ONLY_READ].join(";"));
-  await noteAligned(client, shapes);
+  await recordSynchronized(client, shapes);
 }
 
-export async function noteAligned(client: Client, shapes: string): Promise<void> {
+export async function recordSynchronized(client: Client, shapes: string): Promise<void> {
   await client.query(
     `insert into quorate_move.held select id, version, shape, true from ${TOLD} where shape is not null
          on conflict (id) do update set aligned = held.version = excluded.version`,
@@ -209,7 +209,7 @@ export async function noteAligned(client: Client, shapes: string): Promise<void>
 }
 
 /** Takes shapes that wait behind a row which needs them. A start that was interrupted may have left a table missing. */
-export async function takeShapes(client: Client, shapes: string): Promise<void> {
+export async function applyTableShapes(client: Client, shapes: string): Promise<void> {
   await client.query(`select quorate_move.follow(told) from ${TOLD}`, [shapes]);
   await client.query(`
     select quorate_move.stand_in(shape, ${namesIn("shape")}) from quorate_move.held
@@ -230,7 +230,7 @@ export async function removeUnproven(client: Client, shapes: string, unpublished
  * A worker that catches up after a first copy reads the changes of all tables, and needs the names that they had then. So it fails
  * for ever once the other worker has dropped or renamed one. @returns whether there was such a copy.
  */
-export async function giveUpCatchUps(client: Client): Promise<boolean> {
+export async function abandonTableSyncs(client: Client): Promise<boolean> {
   const { rowCount } = await client.query(`
     update quorate_move.held set aligned = false
      where to_regclass(${nameIn("shape")}) in (select srrelid from pg_subscription_rel where srsubstate = 'f')
@@ -239,7 +239,7 @@ export async function giveUpCatchUps(client: Client): Promise<boolean> {
 }
 
 /** The next start copies these tables again. @param changed what was done to the new side alone, as `fingerprints.ts` names it. */
-export async function distrust(client: Client, changed: readonly string[]): Promise<void> {
+export async function markForResync(client: Client, changed: readonly string[]): Promise<void> {
   await client.query(
     `update quorate_move.held set version = 0, aligned = false, shape = shape || '{"frame": "unknown"}'
       where 'table ' || to_regclass(${nameIn("shape")}) = any($1)`,
@@ -247,7 +247,7 @@ export async function distrust(client: Client, changed: readonly string[]): Prom
   );
 }
 
-export async function unaligned(client: Client): Promise<readonly string[]> {
+export async function unsynchronizedTables(client: Client): Promise<readonly string[]> {
   const kind = "case when shape ? 'labels' then 'type ' else 'table ' end";
   const sql = `select ${kind} || ${nameIn("shape")} as name from quorate_move.held where not aligned`;
   return (await rowsOf(client, sql)).map(({ name }) => name ?? "");

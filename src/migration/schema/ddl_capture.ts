@@ -4,8 +4,8 @@
  * a published table, in the transaction that makes it. docs/postgres.md#definitions-during-a-move
  */
 import type { Client } from "pg";
-import { OTHERS_ONLY_READ, OWN_TABLES, SHAPES, WATCHERS } from "../replication/publication.js";
-import { hasCode, one } from "../session.js";
+import { EVENT_TRIGGERS, OTHERS_ONLY_READ, OWN_TABLES, SHAPES } from "../replication/publication.js";
+import { firstValue, hasCode } from "../session.js";
 
 /** Both sides have it. *Stepwise:* one command has made this version of the one before. A null shape is of what was dropped. */
 export const SHAPES_TABLE = `
@@ -133,9 +133,9 @@ const WATCH = `
 const NOT_ALLOWED = "42501";
 
 /** Without a superuser there is mostly no event trigger, and shapes are told only by `tellShapes`. */
-export async function watchShapes(client: Client): Promise<void> {
+export async function installDdlCapture(client: Client): Promise<void> {
   await client.query([SHAPES_TABLE, FAMILY, TELL, WATCH, OTHERS_ONLY_READ].join(";"));
-  const triggers = Object.entries(WATCHERS).map(
+  const triggers = Object.entries(EVENT_TRIGGERS).map(
     ([event, name]) => `
       drop event trigger if exists ${name};
       create event trigger ${name} on ${event} execute function quorate_move.watch();
@@ -147,8 +147,8 @@ export async function watchShapes(client: Client): Promise<void> {
 }
 
 /** Tells what no event trigger has told. @returns all shapes, as JSON for `shapes_held.ts`. */
-export async function tellShapes(client: Client): Promise<string> {
+export async function captureTableShapes(client: Client): Promise<string> {
   // Shorter than `deadlock_timeout`: this session fails, and never the migration of an application.
   await client.query(`set local lock_timeout = '500ms'; select quorate_move.tell(${EVERYTHING}, false)`);
-  return (await one(client, `select pg_catalog.jsonb_agg(s order by depth, id) from ${SHAPES} s`)) ?? "[]";
+  return (await firstValue(client, `select pg_catalog.jsonb_agg(s order by depth, id) from ${SHAPES} s`)) ?? "[]";
 }

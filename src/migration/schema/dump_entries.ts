@@ -107,7 +107,7 @@ export function oppositeOf(statement: string): string | null {
 }
 
 /** Null: the entry makes an object, which has to be dropped. */
-export function takingBack({ type, sql }: Entry): string | null {
+export function revertStatement({ type, sql }: Entry): string | null {
   if (!type.endsWith("ACL")) return oppositeOf(sql);
   const lines = sql.split("\n").reverse();
   return lines.flatMap((line) => oppositeOf(line) ?? []).join("\n");

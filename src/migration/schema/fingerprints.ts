@@ -1,7 +1,7 @@
 /** Which definitions of a database have changed. Every catalog counts, also one of a later version, unless it is excepted here. */
 import type { Client } from "pg";
-import { one, rowsOf } from "../session.js";
-import type { Moving } from "../state.js";
+import { firstValue, rowsOf } from "../session.js";
+import type { MigratedDatabase } from "../state.js";
 
 /** Rows of applications, statistics, what follows from other catalogs, and replication, which does not move. */
 const CATALOGS = `
@@ -87,11 +87,11 @@ export async function fingerprintsOf(client: Client): Promise<Fingerprints> {
 }
 
 /** While it stays the same, no definition has changed. It takes milliseconds where the fingerprints of a large schema take a second. */
-export async function traceOfChanges(client: Client): Promise<string> {
+export async function catalogVersion(client: Client): Promise<string> {
   const sums = (await rowsOf(client, CATALOGS)).map(
     ({ name }) => `(select count(*) || ' ' || sum(xmin::text::bigint) from pg_catalog.${name})`,
   );
-  return (await one(client, `select array[${sums.join(", ")}]::text`)) ?? "";
+  return (await firstValue(client, `select array[${sums.join(", ")}]::text`)) ?? "";
 }
 
 /** What was made, changed or dropped. */
@@ -100,7 +100,11 @@ export function differing(before: Fingerprints, now: Fingerprints): readonly str
 }
 
 /** @param notes of the same side. @param prints from when both sides had the same definitions. */
-export async function noteFingerprints(notes: Client, { name }: Moving, prints: Fingerprints): Promise<void> {
+export async function recordFingerprints(
+  notes: Client,
+  { name }: MigratedDatabase,
+  prints: Fingerprints,
+): Promise<void> {
   await notes.query(
     "insert into quorate_move.definitions values ($1, $2) on conflict (database) do update set state = excluded.state",
     [name, JSON.stringify([...prints])],
@@ -108,7 +112,7 @@ export async function noteFingerprints(notes: Client, { name }: Moving, prints: 
 }
 
 /** Without a note, everything counts as changed. */
-export async function changedIn(notes: Client, client: Client, { name }: Moving): Promise<readonly string[]> {
-  const noted = await one(notes, "select state from quorate_move.definitions where database = $1", [name]);
+export async function changedIn(notes: Client, client: Client, { name }: MigratedDatabase): Promise<readonly string[]> {
+  const noted = await firstValue(notes, "select state from quorate_move.definitions where database = $1", [name]);
   return differing(new Map(JSON.parse(noted ?? "[]") as [string, string][]), await fingerprintsOf(client));
 }

@@ -1,10 +1,10 @@
 /** Brings what stands outside the databases: roles, and the owners, grants and settings of databases. */
 import { createHash } from "node:crypto";
 import { type Client, escapeIdentifier } from "pg";
-import { one } from "../session.js";
-import type { Moving } from "../state.js";
+import { firstValue } from "../session.js";
+import type { MigratedDatabase } from "../state.js";
 import { dump, load } from "./client_programs.js";
-import { type Copying, definitionsOf, refusedBy } from "./copy.js";
+import { dumpSchema, refusedBy, type SchemaCopy } from "./copy.js";
 import { oppositeOf } from "./dump_entries.js";
 
 /** A role or a membership that is there already. */
@@ -18,7 +18,7 @@ const OF_DATABASE =
   /^(ALTER DATABASE .* (OWNER TO|SET(?! default_transaction_read_only))|ALTER ROLE .* IN DATABASE|(GRANT|REVOKE) .* ON DATABASE) /;
 
 /** @param notes of the new side, whose superuser keeps its password. @returns whether the old side gave the passwords too. */
-export async function bringRoles(copying: Copying, notes: Client): Promise<boolean> {
+export async function copyRoles(copying: SchemaCopy, notes: Client): Promise<boolean> {
   const all = { folder: copying.folder, program: "pg_dumpall", from: copying.from } as const;
   const args = ["--roles-only"];
   const [script, withPasswords] = await dump({ ...all, args }).then(
@@ -29,12 +29,12 @@ export async function bringRoles(copying: Copying, notes: Client): Promise<boole
       return [await dump({ ...all, args: [...args, "--no-role-passwords"] }), false] as const;
     },
   );
-  await bring(copying, notes, "roles", rolesToBring(script, notes.user ?? "postgres"));
+  await bring(copying, notes, "roles", rolesToCopy(script, notes.user ?? "postgres"));
   return withPasswords;
 }
 
 /** @param script of pg_dumpall, which quotes a name only if it must. */
-export function rolesToBring(script: string, superuser: string): string {
+export function rolesToCopy(script: string, superuser: string): string {
   const own = [superuser, escapeIdentifier(superuser)].flatMap((name) => [
     `CREATE ROLE ${name};`,
     `ALTER ROLE ${name} `,
@@ -45,9 +45,13 @@ export function rolesToBring(script: string, superuser: string): string {
 }
 
 /** Those of `postgres` stay as the new cluster has them: its sidecars work there. */
-export async function bringSettings(copying: Copying, notes: Client, { name }: Moving): Promise<void> {
+export async function copyDatabaseSettings(
+  copying: SchemaCopy,
+  notes: Client,
+  { name }: MigratedDatabase,
+): Promise<void> {
   if (name === "postgres") return;
-  const script = await definitionsOf(copying.folder, copying.from, name, [
+  const script = await dumpSchema(copying.folder, copying.from, name, [
     "--create",
     "--no-comments",
     "--exclude-schema=*",
@@ -72,8 +76,8 @@ export function statementsOf(script: string): readonly string[] {
  * Runs the statements that are new since the last time, and takes back those that the old side has no more. So what people have
  * set on the new side stays. The notes hold no password.
  */
-async function bring({ folder, to }: Copying, notes: Client, what: string, script: string): Promise<void> {
-  const noted = await one(notes, "select statements from quorate_move.brought where what = $1", [what]);
+async function bring({ folder, to }: SchemaCopy, notes: Client, what: string, script: string): Promise<void> {
+  const noted = await firstValue(notes, "select statements from quorate_move.brought where what = $1", [what]);
   const before = new Map(JSON.parse(noted ?? "[]") as [string, string | null][]);
   const now = new Map(statementsOf(script).map((each) => [createHash("sha256").update(each).digest("hex"), each]));
   const gone = [...before].flatMap(([hash, opposite]) => (now.has(hash) ? [] : (opposite ?? []))).reverse();

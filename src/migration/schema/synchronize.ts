@@ -4,12 +4,12 @@
  * can be repeated.
  */
 import { type Client, DatabaseError } from "pg";
-import { MoveRefused } from "../error.js";
-import { one, rowsOf } from "../session.js";
-import { type Entry, meaningOf, replacing, takingBack } from "./dump_entries.js";
+import { MigrationRefused } from "../error.js";
+import { firstValue, rowsOf } from "../session.js";
+import { type Entry, meaningOf, replacing, revertStatement } from "./dump_entries.js";
 import { changesInPlace, type Parts, partsOf } from "./in_place.js";
 
-export interface Aligning {
+export interface SchemaSync {
   readonly client: Client;
   readonly entries: readonly Entry[];
   readonly parts: Parts;
@@ -34,7 +34,7 @@ const DROP = `
     from pg_catalog.pg_identify_object($1, $2, 0)`;
 
 /** @param waits whether an entry is left out for now, if it is missing. @returns those that were. */
-export async function align(work: Aligning, waits: (entry: Entry) => boolean): Promise<readonly Entry[]> {
+export async function synchronizeSchema(work: SchemaSync, waits: (entry: Entry) => boolean): Promise<readonly Entry[]> {
   const { client, entries, parts, look, say } = work;
   const titles = new Set(entries.map(({ title }) => title));
   let refusals: string[] = [];
@@ -59,8 +59,8 @@ export async function align(work: Aligning, waits: (entry: Entry) => boolean): P
     );
     for (const entry of dropped.reverse()) {
       if (entry.oid !== "0" && !titles.has(entry.title)) say(`drops ${entry.title}`);
-      const drop = () => (entry.oid === "0" ? null : one(client, DROP, [entry.catalog, entry.oid]));
-      await attempt(takingBack(entry) ?? (await drop()));
+      const drop = () => (entry.oid === "0" ? null : firstValue(client, DROP, [entry.catalog, entry.oid]));
+      await attempt(revertStatement(entry) ?? (await drop()));
     }
     if (dropped.length > 0) there = await look();
     const differs = new Set(without(there, entries).map(({ title }) => title));
@@ -83,16 +83,16 @@ function without(these: readonly Entry[], those: readonly Entry[]): Entry[] {
 /** A copy goes when the old side drops its table. So this one was made on the new side, and its rows may be nowhere else. */
 async function mustBeEmpty(client: Client, { oid }: Entry): Promise<void> {
   for (const { name } of await rowsOf(client, "select oid::regclass::text as name from pg_class where oid = $1", [oid]))
-    if ((await one(client, `select 1 from ${name} limit 1`)) !== null)
-      throw new MoveRefused(
+    if ((await firstValue(client, `select 1 from ${name} limit 1`)) !== null)
+      throw new MigrationRefused(
         `the new side has rows in ${name}, and the old side has no such table`,
         "save them if they are of use, drop the table there (set default_transaction_read_only = off), and repeat the command",
       );
 }
 
-function refused(entries: readonly Entry[], [refusal]: readonly string[]): MoveRefused {
+function refused(entries: readonly Entry[], [refusal]: readonly string[]): MigrationRefused {
   const titles = [...new Set(entries.map(({ title }) => title))].join(", ");
-  return new MoveRefused(
+  return new MigrationRefused(
     `the new side still differs from the old one in ${titles}${refusal === undefined ? "" : `: ${refusal}`}`,
     "change that on the new side (set default_transaction_read_only = off) and repeat the command, or copy again by quorate move start --anew",
   );

@@ -1,10 +1,12 @@
 /** A move between two single Postgres: what happens to definitions and rows needs no cluster. */
+
 import { execFile, execFileSync } from "node:child_process";
 import { chmod } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { CheckAsked, Side, StartAsked, TurnAsked } from "../../../src/migration/api.js";
-import { moveParts } from "../../../src/migration/index.js";
+import type { CheckRequest, CutoverRequest, Endpoint, StartRequest } from "../../../src/migration/api.js";
+import { SOURCE, TARGET } from "../../../src/migration/api.js";
+import { migration } from "../../../src/migration/index.js";
 import { tempDir } from "../../temp_dir.js";
 import { clusterBinaries } from "./binaries.js";
 import { HEAL_MS } from "./cluster.js";
@@ -21,27 +23,27 @@ const ROWS = `
     from pg_class c
    where relkind = 'r' and relpersistence = 'p' and c.oid >= 16384 and relnamespace::regnamespace::text <> 'quorate_move'`;
 
-export class TwoSides {
-  readonly said: string[] = [];
-  readonly from: Side;
-  readonly to: Side;
-  private readonly say = (line: string) => void this.said.push(line);
+export class MigrationPair {
+  readonly reported: string[] = [];
+  readonly from: Endpoint;
+  readonly to: Endpoint;
+  private readonly say = (line: string) => void this.reported.push(line);
 
   private constructor(
-    readonly old: OldSide,
-    readonly fresh: OldSide,
+    readonly source: OldSide,
+    readonly target: OldSide,
     private readonly binDir: string,
     private readonly role: string,
   ) {
-    this.from = { name: "the old side", uri: old.uri.replace("postgres@", `${role}@`), logins: null };
-    this.to = { name: "the new side", uri: fresh.uri, logins: null };
+    this.from = { ...SOURCE, uri: source.uri.replace("postgres@", `${role}@`), logins: null };
+    this.to = { ...TARGET, uri: target.uri, logins: null };
   }
 
   /**
    * @param role owns the database `shop`, and moves it. `boss` is no superuser, as at a managed service.
    * @param disk a folder for the new side.
    */
-  static async begin(role: "postgres" | "boss" = "postgres", database = "", disk?: string): Promise<TwoSides> {
+  static async begin(role: "postgres" | "boss" = "postgres", database = "", disk?: string): Promise<MigrationPair> {
     const folder = await tempDir();
     await chmod(folder, 0o755);
     const of = await clusterBinaries();
@@ -52,41 +54,47 @@ export class TwoSides {
       "create role boss login replication createdb createrole in role guest, pg_signal_backend, pg_monitor",
     );
     await old.ask(`create database shop owner ${role} ${database}`);
-    return new TwoSides(old, fresh, of.binDir, role);
+    return new MigrationPair(old, fresh, of.binDir, role);
   }
 
   /** On the old side, each in a transaction of its own. */
   async run(...statements: readonly string[]): Promise<void> {
-    for (const sql of statements) await this.old.ask(sql, "shop", this.role);
+    for (const sql of statements) await this.source.ask(sql, "shop", this.role);
   }
 
-  check(rooms: CheckAsked["rooms"] = []) {
-    return moveParts.check({ from: this.from, to: this.to, rooms, binDirs: [this.binDir], say: this.say });
+  check(rooms: CheckRequest["freeSpace"] = []) {
+    return migration.check({
+      source: this.from,
+      target: this.to,
+      freeSpace: rooms,
+      binDirs: [this.binDir],
+      report: this.say,
+    });
   }
 
-  start(more: Partial<StartAsked> = {}) {
+  start(more: Partial<StartRequest> = {}) {
     const { from, to, say } = this;
-    const usual = { anew: false, convert: false, binDirs: [this.binDir], keepLeader: async () => undefined };
-    return moveParts.start({ from, to, say, ...usual, ...more });
+    const usual = { resync: false, convert: false, binDirs: [this.binDir], keepLeader: async () => undefined };
+    return migration.start({ source: from, target: to, report: say, ...usual, ...more });
   }
 
   progress() {
-    return moveParts.progressOf(this.from, this.to);
+    return migration.progressOf(this.from, this.to);
   }
 
   /** `quorate move start`, and `quorate move status --wait`. */
-  async follow(more: Partial<StartAsked> = {}): Promise<void> {
+  async follow(more: Partial<StartRequest> = {}): Promise<void> {
     await this.start(more);
     await waitFor("all tables to be copied", HEAL_MS, async () => (await this.progress())?.phase === "following");
   }
 
-  switch(more: Partial<TurnAsked> = {}) {
+  switch(more: Partial<CutoverRequest> = {}) {
     const { from, to, say } = this;
-    const usual = { deadlineMs: HEAL_MS, force: false, leaveDefinitions: false, binDirs: [this.binDir] };
-    return moveParts.turn({ from, to, say, settleLeaders: async () => undefined, ...usual, ...more });
+    const usual = { deadlineMs: HEAL_MS, force: false, ignoreSchemaChanges: false, binDirs: [this.binDir] };
+    return migration.cutover({ from, to, report: say, settleLeaders: async () => undefined, ...usual, ...more });
   }
 
-  back(more: Partial<TurnAsked> = {}) {
+  back(more: Partial<CutoverRequest> = {}) {
     return this.switch({ from: this.to, to: this.from, ...more });
   }
 
@@ -108,9 +116,9 @@ export class TwoSides {
 
   /** Those of the old side, as the new version writes them after a plain dump and restore. */
   async restoredDefinitions(): Promise<string> {
-    await this.fresh.ask("create database restored");
-    const args = ["-Xq", "-v", "ON_ERROR_STOP=1", `${this.fresh.uri}restored`];
-    execFileSync(join(this.binDir, "psql"), args, { input: this.definitionsOf(this.old) });
-    return this.definitionsOf(this.fresh, "restored");
+    await this.target.ask("create database restored");
+    const args = ["-Xq", "-v", "ON_ERROR_STOP=1", `${this.target.uri}restored`];
+    execFileSync(join(this.binDir, "psql"), args, { input: this.definitionsOf(this.source) });
+    return this.definitionsOf(this.target, "restored");
   }
 }
