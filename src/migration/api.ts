@@ -19,6 +19,8 @@ export const TARGET = { kind: "target", name: "the target cluster" } as const;
 export interface Finding {
   /** *Stop:* the move fails on it. *Note:* it goes on, and something is slower, empty or has to be made again. */
   readonly kind: "stop" | "note";
+  /** Identifies the cause, for programs and tests. A refusal with the same cause has the same code. */
+  readonly code: string;
   /** Null: it concerns the whole side. */
   readonly database: string | null;
   readonly what: string;

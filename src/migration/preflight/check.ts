@@ -61,15 +61,17 @@ async function setting(client: Client, name: string): Promise<string> {
   return (await firstValue(client, "select setting from pg_catalog.pg_settings where name = $1", [name])) ?? "";
 }
 
-function ofServer(what: string, next: string): Finding {
-  return { kind: "stop", database: null, what, next };
+function ofServer(code: string, what: string, next: string): Finding {
+  return { kind: "stop", code, database: null, what, next };
 }
 
 async function serverFindings(client: Client, databases: number): Promise<readonly Finding[]> {
   const found: Finding[] = [];
   const level = await setting(client, "wal_level");
   if (level !== "logical")
-    found.push(ofServer(`wal_level of the old side is ${level}`, "set it to logical, and restart Postgres"));
+    found.push(
+      ofServer("source_wal_level", `wal_level of the old side is ${level}`, "set it to logical, and restart Postgres"),
+    );
   const needed = databases - 1 + SLOTS_FREE;
   for (const [things, name, taken] of [
     ["replication slots", "max_replication_slots", SLOTS_TAKEN],
@@ -80,6 +82,7 @@ async function serverFindings(client: Client, databases: number): Promise<readon
     if (free < needed)
       found.push(
         ofServer(
+          `source_${name}`,
           `${free} ${things} of the old side are free, and the move needs ${needed}`,
           `raise ${name} to ${used + needed} at least, and restart Postgres`,
         ),
@@ -88,12 +91,17 @@ async function serverFindings(client: Client, databases: number): Promise<readon
   const [role] = await rowsOf(client, ROLE);
   if (role?.makes_databases !== "true")
     found.push(
-      ofServer("this role may not make a database, and the move keeps its notes in one", "alter role ... createdb"),
+      ofServer(
+        "no_createdb",
+        "this role may not make a database, and the move keeps its notes in one",
+        "alter role ... createdb",
+      ),
     );
   const workers = Number(await setting(client, "max_logical_replication_workers"));
   if (role?.is_super === "true" && workers < databases)
     found.push({
       kind: "note",
+      code: "source_max_logical_replication_workers",
       database: null,
       what: `max_logical_replication_workers of the old side is ${workers}, for ${databases} databases: after the switch some get no changes, and cannot go back`,
       next: `raise it to ${databases} at least, max_worker_processes above that, and restart Postgres`,
@@ -101,6 +109,7 @@ async function serverFindings(client: Client, databases: number): Promise<readon
   if (role?.is_super !== "true")
     found.push({
       kind: "note",
+      code: "no_superuser",
       database: null,
       what: "this role is no superuser: after the switch there is no way back, and passwords of roles do not come along",
       next: "move as a superuser, if there is one; else set the passwords on the new side before the switch",
@@ -113,6 +122,7 @@ async function staying(client: Client, moving: readonly MigratedDatabase[]): Pro
   const others = await rowsOf(client, "select datname from pg_catalog.pg_database where datname <> all($1)", [known]);
   return others.map(({ datname }) => ({
     kind: "note",
+    code: "database_not_migrated",
     database: datname ?? null,
     what: "this database does not come along: it is a template, or does not let this role in",
     next: "if you need it: alter database ... is_template false allow_connections true, and grant connect on it",
@@ -123,7 +133,7 @@ async function replicationFindings(from: Endpoint): Promise<readonly Finding[]> 
   const why = await replicationLoginError(from, "template1");
   if (why === null) return [];
   const next = "alter role ... replication, as an administrator of the old side, or what its service has instead";
-  return [ofServer(`this role may not replicate: ${why}`, next)];
+  return [ofServer("no_replication_login", `this role may not replicate: ${why}`, next)];
 }
 
 async function newSideFindings(to: Endpoint, databases: number): Promise<readonly Finding[]> {
@@ -133,6 +143,7 @@ async function newSideFindings(to: Endpoint, databases: number): Promise<readonl
     if (level !== "logical")
       found.push(
         ofServer(
+          "target_wal_level",
           `wal_level of the new side is ${level}, so there would be no way back`,
           "write wal_level: logical into postgres.settings, then quorate reload --all and quorate restart --all --pending",
         ),
@@ -149,7 +160,11 @@ async function newSideFindings(to: Endpoint, databases: number): Promise<readonl
       const value = await setting(client, name);
       if (value !== "" && Number(value) < needed)
         found.push(
-          ofServer(`${name} of the new side is ${value}, for ${databases} databases`, `raise it to ${needed} at least`),
+          ofServer(
+            `target_${name}`,
+            `${name} of the new side is ${value}, for ${databases} databases`,
+            `raise it to ${needed} at least`,
+          ),
         );
     }
     return found;
@@ -180,13 +195,20 @@ async function tryDefinitions(
         for (const { text } of (await load(folder, script, target)).filter(({ text }) => !NO_SUCH_ROLE.test(text)))
           found.push({
             kind: "stop",
+            code: "schema_rejected",
             database: name,
             what: `the new side refuses a definition: ${text}`,
             next: nextFor(text),
           });
       } catch (error) {
         const what = `the new side cannot have such a database: ${messageOf(error)}`;
-        found.push({ kind: "stop", database: name, what, next: "install what is missing on all its hosts" });
+        found.push({
+          kind: "stop",
+          code: "database_rejected",
+          database: name,
+          what,
+          next: "install what is missing on all its hosts",
+        });
       } finally {
         await client.query(`drop database if exists ${trial} with (force)`);
       }

@@ -29,6 +29,7 @@ export async function diskSpaceFindings(
     .filter(({ freeBytes }) => freeBytes < lacking)
     .map(({ node, freeBytes }) => ({
       kind: "note",
+      code: "target_disk_space",
       database: null,
       what: `${node} of the new side has ${megabytes(freeBytes)} free, and ${megabytes(lacking)} are to be copied: its disk may fill`,
       next: "make room there for the databases, and for the log of their copy",
@@ -37,6 +38,7 @@ export async function diskSpaceFindings(
   if (lastsS < copyS)
     found.push({
       kind: "note",
+      code: "source_wal_retention",
       database: null,
       what: `the old side keeps its log for ${Math.floor(lastsS)} s at its average rate, and the copy may take ${Math.ceil(copyS)} s: then it has to begin anew`,
       next: "raise rejoin.keep_wal in a cluster of Quorate, and max_slot_wal_keep_size elsewhere; or copy at a quiet time",
