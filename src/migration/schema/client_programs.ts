@@ -14,6 +14,16 @@ export interface Login {
   readonly password: string | null;
 }
 
+/** Every local user can read the arguments of a process, so passwords travel in its environment only. */
+export function withoutPassword(uri: string): string {
+  const [, base = "", query = ""] = /^([^?]*)\??(.*)$/s.exec(uri) ?? [];
+  const kept = query.split("&").filter((pair) => {
+    const [name] = new URLSearchParams(pair).keys();
+    return name !== undefined && name !== "password" && name !== "sslpassword";
+  });
+  return base.replace(/^(\w+:\/\/[^:@/]*):[^/]*@/, "$1@") + (kept.length === 0 ? "" : `?${kept.join("&")}`);
+}
+
 /**
  * The folder with programs that read the old version and write what the new one understands: those of the new one at best.
  * @param binDirs looked at first.
@@ -57,7 +67,7 @@ interface Dump {
 
 /** @throws Error with the first error of the program that failed. */
 export async function dump({ folder, program, args, from }: Dump): Promise<string> {
-  const child = spawn(join(folder, program), [...args, "--encoding=UTF8", "--dbname", from.uri], {
+  const child = spawn(join(folder, program), [...args, "--encoding=UTF8", "--dbname", withoutPassword(from.uri)], {
     stdio: ["ignore", "pipe", "pipe"],
     env: environment(from),
   });
@@ -68,7 +78,18 @@ export async function dump({ folder, program, args, from }: Dump): Promise<strin
 
 /** Runs a script to its end. @returns the statements that failed. */
 export async function load(folder: string, script: string, to: Login): Promise<readonly SqlError[]> {
-  const args = ["-X", "-q", "-v", "VERBOSITY=verbose", "-v", "ON_ERROR_STOP=0", "-f", "-", "--dbname", to.uri];
+  const args = [
+    "-X",
+    "-q",
+    "-v",
+    "VERBOSITY=verbose",
+    "-v",
+    "ON_ERROR_STOP=0",
+    "-f",
+    "-",
+    "--dbname",
+    withoutPassword(to.uri),
+  ];
   const child = spawn(join(folder, "psql"), args, { stdio: ["pipe", "ignore", "pipe"], env: environment(to, LOADING) });
   // Psql may end before it has read everything, and says why.
   child.stdin.on("error", () => undefined);
@@ -78,7 +99,8 @@ export async function load(folder: string, script: string, to: Login): Promise<r
     const [, sqlstate, text] = ERROR.exec(line) ?? [];
     return sqlstate === undefined || text === undefined ? [] : [{ code: sqlstate, text }];
   });
-  if (code !== 0 && errors.length === 0) throw new Error(`psql: ${said.trim().split("\n")[0] ?? `exit code ${code}`}`);
+  // A failed statement does not change the exit code. Any other code than 0 means that the script did not run to its end.
+  if (code !== 0) throw new Error(`psql failed with exit code ${code}: ${said.trim().split("\n").at(-1)}`);
   return errors;
 }
 
