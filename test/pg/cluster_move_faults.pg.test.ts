@@ -48,7 +48,7 @@ describe.skipIf(!HAS_DUMP)("a move", () => {
     await moving.hasAll();
   });
 
-  const TAKEN_BACK = /^4 .*It was taken back: the old side serves as before/s;
+  const TAKEN_BACK = /^4 .*The cutover was cancelled: the source cluster serves as before/s;
 
   async function switches(moving: Moving): Promise<void> {
     await moving.done("switch");

@@ -104,7 +104,7 @@ describe.skipIf(!HAS_DUMP)("a move whose old side is a cluster", () => {
     const shut = await switchUntil(fresh, "shut");
     await old.killNode(first);
     shut.goOn();
-    expect(await shut.ended).toMatch(/^4 .*It was taken back/s);
+    expect(await shut.ended).toMatch(/^4 .*The cutover was cancelled/s);
     await application.goesOn();
     old.start(first);
     await followsNextLeader();

@@ -66,7 +66,7 @@ async function killedWhileShut(config: string): Promise<void> {
   const args = [quorateCommand(), "move", "switch", "--deadline", "3s", "-c", config];
   const command = spawn(process.execPath, args, { stdio: ["ignore", "ignore", "pipe"] });
   command.stderr.on("data", (chunk: Buffer) => {
-    if (chunk.includes("takes no more writes")) command.kill("SIGKILL");
+    if (chunk.includes("writes are blocked")) command.kill("SIGKILL");
   });
   await once(command, "exit");
 }

@@ -56,7 +56,7 @@ describe.skipIf(!HAS_DUMP)("a move whose new side loses its leader for good", ()
     const { cluster, moving } = await following(context);
     const { leader, ended } = await switchUntil(cluster, "shut");
     await cluster.killNode(leader);
-    expect(await ended).toMatch(/^4 .*It was taken back/s);
+    expect(await ended).toMatch(/^4 .*The cutover was cancelled/s);
     await moving.application.goesOn();
     await giveUp(cluster, leader);
     await copiesAgain(moving);

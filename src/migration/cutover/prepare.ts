@@ -1,0 +1,140 @@
+/** The checks and the slow work of a cutover. Applications keep writing meanwhile, and a failure here changes nothing for them. */
+
+import { randomUUID } from "node:crypto";
+import type { Client } from "pg";
+import { hangUp } from "../../feed/sessions.js";
+import type { CutoverRequest, Endpoint } from "../api.js";
+import { MigrationRefused } from "../error.js";
+import { dropUnusedSlots, takeMigrationLock } from "../lock.js";
+import { howToFinish, leaderChangeSince, NO_LEADER } from "../replication/leader_tracking.js";
+import { awaitLowLag, type Pair } from "../replication/markers.js";
+import { publish } from "../replication/publication.js";
+import { dropSlot, makeSlot } from "../replication/subscription.js";
+import { schemaCopyOf } from "../schema/copy.js";
+import { catalogVersion } from "../schema/fingerprints.js";
+import { copyDatabaseSettings, copyRoles } from "../schema/roles.js";
+import { connectPrimary, firstValue, STATE_DATABASE } from "../session.js";
+import { copyAccessSettings, type MigrationState, recordDatabase, stateIn } from "../state.js";
+import { requireAllDatabases, requireSameSchema } from "./completeness.js";
+import { pauseClients } from "./pause_clients.js";
+import { OPEN_LIMIT_MS, tryCleanup, withTimeLimit } from "./time_limit.js";
+import {
+  analyze,
+  copyLargeObjects,
+  copyReplicaIdentities,
+  copySequences,
+  refreshMaterializedViews,
+} from "./unreplicated.js";
+import type { Attempt } from "./write_block_rules.js";
+
+export interface PreparedCutover extends CutoverRequest {
+  readonly pairs: readonly Pair[];
+  /** Sessions in the state databases. */
+  readonly state: { readonly from: Client; readonly to: Client };
+  readonly attempt: Attempt;
+  /** The caller closes them. */
+  readonly sessions: readonly Client[];
+  /** Process IDs of these sessions on the serving cluster. */
+  readonly ownPids: readonly string[];
+}
+
+export function concurrentCutover(): MigrationRefused {
+  return new MigrationRefused("another cutover is running", "see quorate move status", "concurrent_cutover");
+}
+
+/** @param serving the migration state of `request.from`. */
+export async function prepareCutover(request: CutoverRequest, serving: MigrationState): Promise<PreparedCutover> {
+  const { from, to, deadlineMs, force } = request;
+  const { access, databases } = serving;
+  const sessions: Client[] = [];
+  const ownPids: string[] = [];
+  const open = async (endpoint: Endpoint, database: string) => {
+    const client = await connectPrimary(endpoint, database);
+    sessions.push(client);
+    // Event triggers of an application would write rows that the serving cluster does not have.
+    if (endpoint === to) await client.query("set session_replication_role = replica");
+    if (endpoint === from) ownPids.push((await firstValue(client, "select pg_catalog.pg_backend_pid()::text")) ?? "");
+    return client;
+  };
+  try {
+    await requireAllDatabases(from, databases);
+    const pairs: Pair[] = [];
+    for (const database of databases) {
+      const publisher = await open(from, database.name);
+      const trace = await catalogVersion(publisher);
+      pairs.push({ database, from: publisher, to: await open(to, database.name), trace });
+    }
+    const state = { from: await open(from, STATE_DATABASE), to: await open(to, STATE_DATABASE) };
+    for (const pair of pairs) await takeMigrationLock(pair.to);
+    const [current, subscriber] = [(await stateIn(state.from))?.access, await stateIn(state.to)];
+    if (current?.state !== "open" || current.turn !== access.turn || subscriber?.access.state !== "follows")
+      throw concurrentCutover();
+    // From here on, a failover of either cluster or a resynchronization ends these sessions.
+    await requireUnbrokenReplication(request, subscriber);
+    for (const pair of pairs) await requireSameSchema(state, pair, request);
+    await awaitLowLag(pairs, request);
+    // A schema change that was still in transit may have invalidated a table.
+    for (const pair of pairs) await requireSameSchema(state, pair, request);
+    for (const pair of pairs) await prepareDatabase(request, state, pair);
+    for (const database of databases) await recordDatabase(state.from, database);
+    if (to.kind === "target") await copyRolesAndSettings(request, state, pairs);
+    await awaitLowLag(pairs, request);
+    const attempt = randomUUID();
+    await withTimeLimit(
+      pauseClients({ from, state, attempt, deadlineMs, force }),
+      deadlineMs + OPEN_LIMIT_MS,
+      `${from.name} did not confirm that pooler clients are paused`,
+    );
+    return { ...request, pairs, state, sessions, ownPids, attempt: { turn: access.turn, attempt } };
+  } catch (error) {
+    for (const client of sessions) hangUp(client);
+    await tryCleanup(dropUnusedSlots(to, access.turn, databases));
+    throw error;
+  }
+}
+
+/** @param subscriber the migration state of `to`. */
+export async function requireUnbrokenReplication({ to }: CutoverRequest, subscriber: MigrationState): Promise<void> {
+  const { leader, access } = subscriber;
+  if (leader === null)
+    throw new MigrationRefused(`${to.name} is not subscribed yet`, howToFinish(to, access), "not_subscribed_yet");
+  if (leader === NO_LEADER)
+    throw new MigrationRefused(`${to.name} is not subscribed`, "see quorate move status", "not_subscribed");
+  const change = await leaderChangeSince(to, leader);
+  if (change !== null)
+    throw new MigrationRefused(
+      `${change}. The last rows before the failover may be missing`,
+      "if the target cluster has never served, copy everything again with quorate move start --anew",
+      "subscriber_failover",
+    );
+}
+
+async function prepareDatabase(request: CutoverRequest, state: PreparedCutover["state"], pair: Pair): Promise<void> {
+  const { database, from, to } = pair;
+  const report = (line: string) => request.report(`${database.name}: ${line}`);
+  report("refreshing materialized views and statistics");
+  await refreshMaterializedViews(from, to);
+  await analyze(to);
+  await publish(state.to, to, database);
+  report(`creating the slot for reverse replication, which waits for open transactions on ${request.to.name}`);
+  await dropSlot(to, database);
+  await makeSlot(to, database);
+  await copySequences(from, to);
+  await copyLargeObjects(from, to);
+}
+
+/** Changes of passwords and grants leave no trace in any database, so they are copied as late as possible. */
+async function copyRolesAndSettings(
+  request: CutoverRequest,
+  state: PreparedCutover["state"],
+  pairs: readonly Pair[],
+): Promise<void> {
+  request.report("copying changed roles and settings");
+  const copy = await schemaCopyOf(request, state);
+  await copyRoles(copy, state.to);
+  for (const pair of pairs) {
+    await copyDatabaseSettings(copy, state.to, pair.database);
+    await copyReplicaIdentities(state, pair);
+    await copyAccessSettings(state, pair.database);
+  }
+}
