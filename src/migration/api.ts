@@ -23,11 +23,18 @@ export interface Finding {
   readonly code: string;
   /** Null: it concerns the whole side. */
   readonly database: string | null;
+  /** The role, table or other object that it concerns, if there is one. */
+  readonly object?: string;
   readonly what: string;
   readonly next: string;
 }
 
-export interface CheckRequest {
+interface Overrides {
+  /** Findings that do not stop the command: `CODE` or `CODE:OBJECT`. */
+  readonly accepted?: readonly string[];
+}
+
+export interface CheckRequest extends Overrides {
   readonly source: Endpoint;
   /** Null: there is no new side yet. */
   readonly target: Endpoint | null;
@@ -43,7 +50,7 @@ export interface CheckResult {
   readonly findings: readonly Finding[];
 }
 
-export interface StartRequest {
+export interface StartRequest extends Overrides {
   readonly source: Endpoint;
   readonly target: Endpoint;
   /** Copies everything again. */
@@ -63,7 +70,7 @@ export interface StartResult {
   readonly withPasswords: boolean;
 }
 
-export interface CutoverRequest {
+export interface CutoverRequest extends Overrides {
   /** The side that serves. */
   readonly from: Endpoint;
   readonly to: Endpoint;

@@ -9,7 +9,7 @@ import { schemaDifferences } from "./cutover/completeness.js";
 import { terminateSessions } from "./cutover/terminate_sessions.js";
 import { MigrationRefused } from "./error.js";
 import { takeMigrationLock } from "./lock.js";
-import { requireReplicableRows } from "./preflight/findings.js";
+import { requireReadyToStart } from "./preflight/enforce.js";
 import { requireCatchUp } from "./replication/catch_up.js";
 import { beginSubscribing, recordLeader } from "./replication/leader_tracking.js";
 import {
@@ -59,8 +59,8 @@ interface Work extends StartRequest {
 const ANOTHER = "another command changes the sides at the same time";
 const SESSIONS_END_WITHIN_MS = 10_000;
 
-export async function start(asked: StartRequest): Promise<StartResult> {
-  const { source: from, target: to, report: say } = asked;
+/** The part of `start` that only reads. `quorate move check` runs it too. */
+export async function planStart(from: Endpoint, to: Endpoint) {
   const [before, there] = [await readState(from), await readState(to)];
   await requireSameMigration(to, there, from);
   await requireSameMigration(from, before, to);
@@ -74,7 +74,15 @@ export async function start(asked: StartRequest): Promise<StartResult> {
     to,
     moving.filter(({ name }) => !copies.has(name)),
   );
-  for (const { name } of moving) await withSession(from, name, requireReplicableRows);
+  return { there, system, moving, copies };
+}
+
+export async function start(asked: StartRequest): Promise<StartResult> {
+  const { source: from, target: to, report: say } = asked;
+  const { there, system, moving, copies } = await planStart(from, to);
+  const databases = moving.map(({ name }) => name);
+  const toCopy = databases.filter((name) => asked.resync || !copies.has(name));
+  await requireReadyToStart({ ...asked, databases }, toCopy);
   await createState(from, "open", system);
   await createState(to, "follows", await systemIdentifierOf(from));
   // From here on quorate move cancel finds what there is to undo.

@@ -389,7 +389,8 @@ describe.skipIf(!HAS_DUMP)("quorate move check", () => {
     onTestFinished(() => disk.unmount());
     const sides = await MigrationPair.begin("postgres", "", folder);
     await sides.run(LARGE);
-    const said = async () => (await sides.check([{ node: "n1", freeBytes: disk.freeMb * 2 ** 20 }])).findings;
+    const said = async () =>
+      (await sides.check({ freeSpace: [{ node: "n1", freeBytes: disk.freeMb * 2 ** 20 }] })).findings;
     expect(await said()).toEqual([]);
     disk.shrink(70);
     expect(await said()).toMatchObject([

@@ -77,6 +77,7 @@ export interface MoveParts {
 }
 
 interface MoveOptions extends CommonOptions {
+  readonly accept?: readonly string[];
   readonly anew?: boolean;
   readonly convert?: boolean;
   readonly leaveDefinitions?: boolean;
@@ -141,6 +142,12 @@ export function registerMove(parts: MoveParts): RegisterCommand {
       turn
         .option("--deadline <duration>", "how long writes may wait before everything is taken back", "5s")
         .option("--force", "end transactions behind quorate pooler that run for too long, instead of refusing");
+    for (const command of move.commands.filter((each) => ["check", "start", "switch"].includes(each.name())))
+      command.option(
+        "--accept <finding>",
+        "proceed despite a finding that offers this, given as CODE or CODE:OBJECT; repeatable",
+        (value: string, before: readonly string[] = []) => [...before, value],
+      );
     add("end", "forget the old side, and the way back", runFinish("end"));
     add("cancel", "stop the move, and put the old side back as it was", runFinish("cancel"));
   };
@@ -199,6 +206,7 @@ const runCheck: Action = async ({ context, parts, options, address }) => {
     source: oldSide(address),
     target: fresh?.to ?? null,
     freeSpace: rooms,
+    accepted: options.accept ?? [],
     binDirs,
     report: say,
   });
@@ -222,6 +230,7 @@ const runStart: Action = async (asked) => {
     convert,
     binDirs: binDirsOf(config),
     keepLeader,
+    accepted: options.accept ?? [],
     report: say,
   });
   if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_start/1", ok: true, ...started });
@@ -282,6 +291,7 @@ const runTurn =
     const wishes = {
       deadlineMs,
       force: options.force === true,
+      accepted: options.accept ?? [],
       ignoreSchemaChanges: options.leaveDefinitions === true,
     };
     const cluster = { config, tls: await requireMaterialOf(context, config, options.node) };

@@ -6,6 +6,7 @@ import { hangUp } from "../../feed/sessions.js";
 import type { CutoverRequest, Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import { dropUnusedSlots, takeMigrationLock } from "../lock.js";
+import { requireReadyForCutover } from "../preflight/enforce.js";
 import { howToFinish, leaderChangeSince, NO_LEADER } from "../replication/leader_tracking.js";
 import { awaitLowLag, type Pair } from "../replication/markers.js";
 import { publish } from "../replication/publication.js";
@@ -72,6 +73,13 @@ export async function prepareCutover(request: CutoverRequest, serving: Migration
     // From here on, a failover of either cluster or a resynchronization ends these sessions.
     await requireUnbrokenReplication(request, subscriber);
     for (const pair of pairs) await requireSameSchema(state, pair, request);
+    if (to.kind === "target")
+      await requireReadyForCutover({
+        ...request,
+        source: from,
+        target: to,
+        databases: databases.map(({ name }) => name),
+      });
     await awaitLowLag(pairs, request);
     // A schema change that was still in transit may have invalidated a table.
     for (const pair of pairs) await requireSameSchema(state, pair, request);

@@ -1,4 +1,4 @@
-/** Whether the disks of the new side take the databases, and whether the old side keeps its log until they are copied. */
+/** Whether the target has the disk space for the databases, and whether the source retains its WAL until they are copied. */
 import type { CheckRequest, Endpoint, Finding } from "../api.js";
 import { firstValue, withSession } from "../session.js";
 import { RATE } from "../status.js";
@@ -9,45 +9,46 @@ const COPIED_BYTES_PER_S = 10 * MB;
 
 const SIZE =
   "select coalesce(sum(pg_catalog.pg_database_size(datname)), 0)::text from pg_catalog.pg_database where datname = any($1)";
-/** No row: slots keep the log for ever. */
+/** No row: slots retain WAL without limit. */
 const KEPT_MB = "select setting from pg_catalog.pg_settings where name = 'max_slot_wal_keep_size' and setting <> '-1'";
 
-export async function sizeOf(side: Endpoint, databases: readonly string[]): Promise<number> {
-  return Number(await withSession(side, "template1", (client) => firstValue(client, SIZE, [databases])));
+export async function sizeOf(endpoint: Endpoint, databases: readonly string[]): Promise<number> {
+  return Number(await withSession(endpoint, "template1", (client) => firstValue(client, SIZE, [databases])));
 }
 
-/** Both are notes: a copy has no dead rows and may be far smaller, and the rate of the log is an average. */
+/** Both are notes: a copy has no dead rows and may be far smaller, and the WAL rate is an average. */
 export async function diskSpaceFindings(
-  { source: from, target: to, freeSpace: rooms }: Pick<CheckRequest, "source" | "target" | "freeSpace">,
+  { source, target, freeSpace }: Pick<CheckRequest, "source" | "target" | "freeSpace">,
   databases: readonly string[],
   bytes: number,
 ): Promise<readonly Finding[]> {
-  // A move that is under way has brought a part.
-  const lacking = bytes - (to === null ? 0 : await sizeOf(to, databases));
+  // A running migration has copied a part.
+  const lacking = bytes - (target === null ? 0 : await sizeOf(target, databases));
   const megabytes = (of: number) => `${Math.round(of / MB)} MB`;
-  const found: Finding[] = rooms
+  const found: Finding[] = freeSpace
     .filter(({ freeBytes }) => freeBytes < lacking)
     .map(({ node, freeBytes }) => ({
       kind: "note",
       code: "target_disk_space",
       database: null,
-      what: `${node} of the new side has ${megabytes(freeBytes)} free, and ${megabytes(lacking)} are to be copied: its disk may fill`,
-      next: "make room there for the databases, and for the log of their copy",
+      object: node,
+      what: `target node ${node} has ${megabytes(freeBytes)} free, and ${megabytes(lacking)} are to be copied: its disk may fill`,
+      next: "free enough disk space for the databases and for the WAL of their copy",
     }));
-  const [lastsS, copyS] = [await logLastsS(from), lacking / COPIED_BYTES_PER_S];
+  const [lastsS, copyS] = [await walRetentionS(source), lacking / COPIED_BYTES_PER_S];
   if (lastsS < copyS)
     found.push({
       kind: "note",
       code: "source_wal_retention",
       database: null,
-      what: `the old side keeps its log for ${Math.floor(lastsS)} s at its average rate, and the copy may take ${Math.ceil(copyS)} s: then it has to begin anew`,
-      next: "raise rejoin.keep_wal in a cluster of Quorate, and max_slot_wal_keep_size elsewhere; or copy at a quiet time",
+      what: `the source retains WAL for ${Math.floor(lastsS)} s at its average rate, and the copy may take ${Math.ceil(copyS)} s: it would then have to restart`,
+      next: "raise rejoin.keep_wal in a Quorate cluster, and max_slot_wal_keep_size elsewhere; or copy at a quiet time",
     });
   return found;
 }
 
-function logLastsS(side: Endpoint): Promise<number> {
-  return withSession(side, "template1", async (client) => {
+function walRetentionS(endpoint: Endpoint): Promise<number> {
+  return withSession(endpoint, "template1", async (client) => {
     const keptMb = await firstValue(client, KEPT_MB);
     if (keptMb === null) return Number.POSITIVE_INFINITY;
     return (Number(keptMb) * MB) / Math.max(1, Number(await firstValue(client, RATE)));

@@ -1,37 +1,56 @@
-/** What would stop a move, or not come along: questions to one database of the old side. */
-
+/** Catalog queries on one source database: what would stop a migration, or would not be migrated. */
 import type { Client } from "pg";
-import type { Finding } from "../api.js";
-import { MigrationRefused } from "../error.js";
 import { NAMESAKES, OWN_TABLES, PUBLICATION, WITHOUT_KEY } from "../replication/publication.js";
-import { hasCode, messageOf, type Row, rowsOf } from "../session.js";
+import { hasCode, messageOf, rowsOf } from "../session.js";
+import type { Problem } from "./problem.js";
 
-interface Question {
-  readonly kind: Finding["kind"];
-  readonly code: string;
-  /** Rows would be wrong or missing without any error, or applications would fail, so no move begins. */
-  readonly spoils?: true;
-  /** Columns `what` and `next`. */
+interface Question extends Pick<Problem, "kind" | "code" | "blocks" | "acceptable"> {
+  /** Returns the columns `what` and `next`, and optionally `object`. It must not read or plan a user's table. */
   readonly sql: string;
 }
 
 const BY_ALL_COLUMNS = `
   select name, oid from (${OWN_TABLES}) as t
    where relreplident = 'f' and not exists (select from pg_catalog.pg_index where indrelid = t.oid and indisprimary)`;
+/**
+ * A row without a key is found by comparing all its columns. An array, a domain or a composite type has the equality of its parts.
+ * Any other type needs a default B-tree or hash operator class, of its own or by a binary cast. The catalogs decide: to plan a query
+ * would evaluate the owner's index predicates and domain constraints.
+ */
+const INCOMPARABLE = `
+  with recursive part(name, attname, declared, type) as (
+    select b.name, attname, atttypid, atttypid
+      from (select name, oid from (${WITHOUT_KEY}) as b union ${BY_ALL_COLUMNS}) as b
+      join pg_catalog.pg_attribute on attrelid = b.oid and attnum > 0 and not attisdropped
+    union
+    select name, part.attname, declared, inside.type from part join pg_catalog.pg_type t on t.oid = part.type, lateral (
+      select t.typbasetype where t.typtype = 'd'
+      union all select t.typelem where t.typtype = 'b' and t.typsubscript = 'pg_catalog.array_subscript_handler'::pg_catalog.regproc
+      union all select atttypid from pg_catalog.pg_attribute where attrelid = t.typrelid and attnum > 0 and not attisdropped) as inside(type))
+  select distinct name as object, 'give the table a primary key' as next,
+         pg_catalog.format('table %s has no primary key, and its column %I has type %s, which has no equality operator: an update or delete would stop replication',
+           name, attname, pg_catalog.format_type(declared, null)) as what
+    from part join pg_catalog.pg_type t on t.oid = part.type
+   where t.typtype = 'b' and t.typsubscript <> 'pg_catalog.array_subscript_handler'::pg_catalog.regproc and not exists (
+     select from pg_catalog.pg_opclass join pg_catalog.pg_am m on m.oid = opcmethod and amname in ('btree', 'hash')
+      where opcdefault and (opcintype = t.oid or exists (
+        select from pg_catalog.pg_cast where castsource = t.oid and casttarget = opcintype and castmethod = 'b' and castcontext = 'i')))`;
 const LARGE_OBJECTS_MAX = 100 * 1024 ** 2;
 
 const QUESTIONS: readonly Question[] = [
+  // Harmless for a table that only gets inserts.
+  { kind: "stop", code: "incomparable_column", blocks: "copy", acceptable: true, sql: INCOMPARABLE },
   {
     kind: "stop",
     code: "reserved_schema",
-    spoils: true,
-    sql: `select pg_catalog.format('%s is in a schema that has the name of Quorate''s own, which does not move', name) as what,
+    sql: `select pg_catalog.format('%s is in schema quorate, which is reserved and is not migrated', name) as what,
                  'alter schema quorate rename to another name' as next from (${NAMESAKES}) as t`,
   },
   {
     kind: "stop",
     code: "not_owner",
-    sql: `select pg_catalog.format('this role may not move what belongs to %I', r.rolname) as what,
+    blocks: "copy",
+    sql: `select pg_catalog.format('this role cannot migrate objects that %I owns', r.rolname) as what,
                  pg_catalog.format('grant %I to %I', r.rolname, current_user) as next
             from pg_catalog.pg_roles r
            where not pg_catalog.pg_has_role(r.oid, 'usage') and r.oid in (
@@ -41,7 +60,6 @@ const QUESTIONS: readonly Question[] = [
   {
     kind: "stop",
     code: "row_security",
-    spoils: true,
     sql: `select pg_catalog.format('row security hides rows of %s from this role, and the copy would lack them', name) as what,
                  pg_catalog.format('alter role %I bypassrls, or alter table %s no force row level security', current_user, name) as next
             from (${OWN_TABLES}) as t where relkind = 'r' and pg_catalog.row_security_active(oid)`,
@@ -49,8 +67,7 @@ const QUESTIONS: readonly Question[] = [
   {
     kind: "stop",
     code: "generated_identity",
-    spoils: true,
-    sql: `select pg_catalog.format('rows of %s are identified by the generated column %I: Postgres 18 refuses their updates during a move', name, attname) as what,
+    sql: `select pg_catalog.format('rows of %s are identified by the generated column %I: Postgres 18 refuses their updates during a migration', name, attname) as what,
                  'give the table a primary key without that column, and replica identity default' as next
             from (${OWN_TABLES}) as t join pg_catalog.pg_attribute on attrelid = t.oid and attgenerated <> '' and not attisdropped
            where relkind = 'r' and relpersistence = 'p' and not exists (
@@ -60,37 +77,62 @@ const QUESTIONS: readonly Question[] = [
   {
     kind: "stop",
     code: "publication_all_tables",
-    sql: `select pg_catalog.format('the publication %I is for all tables, so also for those of the move: a subscriber that lacks them stops', pubname) as what,
-                 'publish tables or schemas by name; a consumer that takes any table may stay' as next
+    blocks: "copy",
+    acceptable: true,
+    sql: `select pg_catalog.format('the publication %I is for all tables, including those in schema quorate_move: a subscriber that lacks them would stop', pubname) as what,
+                 pubname::text as object,
+                 'publish tables or schemas by name, unless its consumers accept any table' as next
             from pg_catalog.pg_publication where puballtables`,
   },
   {
     kind: "note",
     code: "publication_not_migrated",
-    sql: `select pg_catalog.format('the publication %I does not come along', pubname) as what, 'make it on the new side, after the switch' as next
+    sql: `select pg_catalog.format('publication %I is not migrated', pubname) as what, 'create it on the target after the cutover' as next
             from pg_catalog.pg_publication where pubname <> '${PUBLICATION}'`,
   },
   {
     kind: "stop",
     code: "replica_trigger",
-    spoils: true,
-    sql: `select pg_catalog.format('trigger %I on %s fires for replicated rows too, so a second time on the new side', tgname, t.name) as what,
-                 pg_catalog.format('alter table %s enable trigger %I, until the move is over', t.name, tgname) as next
+    sql: `select pg_catalog.format('trigger %I on %s also fires for replicated rows, so it would run again on the target', tgname, t.name) as what,
+                 pg_catalog.format('alter table %s enable trigger %I, until the migration has ended', t.name, tgname) as next
             from pg_catalog.pg_trigger g join (${OWN_TABLES}) as t on t.oid = g.tgrelid
            where g.tgenabled in ('A', 'R') and not g.tgisinternal`,
   },
   {
     kind: "stop",
+    code: "replica_event_trigger",
+    acceptable: true,
+    sql: `select pg_catalog.format('event trigger %I is enabled %s, so it fires for the migration''s own DDL: rows that it writes would exist on one cluster only',
+                   evtname, case evtenabled when 'A' then 'always' else 'replica' end) as what, evtname::text as object,
+                 pg_catalog.format('alter event trigger %I %s, until the migration has ended', evtname,
+                   case evtenabled when 'A' then 'enable' else 'disable' end) as next
+            from pg_catalog.pg_event_trigger join pg_catalog.pg_proc p on p.oid = evtfoid
+           where evtenabled in ('A', 'R') and pronamespace::pg_catalog.regnamespace::text <> 'quorate_move'`,
+  },
+  {
+    kind: "stop",
+    code: "hidden_sequences",
+    blocks: "cutover",
+    sql: `select pg_catalog.format('this role cannot read sequence %s, whose value the cutover copies', name) as what, name as object,
+                 pg_catalog.format('grant select on sequence %s to %I', name, current_user) as next
+            from (${OWN_TABLES}) as t where case when relkind = 'S' then not pg_catalog.has_sequence_privilege(oid, 'select') end`,
+  },
+  {
+    kind: "stop",
     code: "constraint_not_valid",
-    sql: `select pg_catalog.format('%s is not valid: a row that breaks it stops the copy', pg_catalog.pg_describe_object(tableoid, oid, 0)) as what,
-                 'validate the constraint, or drop it until the move is over' as next
+    blocks: "copy",
+    acceptable: true,
+    sql: `select pg_catalog.format('%s is not valid: a row that violates it would stop the copy', pg_catalog.pg_describe_object(tableoid, oid, 0)) as what,
+                 'validate the constraint, or drop it until the migration has ended' as next
             from pg_catalog.pg_constraint
            where not convalidated and contype <> 'f' and coninhcount = 0 and (contypid <> 0 or conrelid in (select oid from (${OWN_TABLES}) as t))`,
   },
   {
     kind: "stop",
     code: "function_search_path",
-    sql: `select distinct pg_catalog.format('%s uses the function %s, which may find others by the search path. That is empty when rows arrive',
+    blocks: "copy",
+    acceptable: true,
+    sql: `select distinct pg_catalog.format('%s uses the function %s, which may depend on search_path. Replication workers run with an empty search_path',
                    pg_catalog.pg_describe_object(d.classid, d.objid, d.objsubid), p.oid::pg_catalog.regprocedure) as what,
                  pg_catalog.format('alter function %s set search_path = %s, pg_temp', p.oid::pg_catalog.regprocedure, p.pronamespace::pg_catalog.regnamespace) as next
             from pg_catalog.pg_depend d
@@ -105,29 +147,34 @@ const QUESTIONS: readonly Question[] = [
   {
     kind: "stop",
     code: "prepared_transactions",
-    sql: `select pg_catalog.count(*) || ' prepared transactions are open, and cannot be ended at the switch' as what,
+    blocks: "cutover",
+    sql: `select pg_catalog.count(*) || ' prepared transactions are open, and the cutover cannot end them' as what,
                  'commit prepared, or rollback prepared' as next
             from pg_catalog.pg_prepared_xacts where database = pg_catalog.current_database() having pg_catalog.count(*) > 0`,
   },
   {
     kind: "stop",
     code: "large_objects_size",
+    blocks: "cutover",
+    acceptable: true,
     sql: `select 'large objects of ' || pg_catalog.pg_size_pretty(pg_catalog.sum(pg_catalog.octet_length(data))) || ' are copied while writes wait' as what,
-                 'keep them in a bytea column, or move this database by pg_dump' as next
+                 'keep them in a bytea column, or migrate this database by pg_dump' as next
             from pg_catalog.pg_largeobject having pg_catalog.sum(pg_catalog.octet_length(data)) > ${LARGE_OBJECTS_MAX}`,
   },
   {
     kind: "stop",
     code: "incoming_subscription",
-    sql: `select pg_catalog.format('the subscription %I brings rows into this database: they would stop at the switch', subname) as what,
-                 'drop it before the switch, and make it on the new side' as next
+    blocks: "cutover",
+    sql: `select pg_catalog.format('subscription %I writes to this database: its changes would no longer arrive after the cutover', subname) as what,
+                 subname::text as object,
+                 'just before the cutover, disable it, set slot_name = none and drop it; afterwards create it on the target with the same slot and copy_data = false' as next
             from pg_catalog.pg_subscription
            where subdbid = (select oid from pg_catalog.pg_database where datname = pg_catalog.current_database()) and subname !~ '^quorate_move_'`,
   },
   {
     kind: "note",
     code: "no_primary_key",
-    sql: `select pg_catalog.format('table %s (%s) has no primary key: each update and delete searches all of it on the new side', name,
+    sql: `select pg_catalog.format('table %s (%s) has no primary key: each update and delete scans the whole table on the target', name,
                    pg_catalog.pg_size_pretty(pg_catalog.pg_total_relation_size(oid))) as what,
                  'give it a primary key, if it is large and changes often' as next
             from (${WITHOUT_KEY}) as b`,
@@ -135,89 +182,63 @@ const QUESTIONS: readonly Question[] = [
   {
     kind: "note",
     code: "unlogged_table",
-    sql: `select pg_catalog.format('the unlogged table %s arrives empty', name) as what, 'fill it on the new side' as next
+    sql: `select pg_catalog.format('unlogged table %s is empty on the target', name) as what, 'fill it on the target after the cutover' as next
             from (${OWN_TABLES}) as t where relkind = 'r' and relpersistence = 'u'`,
   },
   {
     kind: "note",
     code: "role_read_only_setting",
-    sql: `select pg_catalog.format('%s has the role setting default_transaction_read_only, which beats that of the database', coalesce(r.rolname, 'a role')) as what,
-                 'see that this role writes nothing on the side that follows' as next
+    sql: `select pg_catalog.format('%s has the role setting default_transaction_read_only, which overrides that of the database', coalesce(r.rolname, 'a role')) as what,
+                 'make sure that this role does not write to the subscribing cluster' as next
             from pg_catalog.pg_db_role_setting s join pg_catalog.pg_roles r on r.oid = s.setrole, unnest(s.setconfig) as each
            where each like 'default_transaction_read_only=%'`,
   },
   {
     kind: "note",
     code: "slot_not_migrated",
-    sql: `select pg_catalog.format('the consumer of the slot %I begins anew on the new side', slot_name) as what, 'make its slot there, after the switch' as next
+    sql: `select pg_catalog.format('replication slot %I is not migrated: its consumer loses its position', slot_name) as what, 'create the slot on the target after the cutover' as next
             from pg_catalog.pg_replication_slots
            where slot_type = 'logical' and database = pg_catalog.current_database() and slot_name !~ '^quorate_move_'`,
   },
   {
     kind: "note",
     code: "extension_table",
-    sql: `select pg_catalog.format('rows that an application changes in %s, a table of the extension %I, do not come along', c.oid::pg_catalog.regclass, e.extname) as what,
+    sql: `select pg_catalog.format('rows that an application changes in %s, a table of the extension %I, are not migrated', c.oid::pg_catalog.regclass, e.extname) as what,
                  'copy them yourself, if there are any' as next
             from pg_catalog.pg_class c join pg_catalog.pg_depend d on d.classid = 'pg_catalog.pg_class'::pg_catalog.regclass and d.objid = c.oid and d.deptype = 'e'
             join pg_catalog.pg_extension e on e.oid = d.refobjid where c.relkind = 'r' and pg_catalog.pg_relation_size(c.oid) > 0`,
   },
 ];
 
-export async function findingsIn(client: Client, database: string): Promise<readonly Finding[]> {
-  const found: Finding[] = [];
-  for (const { kind, code, sql } of QUESTIONS)
-    for (const { what, next } of await rowsOf(client, sql).catch(notAllowed))
+const INSUFFICIENT_PRIVILEGE = "42501";
+
+export async function problemsIn(
+  client: Client,
+  database: string,
+  wanted: (question: Question) => boolean,
+): Promise<readonly Problem[]> {
+  const found: Problem[] = [];
+  for (const { sql, ...question } of QUESTIONS.filter(wanted))
+    try {
+      for (const { what, next, object } of await rowsOf(client, sql))
+        found.push({
+          ...question,
+          database,
+          ...(object == null ? {} : { object }),
+          what: what ?? "",
+          next: next ?? "",
+        });
+    } catch (error) {
+      // Only a superuser can read pg_largeobject.
+      if (!hasCode(error, INSUFFICIENT_PRIVILEGE)) throw error;
+      const what = `could not check for ${question.code}: ${messageOf(error)}`;
       found.push({
-        kind: what?.startsWith(UNSEEN) === true ? "note" : kind,
-        code: what?.startsWith(UNSEEN) === true ? "not_visible" : code,
+        kind: "note",
+        code: "not_visible",
         database,
-        what: what ?? "",
-        next: next ?? "",
+        what,
+        next: "connect as a superuser, if there is one",
       });
-  return [...found, ...(await incomparable(client, database))];
-}
-
-/** A row without a key is found by comparing all its columns. */
-const COMPARED = `
-  select b.name, pg_catalog.quote_ident(attname) as column, pg_catalog.format_type(atttypid, null) as type,
-         pg_catalog.format('select distinct %I from only %s limit 0', attname, b.name) as trial
-    from (select name, oid from (${WITHOUT_KEY}) as b union ${BY_ALL_COLUMNS}) as b
-    join pg_catalog.pg_attribute on attrelid = b.oid and attnum > 0 and not attisdropped
-   where pg_catalog.has_table_privilege(b.oid, 'select') and pg_catalog.has_schema_privilege(
-           (select relnamespace from pg_catalog.pg_class where oid = b.oid), 'usage')
-   order by b.name, attnum`;
-const NO_OPERATOR = "42883";
-
-/** Only a try tells: arrays, domains and composite types have the equality of their parts, and extensions bring types. */
-async function incomparable(client: Client, database: string): Promise<readonly Finding[]> {
-  const compares = new Map<unknown, boolean>();
-  const found: Finding[] = [];
-  for (const { name, column, type, trial } of await rowsOf(client, COMPARED)) {
-    if (!compares.has(type)) compares.set(type, await client.query(trial ?? "").then(() => true, lacksOperator));
-    if (compares.get(type) === true) continue;
-    const what = `table ${name} has no primary key, and its column ${column} is of type ${type}, which cannot be compared: an update or delete would stop the move`;
-    found.push({ kind: "stop", code: "incomparable_column", database, what, next: "give the table a primary key" });
-  }
+    }
   return found;
-}
-
-function lacksOperator(error: unknown): false {
-  if (hasCode(error, NO_OPERATOR)) return false;
-  throw error;
-}
-
-/** For those who have not typed `quorate move check`, or not since the last migration. */
-export async function requireReplicableRows(client: Client): Promise<void> {
-  for (const { code, sql } of QUESTIONS.filter(({ spoils }) => spoils)) {
-    const [found] = await rowsOf(client, sql);
-    if (found !== undefined) throw new MigrationRefused(`${client.database}: ${found.what}`, found.next ?? "", code);
-  }
-}
-
-const UNSEEN = "this role cannot see everything";
-
-/** Only a superuser sees how large the large objects are. */
-function notAllowed(error: unknown): readonly Row[] {
-  if (!hasCode(error, "42501")) throw error;
-  return [{ what: `${UNSEEN}: ${messageOf(error)}`, next: "check as a superuser, if there is one" }];
 }

@@ -4,10 +4,12 @@ import type { Objection } from "../../core/messages/unadopted.js";
 import { UNLOGGED } from "../../core/messages/unadopted.js";
 import { refuseSetting } from "../../settings/managed_settings.js";
 import type { PostmasterPid } from "../data_directory/postmaster_pid.js";
+import { loginPaths, usesPassword } from "../roles/login_check.js";
 import { archiveCommandOf } from "../server/archiving.js";
 import { oneRow } from "../session/runner.js";
 import type { Session } from "../session/session.js";
 import type { AdoptionFactsRow } from "../sql/adoption_facts.js";
+import { DEFAULT_RULES, type QueryValue, readLogins } from "../sql/authentication.js";
 import { DATABASES, type DatabaseRow } from "../sql/databases.js";
 import { FILED_SETTINGS, OF_SESSIONS } from "../sql/filed_settings.js";
 import { UNLOGGED_TABLES, type UnloggedTablesRow } from "../sql/unlogged_tables.js";
@@ -77,8 +79,8 @@ export async function objectionsOfRunning(
       "it archives its log, and would stop that",
       "write its archive_command into postgres.settings",
     );
-  const logins = [...(facts.has_md5 ? ["md5 passwords"] : []), ...facts.other_logins];
-  if (logins.length > 0 && (start.hba.userLines ?? []).length === 0)
+  const logins = (start.hba.userLines ?? []).length === 0 ? await methodsLost(session) : [];
+  if (logins.length > 0)
     against(
       "hba",
       `its clients log in by ${logins.join(", ")}, which the default line of postgres.hba does not take`,
@@ -92,6 +94,17 @@ export async function objectionsOfRunning(
       "copy what you need of them, then ask again with --empty-unlogged",
     );
   return found;
+}
+
+/** The ways in which roles log in over TCP today, and that the default rules do not accept. */
+async function methodsLost(session: Session): Promise<readonly string[]> {
+  const query: QueryValue = async (sql, values) =>
+    Object.values((await session.query<Record<string, string>>(sql, values))[0] ?? {})[0] ?? null;
+  const databases = (await session.query<DatabaseRow>(DATABASES)).map(({ name }) => name);
+  const lost = (await readLogins(query, databases, DEFAULT_RULES))
+    .flatMap((login) => loginPaths(login, login.password))
+    .filter(({ from, outcome }) => from !== "socket" && outcome !== "accepted");
+  return [...new Set(lost.map(({ method }) => (usesPassword(method) ? "md5 passwords" : method)))];
 }
 
 /**

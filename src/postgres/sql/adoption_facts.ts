@@ -15,11 +15,7 @@ export const ADOPTION_FACTS = `
          (select min(application_name) from pg_stat_activity
            where backend_type = 'client backend' and application_name ~ '^(Patroni( heartbeat| restapi)?|repmgrd?|pg_auto.*)$') as manager,
          case when current_setting('archive_mode') <> 'off' then current_setting('archive_command') else '' end as archives,
-         current_setting('config_file') as config_file,
-         exists (select from pg_authid where rolpassword like 'md5%' and rolcanlogin) as has_md5,
-         array(select distinct auth_method from pg_hba_file_rules
-                where type <> 'local' and not 'replication' = any (database)
-                  and auth_method not in ('scram-sha-256', 'md5', 'reject')) as other_logins`;
+         current_setting('config_file') as config_file`;
 
 export type AdoptionFactsRow = {
   in_recovery: boolean;
@@ -33,6 +29,4 @@ export type AdoptionFactsRow = {
   manager: string | null;
   archives: string;
   config_file: string;
-  has_md5: boolean;
-  other_logins: string[];
 };

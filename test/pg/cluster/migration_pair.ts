@@ -62,13 +62,14 @@ export class MigrationPair {
     for (const sql of statements) await this.source.ask(sql, "shop", this.role);
   }
 
-  check(rooms: CheckRequest["freeSpace"] = []) {
+  check(more: Partial<CheckRequest> = {}) {
     return migration.check({
       source: this.from,
       target: this.to,
-      freeSpace: rooms,
+      freeSpace: [],
       binDirs: [this.binDir],
       report: this.say,
+      ...more,
     });
   }
 

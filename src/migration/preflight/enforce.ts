@@ -1,0 +1,37 @@
+/** The checks that `quorate move check` reports and that `quorate move start` and `quorate move switch` enforce. */
+import type { Endpoint } from "../api.js";
+import { withSession } from "../session.js";
+import { problemsIn } from "./findings.js";
+import { loginProblems } from "./logins.js";
+import { findingOf, type Problem, refuseStops } from "./problem.js";
+import { sourceProblems, targetProblems } from "./servers.js";
+
+interface Scope {
+  readonly source: Endpoint;
+  readonly target: Endpoint | null;
+  readonly databases: readonly string[];
+  readonly accepted?: readonly string[] | undefined;
+}
+
+/** Reads only the catalogs. @param wanted skips the queries whose result the caller would not use. */
+export async function findProblems(
+  { source, target, databases }: Scope,
+  wanted: (check: Pick<Problem, "kind" | "blocks">) => boolean = () => true,
+): Promise<readonly Problem[]> {
+  const found = [...(await sourceProblems(source, databases))];
+  if (target !== null) found.push(...(await targetProblems(target, databases.length)));
+  for (const name of databases)
+    found.push(...(await withSession(source, name, (client) => problemsIn(client, name, wanted))));
+  return [...found, ...(await loginProblems(source, target, databases))].filter(wanted);
+}
+
+/** @param toCopy the databases that get their first copy. */
+export async function requireReadyToStart(scope: Scope, toCopy: readonly string[]): Promise<void> {
+  const problems = await findProblems(scope, ({ kind, blocks }) => kind === "stop" && blocks !== "cutover");
+  refuseStops(problems.map((problem) => findingOf(problem, scope.accepted ?? [], toCopy)));
+}
+
+export async function requireReadyForCutover(scope: Scope): Promise<void> {
+  const problems = await findProblems(scope, ({ kind, blocks }) => kind === "stop" && blocks !== "copy");
+  refuseStops(problems.map((problem) => findingOf(problem, scope.accepted ?? [], [])));
+}
