@@ -35,17 +35,18 @@ const SETTINGS = [
  * not know the setting, and would refuse the connection.
  */
 const NO_END_OF_TRANSACTIONS = `
-  select pg_catalog.set_config(name, '0', false) from pg_catalog.pg_settings where name = 'transaction_timeout'`;
+  select pg_catalog.set_config(name, '0', false) from pg_catalog.pg_settings
+   where name operator(pg_catalog.=) 'transaction_timeout'`;
 
 const URI = /^(postgres(?:ql)?:\/\/)([^@/?]*@)?([^/?]*)([^?]*)(?:\?(.*))?$/;
 
 /** One address for each host of a connection string. @throws TypeError if it is none. */
-export function addressesOf(uri: string): readonly string[] {
+export function addressesOf(uri: string, settings: readonly string[] = SETTINGS): readonly string[] {
   const [, scheme, login = "", hosts = "", database = "", query = ""] = URI.exec(uri) ?? [];
   if (scheme === undefined) throw new TypeError("the address is not of the form postgresql://role@host:5432/database");
   const parameters = new URLSearchParams(query);
   parameters.delete("target_session_attrs");
-  const options = [parameters.get("options") ?? "", ...SETTINGS.map((setting) => `-c ${setting}`)];
+  const options = [parameters.get("options") ?? "", ...settings.map((setting) => `-c ${setting}`)];
   parameters.set("options", options.join(" ").trim());
   // `URLSearchParams` writes a space as +, which only forms read as one.
   const more = parameters.toString().replaceAll("+", "%20");

@@ -1,83 +1,88 @@
-/** Sessions on the two ends of a move. */
+/** Sessions on the source and the target cluster. */
 
 import type { Client } from "pg";
 import { addressesOf, connected, firstRow, hangUp, intoDatabase, placeOf } from "../feed/sessions.js";
 import { MOVE_DATABASE, MOVE_TRUST } from "../postgres/sql/move_notes.js";
 import type { Endpoint } from "./api.js";
 import { MigrationRefused } from "./error.js";
+import { AFTER_LOGIN, SETTINGS_OF_ROLE, type SessionKind, startupSettings } from "./session_settings.js";
 
-/** The database that holds the notes of a move. It lets sessions in while the others are shut. */
+/** Holds the state of a migration. It accepts connections while writes to the other databases are blocked. */
 export const STATE_DATABASE = MOVE_DATABASE;
-/** By this name the sessions of a move stand in `pg_stat_activity`. Nothing decides by it. */
-const SESSION = "quorate_move";
+/** For `pg_stat_activity` only: any client can choose this name. */
+const APPLICATION_NAME = "quorate_move";
 
 const ADDRESS = /^postgres(ql)?:\/\/([^@/?]*@)?[^@/?]+(\/[^/?]*)?(\?.*)?$/;
-
-/** A statement that waits, and then updates, has to see what was committed meanwhile. */
-const FIRST = `
-  select pg_catalog.pg_is_in_recovery()::text as follows,
-         pg_catalog.set_config('default_transaction_isolation', 'read committed', false)`;
 
 export type Row = Readonly<Record<string, string | null>>;
 
 /**
- * A session on the node that takes writes. The caller hangs up.
- * @throws MoveRefused if none lets it in, or if another role controls the migration database.
+ * Opens a session on the primary. The caller closes it.
+ * @throws MigrationRefused if no primary accepts the connection, or if another role controls the state database.
  */
-export async function connectPrimary(side: Endpoint, database: string): Promise<Client> {
-  const client = await findPrimary(side, database);
+export async function connectPrimary(
+  endpoint: Endpoint,
+  database: string,
+  kind: SessionKind = "migration",
+): Promise<Client> {
+  const client = await findPrimary(endpoint, database, kind);
   try {
     const untrusted = database === STATE_DATABASE ? await firstValue(client, MOVE_TRUST) : null;
-    if (untrusted === null) return client;
-    throw new MigrationRefused(
-      `cannot use database ${STATE_DATABASE} on ${side.name}: ${untrusted}`,
-      "if that role started a migration, connect as that role; otherwise rename or drop the database",
-    );
+    if (untrusted !== null)
+      throw new MigrationRefused(
+        `cannot use database ${STATE_DATABASE} on ${endpoint.name}: ${untrusted}`,
+        "if that role started a migration, connect as that role; otherwise rename or drop the database",
+        "state_database_untrusted",
+      );
+    await client.query(AFTER_LOGIN);
+    return client;
   } catch (error) {
     hangUp(client);
     throw error;
   }
 }
 
-async function findPrimary({ name, uri, logins }: Endpoint, database: string): Promise<Client> {
+async function findPrimary({ name, uri, logins }: Endpoint, database: string, kind: SessionKind): Promise<Client> {
   if (!ADDRESS.test(uri))
     throw new MigrationRefused(
-      `the address of ${name} cannot be read`,
+      `could not parse the address of ${name}`,
       "write it as postgresql://postgres@10.0.0.1:5432/",
+      "invalid_address",
     );
-  const addresses = addressesOf(intoDatabase(uri, database));
+  const addresses = addressesOf(intoDatabase(uri, database), startupSettings(kind));
   let found = false;
-  const tries = addresses.map(async (address) => {
-    const client = await connected({ uri: address, logins }, SESSION, "sql");
-    const row = await firstRow(client, FIRST);
-    if (!found && row?.follows === "false") {
+  const attempts = addresses.map(async (address) => {
+    const client = await connected({ uri: address, logins }, APPLICATION_NAME, "sql");
+    const row = await firstRow(client, "select pg_catalog.pg_is_in_recovery() as standby");
+    if (!found && row?.standby === "f") {
       found = true;
       return client;
     }
     hangUp(client);
-    throw new Error("it follows, and takes no writes");
+    throw new Error("the server is a standby");
   });
   try {
-    return await Promise.any(tries);
+    return await Promise.any(attempts);
   } catch (error) {
     const reasons = error instanceof AggregateError ? error.errors : [error];
     const each = reasons.map((reason, i) => `${placeOf(addresses[i] ?? "")}: ${messageOf(reason)}`);
     throw new MigrationRefused(
-      `${name} lets no session into the database ${database}: ${each.join("; ")}`,
-      "check the address, the role and its password",
+      `could not connect to database ${database} on ${name}: ${each.join("; ")}`,
+      "check the address, the role and its password (PGPASSWORD or ~/.pgpass)",
+      "connection_failed",
     );
   }
 }
 
 /**
- * Why this role may not replicate from there; null: it may. Services let their customers replicate by other means than the attribute
- * of the role, so only a try tells.
+ * Why this role cannot open a replication connection; null if it can. Managed services grant replication by other means than the
+ * role attribute, so only an attempt shows it.
  */
 export async function replicationLoginError({ uri, logins }: Endpoint, database: string): Promise<string | null> {
-  const tries = addressesOf(intoDatabase(uri, database)).map(async (address) => {
-    hangUp(await connected({ uri: address, logins }, SESSION, "walsender"));
+  const attempts = addressesOf(intoDatabase(uri, database)).map(async (address) => {
+    hangUp(await connected({ uri: address, logins }, APPLICATION_NAME, "walsender"));
   });
-  return Promise.any(tries).then(
+  return Promise.any(attempts).then(
     () => null,
     (error: unknown) => messageOf(error),
   );
@@ -85,16 +90,41 @@ export async function replicationLoginError({ uri, logins }: Endpoint, database:
 
 /** Opens a session, and closes it afterwards. */
 export async function withSession<T>(
-  side: Endpoint,
+  endpoint: Endpoint,
   database: string,
   use: (client: Client) => Promise<T>,
+  kind: SessionKind = "migration",
 ): Promise<T> {
-  const client = await connectPrimary(side, database);
+  const client = await connectPrimary(endpoint, database, kind);
   try {
     return await use(client);
   } finally {
     hangUp(client);
   }
+}
+
+/**
+ * A session with the settings that `role` gets when it logs in, except for timeouts. Its privileges remain those of the migration:
+ * use it for commands that switch to the object's owner themselves, such as REFRESH MATERIALIZED VIEW, and qualify every name.
+ * @param role unquoted.
+ */
+export function withApplicationSession<T>(
+  endpoint: Endpoint,
+  database: string,
+  role: string,
+  use: (client: Client) => Promise<T>,
+): Promise<T> {
+  const asRole = async (client: Client) => {
+    await client.query(SETTINGS_OF_ROLE, [role]);
+    return use(client);
+  };
+  return withSession(endpoint, database, asRole, "application");
+}
+
+/** The password that this session logged in with. It may come from the address, PGPASSWORD or ~/.pgpass. */
+export function passwordOf(client: Client): string | null {
+  const { password } = client as Client & { readonly password?: unknown };
+  return typeof password === "string" && password !== "" ? password : null;
 }
 
 export async function rowsOf(client: Client, sql: string, values: readonly unknown[] = []): Promise<readonly Row[]> {
@@ -107,13 +137,13 @@ export async function firstValue(client: Client, sql: string, values: readonly u
   return row === undefined ? null : (Object.values(row)[0] ?? null);
 }
 
-/** A side that has left lets in superusers alone. Managed services give none: such a side cannot follow, and keeps what it has. */
-export async function isSuperuser(side: Endpoint): Promise<boolean> {
+/** After the cutover the source admits only superusers. A managed service has none, so it gets no reverse replication. */
+export async function isSuperuser(endpoint: Endpoint): Promise<boolean> {
   const sql = "select rolsuper::text from pg_catalog.pg_roles where rolname = current_user";
-  return (await withSession(side, STATE_DATABASE, (client) => firstValue(client, sql))) === "true";
+  return (await withSession(endpoint, STATE_DATABASE, (client) => firstValue(client, sql))) === "true";
 }
 
-/** Whether Postgres has answered with this SQLSTATE. */
+/** Whether the error has this SQLSTATE. */
 export function hasCode(error: unknown, code: string): boolean {
   return error instanceof Error && "code" in error && error.code === code;
 }
