@@ -12,6 +12,7 @@ import { takeMigrationLock } from "./lock.js";
 import { requireReadyToStart } from "./preflight/enforce.js";
 import { requireCatchUp } from "./replication/catch_up.js";
 import { beginSubscribing, recordLeader } from "./replication/leader_tracking.js";
+import { leadershipOf } from "./replication/leadership.js";
 import {
   createOwnSchema,
   databasesToMigrate,
@@ -20,6 +21,7 @@ import {
   setPublished,
   setReplicaIdentities,
 } from "./replication/publication.js";
+import { recordPublisher, requireNoPublisherFailover } from "./replication/publisher_failover.js";
 import {
   dropCopySlots,
   dropSlot,
@@ -82,6 +84,7 @@ export async function start(asked: StartRequest): Promise<StartResult> {
   const { there, system, moving, copies } = await planStart(from, to);
   const databases = moving.map(({ name }) => name);
   const toCopy = databases.filter((name) => asked.resync || !copies.has(name));
+  if (!asked.resync) await requireNoPublisherFailover(from, to);
   await requireReadyToStart({ ...asked, databases }, toCopy);
   await createState(from, "open", system);
   await createState(to, "follows", await systemIdentifierOf(from));
@@ -189,6 +192,7 @@ async function copyDefinitions(work: Work, database: MigratedDatabase, from: Cli
     await makeReadable(notes.to, database);
     await terminateSessions(notes.to, [database.name], [], performance.now() + SESSIONS_END_WITHIN_MS);
   }
+  await recordPublisher(work.target, database, await leadershipOf(work.source));
   await createDatabase(work.copying, database.name, work.convert);
   await withSession(work.target, database.name, async (to) => {
     await installDdlApply(to, shapes);

@@ -4,9 +4,10 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "pg";
-import type { CutoverRequest, Endpoint } from "../api.js";
+import type { CutoverRequest } from "../api.js";
 import { MigrationRefused } from "../error.js";
-import { firstValue, withSession } from "../session.js";
+import { hasSidecar } from "../replication/leadership.js";
+import { firstValue } from "../session.js";
 
 /** Written by src/sidecar/clients_route.ts. */
 const HELD = "held";
@@ -58,9 +59,4 @@ export async function pauseClients({ from, state, attempt, deadlineMs, force }: 
 /** @param attempt null: whichever command requested the pause. */
 export async function resumeClients(state: Client, attempt: string | null): Promise<void> {
   await state.query("delete from quorate_move.clients where attempt = coalesce($1, attempt)", [attempt]);
-}
-
-async function hasSidecar(endpoint: Endpoint): Promise<boolean> {
-  const sql = "select pg_catalog.to_regclass('quorate.leadership_history')::text";
-  return (await withSession(endpoint, "postgres", (client) => firstValue(client, sql))) !== null;
 }

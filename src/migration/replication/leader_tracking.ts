@@ -1,80 +1,76 @@
 /**
- * A subscription confirms rows before its own cluster has them in a quorum. If another node leads that cluster then, these rows are
- * missing there for good, and nothing says so. So a side that follows must have one leader all the time.
+ * A subscription confirms rows before a quorum of its own cluster has them. If another node then becomes leader, these rows are
+ * missing for good, without any error. The subscribing cluster must therefore keep one leader. For the publishing cluster, see
+ * publisher_failover.ts.
  */
 import type { Endpoint } from "../api.js";
 import type { Access } from "../cutover/write_block_rules.js";
 import { firstValue, rowsOf, STATE_DATABASE, withSession } from "../session.js";
 import { readState } from "../state.js";
+import { type Leadership, leadershipOf, promotedByQuorate, termsSince } from "./leadership.js";
 
-/** Noted for a side that has left, and gets no changes. */
+/** Stored for a cluster that has stopped serving and receives no changes. */
 export const NO_LEADER = "none";
 
-/** As text, to be compared. A single Postgres has one timeline until it is promoted or restored. */
-const LEADER = `
-  select pg_catalog.substr(pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_lsn()), 1, 8)`;
-const TERM = "select max(term)::text from quorate.leadership_history";
-const SINCE = "select pg_catalog.string_agg(distinct leader, ' ') from quorate.leadership_history where term >= $1";
+/** The stored form: "timeline 00000002" or "term 5 timeline 00000002". Older records of a term have no timeline. */
+function format({ term, timeline }: Leadership): string {
+  return `${term === null ? "" : `term ${term} `}timeline ${timeline.toString(16).toUpperCase().padStart(8, "0")}`;
+}
 
 /**
- * Call it before the first subscription is made. @param anew no row of an earlier subscription stays.
- * @returns the leader for `noteLeader`: after a command that was interrupted, the one that it found.
+ * Call it before the first subscription is created. @param resync no row of an earlier subscription remains.
+ * @returns the value for `recordLeader`: after an interrupted command, the one which that command found.
  */
-export async function beginSubscribing(side: Endpoint, anew = false): Promise<string> {
-  const now = await leaderNow(side);
+export async function beginSubscribing(subscriber: Endpoint, resync = false): Promise<string> {
+  const now = format(await leadershipOf(subscriber));
   const sql = "update quorate_move.door set began = coalesce(began, $1) returning began";
-  const began = await withSession(side, STATE_DATABASE, (client) => firstValue(client, sql, [now]));
-  return anew ? now : (began ?? now);
+  const began = await withSession(subscriber, STATE_DATABASE, (client) => firstValue(client, sql, [now]));
+  return resync ? now : (began ?? now);
 }
 
-async function leaderNow(side: Endpoint): Promise<string> {
-  return withSession(side, "postgres", async (client) => {
-    const quorate =
-      (await firstValue(client, "select pg_catalog.to_regclass('quorate.leadership_history')::text")) !== null;
-    const term = quorate ? await firstValue(client, TERM) : null;
-    return term === null ? `timeline ${await firstValue(client, LEADER)}` : `term ${term}`;
-  });
+/** @returns a description of the failover; null: the cluster has had one leader. */
+export async function leaderChangeSince(subscriber: Endpoint, recorded: string): Promise<string | null> {
+  const [, term, timeline] = /^(?:term (\d+) ?)?(?:timeline (\w+))?$/.exec(recorded) ?? [];
+  const now = await leadershipOf(subscriber);
+  const before = {
+    term: term === undefined ? null : Number(term),
+    timeline: timeline === undefined ? now.timeline : Number.parseInt(timeline, 16),
+  };
+  const failover = `${subscriber.name} had a failover while it was subscribed`;
+  const unexplained = before.timeline !== now.timeline && !promotedByQuorate(before, now);
+  if (unexplained || (before.term !== null && now.term === null))
+    return `${failover} (${recorded}, now ${format(now)})`;
+  if (before.term === null) return null;
+  const { leaders } = await termsSince(subscriber, before.term);
+  return leaders.length > 1 ? `${failover}, with several leaders: ${leaders.join(" ")}` : null;
 }
 
-/** Null: it has had one leader since. Else a sentence. */
-export async function leaderChangeSince(side: Endpoint, noted: string): Promise<string | null> {
-  const [kind, value] = noted.split(" ");
-  if (kind === "timeline") {
-    const now = await leaderNow(side);
-    return now === noted ? null : `another node leads ${side.name} since it began to follow (${noted}, now ${now})`;
-  }
-  const leaders = await withSession(side, "postgres", (client) => firstValue(client, SINCE, [value]));
-  return leaders?.includes(" ") === true
-    ? `${side.name} has had several leaders since it began to follow: ${leaders}`
-    : null;
-}
-
-/** @param side has noted no leader: the command that made it follow was interrupted. */
+/** For a cluster without a recorded leader: the command that subscribes it was interrupted. */
 export function howToFinish({ kind }: Endpoint, { turn }: Pick<Access, "turn">): string {
   const command = turn === 0 ? "start" : kind === "target" ? "back" : "switch";
-  return `quorate move ${command}, which was interrupted, and finishes its work`;
+  return `quorate move ${command}, to finish the interrupted command`;
 }
 
-/** From now on the side follows in all its databases. */
-export async function recordLeader(side: Endpoint, leader: string): Promise<void> {
+/** Records that all databases of the cluster are subscribed. */
+export async function recordLeader(endpoint: Endpoint, leader: string): Promise<void> {
   const sql = "update quorate_move.door set leader = $1, began = $1 where state = 'follows'";
-  await withSession(side, STATE_DATABASE, (client) => client.query(sql, [leader]));
+  await withSession(endpoint, STATE_DATABASE, (client) => client.query(sql, [leader]));
 }
 
-/** Nodes of the new side that this move keeps from leading. Others may be in a maintenance of their administrator. */
-export async function excludedNodes(side: Endpoint): Promise<readonly string[]> {
-  if ((await readState(side)) === null) return [];
-  const rows = await withSession(side, STATE_DATABASE, (client) =>
+/** Target nodes that this migration has made ineligible as leader. An administrator may have put others into maintenance. */
+export async function excludedNodes(endpoint: Endpoint): Promise<readonly string[]> {
+  if ((await readState(endpoint)) === null) return [];
+  const rows = await withSession(endpoint, STATE_DATABASE, (client) =>
     rowsOf(client, "select node from quorate_move.kept order by node"),
   );
   return rows.map(({ node }) => node ?? "");
 }
 
-export async function recordExcludedNodes(side: Endpoint, nodes: readonly string[]): Promise<void> {
+export async function recordExcludedNodes(endpoint: Endpoint, nodes: readonly string[]): Promise<void> {
   const sql = "insert into quorate_move.kept select pg_catalog.unnest($1::text[]) on conflict do nothing";
-  await withSession(side, STATE_DATABASE, (client) => client.query(sql, [nodes]));
+  await withSession(endpoint, STATE_DATABASE, (client) => client.query(sql, [nodes]));
 }
 
-export async function clearExcludedNodes(side: Endpoint): Promise<void> {
-  await withSession(side, STATE_DATABASE, (client) => client.query("delete from quorate_move.kept"));
+export async function clearExcludedNodes(endpoint: Endpoint): Promise<void> {
+  await withSession(endpoint, STATE_DATABASE, (client) => client.query("delete from quorate_move.kept"));
 }

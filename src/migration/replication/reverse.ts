@@ -1,9 +1,12 @@
 /** The side that has left gets all changes from then on, so that one can return. */
+
 import type { CutoverRequest, Endpoint } from "../api.js";
 import { takeMigrationLock } from "../lock.js";
 import { firstValue, isSuperuser, messageOf, STATE_DATABASE, withSession } from "../session.js";
 import { type MigratedDatabase, readState } from "../state.js";
 import { beginSubscribing, howToFinish, NO_LEADER, recordLeader } from "./leader_tracking.js";
+import { leadershipOf } from "./leadership.js";
+import { recordPublisher } from "./publisher_failover.js";
 import {
   dropSlot,
   hasSlot,
@@ -98,6 +101,7 @@ async function subscribeAll(
       // One that runs is of an earlier command for the same turn. A new one would bring its last rows twice.
       if (await refreshSubscription(client, database, source)) return;
       await unsubscribe(client, database);
+      await recordPublisher(from, database, await leadershipOf(to));
       await subscribe(client, database, { subscriber: from, publisher: source, after });
     });
 }

@@ -61,6 +61,22 @@ export class OldSide {
     return side;
   }
 
+  /** A stopped standby that has the server's present state, including its replication slots. */
+  async clone(): Promise<OldSide> {
+    const home = await mkdtemp(join(this.dataDir, "..", "..", "standby-"));
+    await giveTo(testUser, home);
+    const dataDir = join(home, "pgdata");
+    await this.ask("checkpoint");
+    await this.kill();
+    await run("cp", ["-a", this.dataDir, dataDir]);
+    await this.run();
+    await writeFile(join(dataDir, "standby.signal"), "");
+    await giveTo(testUser, join(dataDir, "standby.signal"));
+    const standby = new OldSide(this.port, dataDir, this.binaries);
+    onTestFinished(() => standby.kill());
+    return standby;
+  }
+
   get uri(): string {
     return `postgresql://postgres@${HOST}:${this.port}/`;
   }
