@@ -11,6 +11,7 @@ import { dropUnusedSlots } from "../lock.js";
 import { howToFinish } from "../replication/leader_tracking.js";
 import { passMarkers } from "../replication/markers.js";
 import { recreateLostSlots, startReverseReplication } from "../replication/reverse.js";
+import { slotOf } from "../replication/subscription.js";
 import { catalogVersion } from "../schema/fingerprints.js";
 import { connectPrimary, messageOf, STATE_DATABASE, withSession } from "../session.js";
 import { requireSameMigration } from "../source_address.js";
@@ -134,6 +135,7 @@ async function drain(prepared: PreparedCutover, untilMs: number): Promise<void> 
     databases.map(({ name }) => name),
     ownPids,
     untilMs,
+    databases.map(slotOf),
   );
   // Until now, applications could create databases and tables, and prepare transactions.
   const [late] = await Promise.all([
