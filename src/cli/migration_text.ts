@@ -2,6 +2,7 @@
 import type {
   CheckResult,
   CutoverResult,
+  CutoverVerification,
   DatabaseProgress,
   FinishResult,
   Progress,
@@ -70,6 +71,11 @@ function leftMs(now: Progress, first: Progress, ms: number): number | null {
   return Math.max(byBytes, tables > 0 ? (done.tables - done.copied) * Math.min(ms / tables, TABLE_MS_MAX) : 0);
 }
 
+export function progressBar(fraction: number): string {
+  const full = Math.round(fraction * BAR);
+  return `${"#".repeat(full)}${".".repeat(BAR - full)} ${Math.floor(fraction * 100)} %`;
+}
+
 /** One line of `--wait`. */
 export function waitLine(now: Progress, first: Progress | null, ms: number): string {
   if (standing(now).length > 0) return `waits for the worker that takes the changes of ${standing(now).join(", ")}`;
@@ -77,12 +83,10 @@ export function waitLine(now: Progress, first: Progress | null, ms: number): str
   const done = sum(now);
   const estimate = leftMs(now, first ?? now, ms);
   const left = estimate === null ? "" : `, ${leftText(estimate)} left`;
-  const full = Math.round(share(done) * BAR);
-  const bar = "#".repeat(full) + ".".repeat(BAR - full);
-  return `${bar} ${Math.floor(share(done) * 100)} %, ${megabytes(done.bytes_copied)} of ${megabytes(done.bytes)}, ${done.copied} of ${done.tables} tables${left}`;
+  return `${progressBar(share(done))}, ${megabytes(done.bytes_copied)} of ${megabytes(done.bytes)}, ${done.copied} of ${done.tables} tables${left}`;
 }
 
-export function progressText(progress: Progress | null): string {
+export function progressText(progress: Progress | null, verifiedAt: string | null = null): string {
   if (progress === null) return "no move is under way";
   const rows = progress.databases.map((one) => [
     one.name,
@@ -95,8 +99,12 @@ export function progressText(progress: Progress | null): string {
     headOf(progress),
     ...(rows.length === 0 ? [] : ["", renderTable(["database", "tables", "copied", "behind", "errors"], rows)]),
     ...notesOf(progress),
+    ...(rows.length === 0 || progress.phase === "copying" ? [] : [verifiedLine(verifiedAt)]),
   ].join("\n");
 }
+
+const verifiedLine = (at: string | null) =>
+  at === null ? "rows not verified: quorate move verify compares them" : `verification last passed at ${at}`;
 
 function headOf(progress: Progress): string {
   const { phase, since, broken, serves, databases } = progress;
@@ -154,12 +162,25 @@ function notesOf(progress: Progress): readonly string[] {
 const READ_ONLY_BY_DEFAULT =
   "the new side refuses writes by default only: stop programs that know its address alone and send `begin read write`, since their rows would stay there";
 
-export function turnedText(what: "switch" | "back", { pausedMs, noWayBack }: CutoverResult): string {
+const VERIFICATION: Readonly<Record<CutoverVerification, string>> = {
+  equal: "verification passed before the cutover",
+  incomplete: "verification found no difference before the cutover, but did not compare all tables",
+  too_large: "verification was not run, because the tables exceed 1 GB: quorate move verify compares them",
+  timed_out: "verification timed out before the cutover: quorate move verify compares the tables",
+  disabled: "verification was not run (--no-verify)",
+};
+
+export function turnedText(
+  what: "switch" | "back",
+  { pausedMs, noWayBack }: CutoverResult,
+  verification: CutoverVerification | null,
+): string {
   const side = what === "switch" ? "the new side" : "the old side";
   const paused = pausedMs === null ? "" : `; no client could write for ${Math.round(pausedMs)} ms`;
   const back =
     what === "switch" ? "quorate move back returns, until quorate move end" : "quorate move switch goes there again";
   const lines = [`${side} serves${paused}`, noWayBack === null ? back : `there is no way back: ${noWayBack}`];
+  if (verification !== null) lines.push(VERIFICATION[verification]);
   return [...lines, ...(what === "back" ? [READ_ONLY_BY_DEFAULT] : [])].join("\n");
 }
 

@@ -82,6 +82,8 @@ export interface CutoverRequest extends Overrides {
   readonly ignoreSchemaChanges: boolean;
   /** Once the other side serves: lets all nodes of the new side lead, or only one if it is to follow. */
   readonly settleLeaders: () => Promise<void>;
+  /** Runs once the schemas match, while applications still write. If it throws, the cutover does not begin. */
+  readonly verify?: () => Promise<void>;
   readonly binDirs: readonly string[];
   readonly report: (line: string) => void;
 }
@@ -126,3 +128,66 @@ export interface Progress {
   readonly broken: string | null;
   readonly databases: readonly DatabaseProgress[];
 }
+
+export interface VerifyProgress {
+  /** The table that is being read. */
+  readonly table: string;
+  readonly bytes: number;
+  readonly total: number;
+}
+
+export interface VerifyOptions {
+  /** How long to wait for the snapshots of one database. By default there is no limit. */
+  readonly waitMs?: number;
+  readonly report: (line: string) => void;
+  readonly progress?: (now: VerifyProgress) => void;
+}
+
+export interface VerifyRequest extends VerifyOptions {
+  /** The publisher: the cluster that accepts writes. */
+  readonly from: Endpoint;
+  readonly to: Endpoint;
+}
+
+/** Both ends are included. Each has one value for each key column. */
+export interface KeyRange {
+  readonly first: readonly string[];
+  readonly last: readonly string[];
+  readonly source_rows: number;
+  readonly target_rows: number;
+}
+
+export interface TableDifference {
+  readonly database: string;
+  readonly table: string;
+  readonly source_rows: number;
+  readonly target_rows: number;
+  /** Column names. A table without a key has no ranges. */
+  readonly key: readonly string[];
+  readonly ranges: readonly KeyRange[];
+  /** How many further ranges differ. */
+  readonly more_ranges: number;
+}
+
+export interface SkippedTable {
+  readonly database: string;
+  /** Null: the whole database. */
+  readonly table: string | null;
+  readonly code: "unlogged" | "extension" | "missing" | "not_replicated" | "columns_differ" | "changed" | "unreadable";
+  readonly reason: string;
+}
+
+export interface VerifyResult {
+  /** `incomplete`: no difference was found, but a table that should be replicated was not compared. */
+  readonly outcome: "equal" | "different" | "incomplete";
+  readonly publisher: Endpoint["kind"];
+  /** These three count what was compared, on the publisher. */
+  readonly tables: number;
+  readonly rows: number;
+  readonly bytes: number;
+  readonly differences: readonly TableDifference[];
+  readonly skipped: readonly SkippedTable[];
+}
+
+/** Whether a cutover has compared the rows, and if not, why. */
+export type CutoverVerification = "equal" | "incomplete" | "too_large" | "timed_out" | "disabled";

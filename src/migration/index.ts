@@ -8,6 +8,8 @@ import { clearExcludedNodes, excludedNodes, recordExcludedNodes } from "./replic
 import { recordedSourceAddress } from "./source_address.js";
 import { start } from "./start.js";
 import { progressOf } from "./status.js";
+import { lastVerified } from "./verify/history.js";
+import { verify, verifyBeforeCutover } from "./verify/verify.js";
 
 export const migration = {
   check,
@@ -15,6 +17,9 @@ export const migration = {
   cutover,
   finish,
   progressOf,
+  verify,
+  verifyBeforeCutover,
+  lastVerified,
   recordedSourceAddress,
   excludedNodes,
   recordExcludedNodes,

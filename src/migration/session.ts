@@ -14,6 +14,9 @@ const APPLICATION_NAME = "quorate_move";
 
 const ADDRESS = /^postgres(ql)?:\/\/([^@/?]*@)?[^@/?]+(\/[^/?]*)?(\?.*)?$/;
 
+/** A walsender accepts replication commands, and SQL without parameters. */
+export type Protocol = "sql" | "walsender";
+
 export type Row = Readonly<Record<string, string | null>>;
 
 /**
@@ -24,8 +27,9 @@ export async function connectPrimary(
   endpoint: Endpoint,
   database: string,
   kind: SessionKind = "migration",
+  protocol: Protocol = "sql",
 ): Promise<Client> {
-  const client = await findPrimary(endpoint, database, kind);
+  const client = await findPrimary(endpoint, database, kind, protocol);
   try {
     const untrusted = database === STATE_DATABASE ? await firstValue(client, MOVE_TRUST) : null;
     if (untrusted !== null)
@@ -42,7 +46,12 @@ export async function connectPrimary(
   }
 }
 
-async function findPrimary({ name, uri, logins }: Endpoint, database: string, kind: SessionKind): Promise<Client> {
+async function findPrimary(
+  { name, uri, logins }: Endpoint,
+  database: string,
+  kind: SessionKind,
+  protocol: Protocol,
+): Promise<Client> {
   if (!ADDRESS.test(uri))
     throw new MigrationRefused(
       `could not parse the address of ${name}`,
@@ -52,7 +61,7 @@ async function findPrimary({ name, uri, logins }: Endpoint, database: string, ki
   const addresses = addressesOf(intoDatabase(uri, database), startupSettings(kind));
   let found = false;
   const attempts = addresses.map(async (address) => {
-    const client = await connected({ uri: address, logins }, APPLICATION_NAME, "sql");
+    const client = await connected({ uri: address, logins }, APPLICATION_NAME, protocol);
     const row = await firstRow(client, "select pg_catalog.pg_is_in_recovery() as standby");
     if (!found && row?.standby === "f") {
       found = true;

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { parseDuration } from "../../config/duration.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
@@ -9,11 +9,13 @@ import type {
   CheckResult,
   CutoverRequest,
   CutoverResult,
+  CutoverVerification,
   Endpoint,
   FinishResult,
   Progress,
   StartRequest,
   StartResult,
+  VerifyRequest,
 } from "../../migration/api.js";
 import { SOURCE, TARGET } from "../../migration/api.js";
 import { ask, best } from "../answers.js";
@@ -31,6 +33,7 @@ import {
   turnedText,
   waitLine,
 } from "../migration_text.js";
+import { runVerify, type VerifyParts, withProgress } from "../migration_verify.js";
 import { letLead, successors } from "../one_leader.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../options.js";
 import { warnOfPassword } from "../password_in_arguments.js";
@@ -44,6 +47,7 @@ Examples:
   quorate move check postgresql://postgres@10.0.0.1,10.0.0.2/     what would stop the move; changes nothing
   quorate move start postgresql://postgres@10.0.0.1,10.0.0.2/     copies everything, while applications write
   quorate move status --wait                     until the new cluster is close behind
+  quorate move verify                            compares all tables by checksum, while applications write
   quorate move switch                            under a second without writes, then the new cluster serves
   quorate move back                              returns, with all that was written since
   quorate move end                               forgets the old side, and the way back
@@ -60,12 +64,14 @@ const LASTING_ERRORS = 6;
 const NO_WORKER_MS = 60_000;
 
 /** What main.ts hands in. */
-export interface MoveParts {
+export interface MoveParts extends VerifyParts {
   readonly check: (asked: CheckRequest) => Promise<CheckResult>;
   readonly start: (asked: StartRequest) => Promise<StartResult>;
   readonly cutover: (asked: CutoverRequest) => Promise<CutoverResult>;
   readonly finish: (serves: Endpoint, follows: Endpoint | null) => Promise<FinishResult>;
   readonly progressOf: (from: Endpoint, to: Endpoint) => Promise<Progress | null>;
+  readonly verifyBeforeCutover: (request: VerifyRequest) => Promise<CutoverVerification>;
+  readonly lastVerified: (target: Endpoint) => Promise<string | null>;
   readonly recordedSourceAddress: (to: Endpoint) => Promise<string | null>;
   /** Nodes of the new side that a move keeps from leading. */
   readonly excludedNodes: (side: Endpoint) => Promise<readonly string[]>;
@@ -78,7 +84,8 @@ export interface MoveParts {
 
 interface MoveOptions extends CommonOptions {
   readonly accept?: readonly string[];
-  readonly anew?: boolean;
+  readonly resync?: boolean;
+  readonly verify?: boolean;
   readonly convert?: boolean;
   readonly leaveDefinitions?: boolean;
   readonly wait?: boolean;
@@ -128,9 +135,13 @@ export function registerMove(parts: MoveParts): RegisterCommand {
     };
     add("check", "say what would stop the move, and what would not come along", runCheck);
     add("start", "copy everything, and follow", runStart)
-      .option("--anew", "copy everything again")
+      .option("--resync", "drop the copy on the target and copy everything again")
+      .addOption(new Option("--anew").implies({ resync: true }).hideHelp())
       .option("--convert", "give the databases the encoding and the locale of the new cluster");
     add("status", "show how far it is", runStatus).option("--wait", "until the new side is close behind");
+    add("verify", "compare all tables by checksum at one consistent point", async (asked) =>
+      runVerify(asked.context, asked.parts, await sidesOf(asked), asked.options.output === "json"),
+    );
     const turns = [
       add("switch", "let the new side take over", runTurn("switch")),
       add("back", "let the old side take over again, with all that was written since", runTurn("back")).option(
@@ -141,6 +152,7 @@ export function registerMove(parts: MoveParts): RegisterCommand {
     for (const turn of turns)
       turn
         .option("--deadline <duration>", "how long writes may wait before everything is taken back", "5s")
+        .option("--no-verify", "do not compare the rows first (default: compare up to 1 GB of tables)")
         .option("--force", "end transactions behind quorate pooler that run for too long, instead of refusing");
     for (const command of move.commands.filter((each) => ["check", "start", "switch"].includes(each.name())))
       command.option(
@@ -222,7 +234,7 @@ const runStart: Action = async (asked) => {
   const say = (line: string) => writeLines(context.stderr, line);
   const cluster = { config, tls: await requireMaterialOf(context, config, options.node) };
   const keepLeader = () => keepOthers(asked, cluster, to);
-  const [anew, convert] = [options.anew === true, options.convert === true];
+  const [anew, convert] = [options.resync === true, options.convert === true];
   const started = await parts.start({
     source: from,
     target: to,
@@ -260,8 +272,10 @@ const runStatus: Action = async (asked) => {
       continue;
     }
     context.exitWith(progress === null || progress.broken !== null || fails || stands ? EXIT.failed : EXIT.done);
-    if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_status/1", move: progress });
-    else writeLines(context.stdout, progressText(progress));
+    const verifiedAt = progress === null || progress.databases.length === 0 ? null : await parts.lastVerified(to);
+    const move = progress === null ? null : { ...progress, verified_at: verifiedAt };
+    if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_status/1", move });
+    else writeLines(context.stdout, progressText(progress, verifiedAt));
     return;
   }
 };
@@ -302,9 +316,28 @@ const runTurn =
         throw new Error(`the nodes of the new side could not be told which of them may lead: ${why}`);
       });
     const binDirs = binDirsOf(config);
-    const turned = await parts.cutover({ from: leaves, to: enters, binDirs, settleLeaders, report: say, ...wishes });
-    if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_turn/1", ok: true, ...turned });
-    else writeLines(context.stdout, turnedText(what, turned));
+    // Null: this command only completes a cutover that was already decided.
+    let verification: CutoverVerification | null = null;
+    const verify = async () => {
+      verification =
+        options.verify === false
+          ? "disabled"
+          : await withProgress(parts.stderr ?? context.stderr, (more) =>
+              parts.verifyBeforeCutover({ from: leaves, to: enters, ...more }),
+            );
+    };
+    const turned = await parts.cutover({
+      from: leaves,
+      to: enters,
+      verify,
+      binDirs,
+      settleLeaders,
+      report: say,
+      ...wishes,
+    });
+    if (options.output === "json")
+      writeJson(context.stdout, { schema: "quorate.move_turn/1", ok: true, ...turned, verification });
+    else writeLines(context.stdout, turnedText(what, turned, verification));
   };
 
 async function finishBoth(what: "end" | "cancel", asked: Asked, { config, from, to }: Sides): Promise<FinishResult> {

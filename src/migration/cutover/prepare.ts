@@ -83,6 +83,7 @@ export async function prepareCutover(request: CutoverRequest, serving: Migration
     await awaitLowLag(pairs, request);
     // A schema change that was still in transit may have invalidated a table.
     for (const pair of pairs) await requireSameSchema(state, pair, request);
+    await request.verify?.();
     for (const pair of pairs) await prepareDatabase(request, state, pair);
     for (const database of databases) await recordDatabase(state.from, database);
     if (to.kind === "target") await copyRolesAndSettings(request, state, pairs);
