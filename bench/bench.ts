@@ -62,7 +62,7 @@ export async function runBench<T>(
 }
 
 /** The first Postgres that is found, the first of this major version, or the one in this directory. */
-async function chooseBinaries(major: string): Promise<Binaries> {
+export async function chooseBinaries(major: string): Promise<Binaries> {
   const user = await chooseOsUser({});
   if (major === "") return findBinaries({ user });
   if (major.includes("/")) return findBinaries({ user, configured: resolve(major) });

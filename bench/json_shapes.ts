@@ -79,6 +79,8 @@ export const benchMoveShape = z.looseObject({
   bench: z.literal("move"),
   settings: z.looseObject({ gb: count, clients: count }),
   copy_s: count,
+  verify_s: z.number(),
+  pause_while_verifying_ms: ms,
   /** The longest time in which no write was acknowledged. */
   pause_while_copying_ms: ms,
   /** The same at the switch. */

@@ -1,0 +1,117 @@
+/** The source server, the commands and the clients of the migration benchmarks. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { setTimeout as delay } from "node:timers/promises";
+import type pg from "pg";
+import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/demo/client.js";
+import type { LocalCluster } from "../src/demo/cluster.js";
+import { freePorts } from "../src/demo/free_ports.js";
+import { HOST } from "../src/demo/plan.js";
+import { quorateCommand } from "../src/demo/sidecars.js";
+import { until } from "../src/demo/waiting.js";
+import { chooseOsUser } from "../src/postgres/os/os_user.js";
+import type { Bench } from "./bench.js";
+import { initialise, startPostgres } from "./plain_cluster.js";
+
+export const SETTINGS = { wal_level: "logical", shared_buffers: "256MB", max_wal_size: "4GB", max_connections: 100 };
+export const DATABASE = "shop";
+export const HEAL_MS = 120_000;
+const RETRY_MS = 5;
+
+/** `endDemo` of the bench ends it. */
+export async function singlePostgres(bench: Bench): Promise<Place> {
+  const user = await chooseOsUser({});
+  const root = join(bench.home.dir, "plain");
+  await mkdir(root, { mode: 0o711 });
+  const dataDir = join(root, "old");
+  const [port = 0] = await freePorts(1);
+  await initialise(bench, user, dataDir, { checksums: false, segmentMb: 16 });
+  const settings = Object.fromEntries(Object.entries(SETTINGS).map(([name, value]) => [name, String(value)]));
+  await startPostgres(bench, user, dataDir, { ...settings, port: String(port), listen_addresses: HOST });
+  const place = { host: HOST, port };
+  const what = { what: "the single Postgres to take connections", deadlineMs: HEAL_MS, signal: bench.signal };
+  hangUp(await until(() => connect(place).catch(() => null), what));
+  return place;
+}
+
+/** Runs `quorate move`, and returns its standard output. */
+export async function move(
+  { signal, say }: Bench,
+  cluster: LocalCluster,
+  words: readonly string[],
+  exitCode = 0,
+): Promise<string> {
+  say(`quorate move ${words.join(" ")}`);
+  const args = [quorateCommand(), "move", ...words, "-c", cluster.home.config];
+  const command = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"], signal });
+  const [output, [code]] = await Promise.all([text(command.stdout), once(command, "exit")]);
+  if (code !== exitCode) throw new Error(`${output}quorate move ${words[0]} exited with ${code}, not ${exitCode}`);
+  return output.trimEnd();
+}
+
+export interface Workload {
+  readonly user: string;
+  readonly pauseMs: number;
+  /** Runs in the transaction of each numbered row. */
+  readonly statement: () => string;
+  /** Whether an error leaves the connection usable. */
+  readonly isRejection: (error: unknown) => boolean;
+}
+
+/** Each client inserts numbered rows into the table `written`, on whichever server accepts them. */
+export class Writers {
+  readonly acked: number[] = [];
+  readonly ackedMs: number[] = [];
+  private next = 1;
+  private over = false;
+  private readonly all: readonly Promise<void>[];
+
+  constructor(
+    private readonly ports: readonly number[],
+    clients: number,
+    private readonly workload?: Workload,
+  ) {
+    this.all = Array.from({ length: clients }, () => this.write());
+  }
+
+  async end(): Promise<void> {
+    this.over = true;
+    await Promise.all(this.all);
+  }
+
+  /** How many of the rows acknowledged so far this server lacks. */
+  async missingAt(port: number): Promise<number> {
+    const acked = [...this.acked];
+    const client = await connect({ host: HOST, port, database: DATABASE }, CONNECT_PATIENTLY_MS);
+    const { rows } = await client.query<{ id: string }>("select id from public.written");
+    hangUp(client);
+    const present = new Set(rows.map(({ id }) => Number(id)));
+    return acked.filter((id) => !present.has(id)).length;
+  }
+
+  private async write(): Promise<void> {
+    const { workload } = this;
+    const login = { host: HOST, database: DATABASE, user: workload?.user ?? "postgres" };
+    let client: pg.Client | null = null;
+    for (let at = 0; !this.over; ) {
+      const id = this.next++;
+      if (workload !== undefined) await delay(workload.pauseMs);
+      try {
+        client ??= await connect({ ...login, port: this.ports[at % this.ports.length] ?? 0 });
+        await client.query(`insert into public.written values (${id}); ${workload?.statement() ?? ""}`);
+        this.acked.push(id);
+        this.ackedMs.push(performance.now());
+      } catch (error) {
+        if (workload?.isRejection(error) === true) continue;
+        if (client !== null) hangUp(client);
+        client = null;
+        at += 1;
+        await delay(RETRY_MS);
+      }
+    }
+    if (client !== null) hangUp(client);
+  }
+}

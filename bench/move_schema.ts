@@ -1,0 +1,158 @@
+/**
+ * Migrates the schema of any application to a cluster and back with the real `quorate move` commands, under generated writes. It fails
+ * unless each verification passes, each acknowledged write is present, and a planted difference of one row is found.
+ */
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { readFile } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { promisify } from "node:util";
+import type pg from "pg";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../src/demo/client.js";
+import { HOST } from "../src/demo/plan.js";
+import type { VerifyResult } from "../src/migration/api.js";
+import { type Bench, chooseBinaries, formCluster, runBench } from "./bench.js";
+import { DATABASE, move, SETTINGS, singlePostgres, Writers } from "./migration.js";
+import { flag, UsageError, wholeNumber } from "./options.js";
+import { insertInto, isRejection, pick, randomWrite, type Table, tablesOf } from "./schema_load.js";
+
+/** Owns the schema and writes to it. It is a superuser only while the file is loaded. */
+const ROLE = "application";
+const WRITE_MS = 2_000;
+const FILL_PASSES = 4;
+
+async function withClient<T>(port: number, use: (client: pg.Client) => Promise<T>, database = DATABASE): Promise<T> {
+  const client = await connect({ host: HOST, port, database }, CONNECT_PATIENTLY_MS);
+  try {
+    return await use(client);
+  } finally {
+    hangUp(client);
+  }
+}
+
+async function loadSchema(binDir: string, port: number, file: string): Promise<void> {
+  const named = (await readFile(file, "utf8")).matchAll(/^ALTER .* OWNER TO (\w+);$/gm);
+  const owners = new Set([...named].map(([, name]) => name).filter((name) => name !== "postgres" && name !== ROLE));
+  const create = [`create role ${ROLE} login superuser`, `create database ${DATABASE} owner ${ROLE}`];
+  for (const sql of [...create, ...[...owners].map((name) => `create role ${name} role ${ROLE}`)])
+    await withClient(port, (client) => client.query(sql), "postgres");
+  const uri = `postgresql://${ROLE}@${HOST}:${port}/${DATABASE}?options=-csynchronous_commit%3Doff`;
+  await promisify(execFile)(join(binDir, "psql"), ["-Xq", "-v", "ON_ERROR_STOP=1", "-o", "/dev/null", "-f", file, uri]);
+  await withClient(port, (client) => client.query(`alter role ${ROLE} nosuperuser`));
+}
+
+/** Parents fill before their children over several passes. The last pass skips foreign keys and triggers. @returns the tables with rows. */
+async function fill(client: pg.Client, tables: readonly Table[], rows: number): Promise<readonly Table[]> {
+  const counts = new Map(tables.map((table) => [table, 0]));
+  await client.query("set synchronous_commit = off");
+  for (let pass = 1; pass <= FILL_PASSES; pass++) {
+    if (pass === FILL_PASSES) await client.query("set session_replication_role = replica");
+    for (const [table, before] of counts) {
+      let count = before;
+      for (let tries = 0; tries < rows && count < (pass === FILL_PASSES ? 1 : rows); tries++)
+        try {
+          count += (await client.query(insertInto(table, pass < FILL_PASSES))).rowCount ?? 0;
+        } catch (error) {
+          if (!isRejection(error)) throw error;
+        }
+      counts.set(table, count);
+    }
+  }
+  return tables.filter((table) => counts.get(table) !== 0);
+}
+
+/** Deletes one row of an application's table on the subscriber while `use` runs. */
+async function withRowMissing(client: pg.Client, tables: readonly Table[], use: (table: string) => Promise<void>) {
+  await client.query("set default_transaction_read_only = off");
+  await client.query("set session_replication_role = replica; set search_path = ''");
+  for (const { name, columns } of [...tables].sort(() => Math.random() - 0.5)) {
+    const [row] = (await client.query(`select tableoid::regclass::text as leaf, ctid from ${name} limit 1`)).rows;
+    if (row === undefined) continue;
+    const list = columns.map((column) => column.name).join();
+    const where = `from only ${row.leaf} where ctid = '${row.ctid}'`;
+    await client.query(`create temporary table saved as select ${list} ${where}; delete ${where}`);
+    await use(row.leaf);
+    await client.query(`insert into ${row.leaf} (${list}) overriding system value select * from pg_temp.saved`);
+    return;
+  }
+  assert.fail("no table has a row");
+}
+
+async function run(bench: Bench) {
+  const file = flag(bench.flags, "schema");
+  if (file === "") throw new UsageError("--schema FILE: name a SQL file that psql can load into an empty database");
+  const sourceBinaries = await chooseBinaries(flag(bench.flags, "source"));
+  const source = await singlePostgres({ ...bench, binaries: sourceBinaries });
+  await loadSchema(sourceBinaries.binDir, source.port, file);
+  const tables = await withClient(source.port, tablesOf);
+  const filled = await withClient(source.port, (client) => fill(client, tables, wholeNumber(bench.flags, "rows", 1)));
+  bench.say(`${filled.length} of ${tables.length} tables accept generated rows`);
+  await withClient(source.port, (client) =>
+    client.query(`create table public.written (id bigint primary key); alter table public.written owner to ${ROLE}`),
+  );
+
+  const cluster = await formCluster(bench, { nodes: 2, settings: SETTINGS });
+  const { leader } = await cluster.untilHealthy("a healthy cluster", CONNECT_PATIENTLY_MS);
+  const targetPort = cluster.plan.nodes.find(({ id }) => id === leader)?.pgPort ?? 0;
+  const command = (...words: string[]) => move(bench, cluster, words);
+  const verify = async (exitCode: number) =>
+    JSON.parse(await move(bench, cluster, ["verify", "-o", "json"], exitCode)) as VerifyResult;
+  const writers = new Writers([source.port, targetPort], wholeNumber(bench.flags, "clients", 1), {
+    user: ROLE,
+    pauseMs: 5,
+    statement: () => randomWrite(pick(filled) ?? assert.fail("no table accepts generated rows")),
+    isRejection,
+  });
+  /** The writes must go on, on the cluster that now accepts them. */
+  const verifyUnderWrites = async (port: number) => {
+    const before = writers.acked.length;
+    await delay(WRITE_MS, undefined, { signal: bench.signal });
+    const result = await verify(0);
+    assert.ok(writers.acked.length > before, "no write was acknowledged");
+    assert.equal(await writers.missingAt(port), 0, "acknowledged writes are missing");
+    return result;
+  };
+  try {
+    const address = `postgresql://postgres@${HOST}:${source.port}/`;
+    bench.say(await command("check", address));
+    await command("start", address);
+    await command("status", "--wait");
+    await verifyUnderWrites(source.port);
+    bench.say(await command("switch"));
+    await verifyUnderWrites(targetPort);
+    bench.say(await command("back"));
+    await verifyUnderWrites(source.port);
+  } finally {
+    await writers.end();
+  }
+
+  await verify(0);
+  await withClient(targetPort, (client) =>
+    withRowMissing(client, filled, async (planted) => {
+      const found = (await verify(1)).differences.map((each) => [each.table, each.source_rows - each.target_rows]);
+      assert.deepEqual(found, [[planted, 1]]);
+      await move(bench, cluster, ["switch"], 4);
+    }),
+  );
+  await command("switch");
+  const last = await verify(0);
+  await command("end");
+  assert.equal(await writers.missingAt(targetPort), 0, "acknowledged writes are missing");
+  return {
+    file: basename(file),
+    source: sourceBinaries.version,
+    target: bench.binaries.version,
+    tables: last.tables,
+    tables_written: filled.length,
+    rows: last.rows,
+    acked: writers.acked.length,
+  };
+}
+
+await runBench(
+  { schema: "", source: "15", rows: "20", clients: "4" },
+  run,
+  (result) =>
+    `${result.file}: passed from ${result.source} to ${result.target} and back. ${result.tables} tables with ${result.rows} rows are equal, ${result.acked} acknowledged transactions on ${result.tables_written} tables are present, and the planted difference was found`,
+);
