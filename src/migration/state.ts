@@ -1,6 +1,6 @@
 /**
- * What a move notes on each side, in a database of its own: how its door stands, and what has to be put back at the end. A
- * program that goes on after another one died reads it.
+ * The state that a migration stores on each cluster, in a database of its own: whether the cluster accepts writes, and what has to
+ * be restored at the end. A command that resumes an interrupted one reads it.
  */
 
 import { type Client, escapeIdentifier, escapeLiteral } from "pg";
@@ -9,10 +9,9 @@ import type { Access, AccessState } from "./cutover/write_block_rules.js";
 import { MigrationRefused } from "./error.js";
 import { firstValue, rowsOf, STATE_DATABASE, withSession } from "./session.js";
 
-/** A database that moves. */
 export interface MigratedDatabase {
   readonly name: string;
-  /** Digits for the name of its slot: its oid on the old side, then the system identifier of the new one. */
+  /** Digits for the name of its slot: its OID on the source, then the system identifier of the target. */
   readonly id: string;
 }
 
@@ -43,11 +42,11 @@ const SCHEMA = [
      relation oid,
      before text not null,
      primary key (database, relation))`,
-  // Nodes that may lead no more while this side follows.
+  // Nodes that are ineligible as leader while this cluster subscribes.
   "create table quorate_move.kept (node text primary key)",
   "create table quorate_move.definitions (database text primary key, state text not null)",
   "create table quorate_move.brought (what text primary key, statements text not null)",
-  // What sidecars are to do for the clients of poolers. Without an attempt they only look more often.
+  // A request to pause pooler clients. Without an attempt, sidecars only poll more often.
   `create table quorate_move.clients (
      one boolean primary key default true check (one),
      attempt text,
@@ -55,39 +54,40 @@ const SCHEMA = [
      said text)`,
 ];
 
-/** The databases of a side that was let go stay as they are, and its sidecars have to know that clients belong elsewhere. */
+/** The source after the end of a migration. Its sidecars still have to route clients to the other cluster. */
 const LEFT = "left";
 
 export interface MigrationState {
   readonly access: Access;
   readonly since: string;
-  /** Who led when this side began to follow; null: it does not. */
+  /** The term or timeline in which this cluster subscribed; null: it has not. */
   readonly leader: string | null;
-  /** The system identifier of the other side. */
+  /** The system identifier of the other cluster. */
   readonly other: string;
   readonly databases: readonly MigratedDatabase[];
 }
 
-/** Null: no move concerns this side. */
-export async function readState(side: Endpoint): Promise<MigrationState | null> {
-  const there = await withSession(side, "template1", (client) =>
+/** Null: the cluster takes part in no migration. */
+export async function readState(endpoint: Endpoint): Promise<MigrationState | null> {
+  const exists = await withSession(endpoint, "template1", (client) =>
     firstValue(client, "select 1 from pg_catalog.pg_database where datname = $1", [STATE_DATABASE]),
   );
-  return there === null ? null : withSession(side, STATE_DATABASE, stateIn);
+  return exists === null ? null : withSession(endpoint, STATE_DATABASE, stateIn);
 }
 
-/** Notes of an earlier version have no column `other`. */
-const DOOR = `
+/** The first format of this table has no column `other`. */
+const ACCESS = `
   select state, turn::text, attempt, since::text, leader, pg_catalog.to_jsonb(door) ->> 'other' as other from quorate_move.door`;
 
 export async function stateIn(client: Client): Promise<MigrationState | null> {
   if ((await firstValue(client, "select pg_catalog.to_regclass('quorate_move.door')::text")) === null) return null;
-  const [row] = await rowsOf(client, DOOR);
+  const [row] = await rowsOf(client, ACCESS);
   if (row === undefined || row.state === LEFT) return null;
   if (row.other == null)
     throw new MigrationRefused(
-      "an earlier version of Quorate began this move, and its notes do not name the other side",
-      "go on with the command of that version, until quorate move end or quorate move cancel",
+      "an earlier version of Quorate began this migration, and its state does not identify the other cluster",
+      "continue with that version until quorate move end or quorate move cancel",
+      "state_format_unsupported",
     );
   const databases = await rowsOf(client, `${EXISTING("name, id")} order by name`);
   return {
@@ -99,24 +99,27 @@ export async function stateIn(client: Client): Promise<MigrationState | null> {
   };
 }
 
-/** The end of a move drops that database. */
-const OF_A_USER = `
+/** The end of a migration drops that database. */
+const USER_TABLES = `
   select c.oid::pg_catalog.regclass::text from pg_catalog.pg_class c join pg_catalog.pg_namespace n on n.oid = relnamespace
    where c.oid >= 16384 and relkind = 'r' and relpersistence <> 't' and nspname not in ('quorate_move', 'information_schema')`;
 
-/** Makes the database of the notes. The first call decides how the door stands. */
-export async function createState(side: Endpoint, state: "open" | "follows", other: string): Promise<void> {
-  await withSession(side, "template1", async (client) => {
-    const there = await firstValue(client, "select 1 from pg_catalog.pg_database where datname = $1", [STATE_DATABASE]);
-    if (there === null) await client.query(`create database ${STATE_DATABASE} template template0`);
+/** Creates the state database. Only the first call sets the state. */
+export async function createState(endpoint: Endpoint, state: "open" | "follows", other: string): Promise<void> {
+  await withSession(endpoint, "template1", async (client) => {
+    const exists = await firstValue(client, "select 1 from pg_catalog.pg_database where datname = $1", [
+      STATE_DATABASE,
+    ]);
+    if (exists === null) await client.query(`create database ${STATE_DATABASE} template template0`);
   });
-  await withSession(side, STATE_DATABASE, async (client) => {
+  await withSession(endpoint, STATE_DATABASE, async (client) => {
     if ((await stateIn(client)) !== null) return;
-    const table = await firstValue(client, OF_A_USER);
+    const table = await firstValue(client, USER_TABLES);
     if (table !== null)
       throw new MigrationRefused(
-        `${side.name} has a database ${STATE_DATABASE} with the table ${table}, and a move needs that name for its notes`,
+        `${endpoint.name} has a database ${STATE_DATABASE} with the table ${table}, and the migration needs that name`,
         `alter database ${STATE_DATABASE} rename to another name`,
+        "state_database_in_use",
       );
     const insert = `insert into quorate_move.door (state, turn, other) values ('${state}', 0, ${escapeLiteral(other)})`;
     await inTransaction(client, async () => {
@@ -125,7 +128,7 @@ export async function createState(side: Endpoint, state: "open" | "follows", oth
   });
 }
 
-/** Notes a database of this side with the settings that the move changes. Only behind an open door they are as their owner wants them. */
+/** Records a database with the settings that the migration changes. They are the owner's only while the cluster serves. */
 export async function recordDatabase(client: Client, { name, id }: MigratedDatabase): Promise<void> {
   await client.query(
     `insert into quorate_move.databases values (
@@ -140,33 +143,35 @@ export async function recordDatabase(client: Client, { name, id }: MigratedDatab
   );
 }
 
-/** The side that opens gets the settings which the serving one has now. */
+/** The subscribing cluster gets these settings of the serving one when it opens. */
 export async function copyAccessSettings(
   { from, to }: { from: Client; to: Client },
   database: MigratedDatabase,
 ): Promise<void> {
-  const [noted] = await rowsOf(from, "select * from quorate_move.databases where name = $1", [database.name]);
+  const [recorded] = await rowsOf(from, "select * from quorate_move.databases where name = $1", [database.name]);
   await to.query("update quorate_move.databases set connection_limit = $2, read_only = $3 where name = $1", [
     database.name,
-    noted?.connection_limit,
-    noted?.read_only,
+    recorded?.connection_limit,
+    recorded?.read_only,
   ]);
 }
 
-/** Until the new side takes over, it can be read, and writes there are refused by default. */
+/** Until the cutover, the target can be read and is read-only by default. */
 export async function makeReadable(client: Client, { name }: MigratedDatabase): Promise<void> {
   await client.query(`alter database ${escapeIdentifier(name)} set default_transaction_read_only = on`);
 }
 
-export async function dropState(side: Endpoint): Promise<void> {
-  await withSession(side, "template1", (client) =>
+export async function dropState(endpoint: Endpoint): Promise<void> {
+  await withSession(endpoint, "template1", (client) =>
     client.query(`drop database if exists ${STATE_DATABASE} with (force)`),
   );
 }
 
-/** To all but its sidecars it is as if there had been no move. */
-export async function recordRetired(side: Endpoint): Promise<void> {
-  await withSession(side, STATE_DATABASE, (client) => client.query("update quorate_move.door set state = $1", [LEFT]));
+/** Afterwards only the cluster's sidecars see a migration. */
+export async function recordRetired(endpoint: Endpoint): Promise<void> {
+  await withSession(endpoint, STATE_DATABASE, (client) =>
+    client.query("update quorate_move.door set state = $1", [LEFT]),
+  );
 }
 
 /** Commits only once a quorum has it. */
@@ -184,7 +189,7 @@ async function inTransaction(client: Client, use: () => Promise<void>): Promise<
 /** Writes something, so that a commit has to wait for the quorum. */
 const SEAL = "select pg_catalog.pg_logical_emit_message(true, 'quorate_move', '')";
 
-/** A commit whose session was ended can be read before a quorum has it. Afterwards no failover takes back what was read. */
+/** A commit whose session was ended can be read before a quorum has it. After this call, no failover loses what was read. */
 export function awaitQuorum(client: Client): Promise<void> {
   return durably(client, SEAL);
 }

@@ -1,6 +1,6 @@
 /**
- * The doors of the two sides of a move, of which never two are open. Each side has one row that says how its own door stands. A
- * step is one conditional update of that row, so of two programs that take the same step at once only one succeeds.
+ * The state machine that keeps source and target from both accepting writes. Each cluster stores its own state in one row. A step
+ * is one conditional update of that row, so only one of two concurrent commands succeeds. The names of the states are stored.
  * docs/upgrade-postgres.md#what-decides
  */
 
@@ -8,25 +8,25 @@ export type AccessState = "open" | "shut" | "follows" | "ended";
 
 export interface Access {
   readonly state: AccessState;
-  /** How often the two sides have changed their parts, as far as this side knows. */
+  /** The number of cutovers and rollbacks that this cluster has recorded. */
   readonly turn: number;
-  /** Who shut it, while it is shut. */
+  /** The command that blocks writes, in state `shut`. */
   readonly attempt: string | null;
 }
 
 interface Step {
   readonly before: AccessState;
   readonly after: AccessState;
-  /** Whether the side has changed its part by it. */
+  /** Whether the step changes the cluster's role. */
   readonly turns: 0 | 1;
 }
 
 /**
- * - *Shut:* no client writes any more, and the other side gets the last rows.
- * - *Take back:* the other side did not get them in time.
- * - *Leave:* the decision. The other side has everything, and may open.
- * - *Enter:* the other side has left. This one opens.
- * - *End:* this side serves, and forgets the move. No command that changes the sides can go on.
+ * - `shut`: writes are blocked while the other cluster receives the last rows.
+ * - `takeBack`: they did not arrive in time, and the block is lifted.
+ * - `leave`: the decision. The other cluster has all rows and may accept writes.
+ * - `enter`: the other cluster has left, and this one accepts writes.
+ * - `end`: this cluster serves and ends the migration. No cutover can proceed.
  */
 export const STEPS = {
   shut: { before: "open", after: "shut", turns: 0 },
@@ -38,17 +38,17 @@ export const STEPS = {
 
 export type StepName = keyof typeof STEPS;
 
-/** What the one who takes a step knows: a door that has moved on since is not touched. */
+/** The state that a command expects. A step does nothing if the state has changed since. */
 export interface Attempt {
   readonly turn: number;
-  /** Taking back and leaving need the attempt that shut the door: rows may have been written since an earlier one. */
+  /** `takeBack` and `leave` need the attempt that blocked writes: rows may have been written since an earlier one. */
   readonly attempt: string;
 }
 
-/** Null: the step does not fit any more. `stepSql` does the same in Postgres. */
-export function take(door: Access, name: StepName, { turn, attempt }: Attempt): Access | null {
+/** Null: the precondition fails. `stepSql` does the same in PostgreSQL. */
+export function take(access: Access, name: StepName, { turn, attempt }: Attempt): Access | null {
   const { before, after, turns } = STEPS[name];
-  if (door.state !== before || door.turn !== turn || (before === "shut" && door.attempt !== attempt)) return null;
+  if (access.state !== before || access.turn !== turn || (before === "shut" && access.attempt !== attempt)) return null;
   return { state: after, turn: turn + turns, attempt: after === "shut" ? attempt : null };
 }
 
@@ -63,8 +63,8 @@ export function stepSql(name: StepName, turn: string, attempt: string): string {
 }
 
 /**
- * The turn at which the other side may enter, once this door follows. What that side itself says is no proof: the sides may have
- * changed twice between a look at the one and a look at the other.
+ * The turn at which the other cluster may enter once this one has left. That cluster's own turn proves nothing: two cutovers may
+ * have happened between reading one state and reading the other.
  */
 export function turnToEnter(left: Access): number {
   return left.turn - 1;
