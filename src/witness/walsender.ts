@@ -15,8 +15,10 @@ const SSL_REQUEST = 80877103;
 const GSS_REQUEST = 80877104;
 const CHUNK_BYTES = 128 * 1024;
 const KEEPALIVE_MS = 1_000;
-/** A client that does not log in in this time is none. */
-const LOGIN_MS = 10_000;
+/** From the start of a connection, however much the client sends meanwhile. */
+export const LOGIN_MS = 10_000;
+/** Each candidate needs one. The limit keeps file descriptors free for WAL segments. */
+export const CONNECTIONS_MAX = 64;
 
 export interface WalsenderOptions {
   readonly host: string;
@@ -31,14 +33,26 @@ export interface WalsenderOptions {
 
 export class Walsender {
   private readonly server: Server;
-  private readonly sockets = new Set<Socket>();
+  private readonly connections = new Map<Socket, Connection>();
 
   constructor(private readonly options: WalsenderOptions) {
     this.server = createServer((socket) => {
-      this.sockets.add(socket);
-      socket.once("close", () => this.sockets.delete(socket));
-      new Connection(socket, options);
+      this.connections.set(socket, new Connection(socket, options));
+      socket.once("close", () => this.connections.delete(socket));
+      if (this.connections.size > CONNECTIONS_MAX) this.evict();
     });
+  }
+
+  /**
+   * Closes the oldest unauthenticated connection of the address that has the most. To refuse the new one instead would let idle
+   * clients lock a candidate out.
+   */
+  private evict(): void {
+    const waiting = [...this.connections].filter(([, { isIn }]) => !isIn).map(([socket]) => socket);
+    const count = ({ remoteAddress }: Socket) => waiting.filter((each) => each.remoteAddress === remoteAddress).length;
+    const socket = waiting.reduce((worst, each) => (count(each) > count(worst) ? each : worst));
+    this.connections.delete(socket);
+    socket.destroy();
   }
 
   async start(): Promise<void> {
@@ -56,7 +70,7 @@ export class Walsender {
 
   /** Ends the connections: the log goes on. */
   end(): void {
-    for (const socket of this.sockets) socket.destroy();
+    for (const socket of this.connections.keys()) socket.destroy();
   }
 
   async close(): Promise<void> {
@@ -69,7 +83,8 @@ export class Walsender {
 class Connection {
   private readonly frames: Frames;
   private scram: ScramServer | null = null;
-  private isIn = false;
+  /** Whether the client has authenticated. */
+  isIn = false;
   /** Called when the standby has ended a timeline, too. */
   private onCopyDone: (() => void) | null = null;
 
@@ -78,13 +93,16 @@ class Connection {
     private readonly options: WalsenderOptions,
   ) {
     socket.setNoDelay(true).on("error", () => undefined);
-    socket.setTimeout(LOGIN_MS, () => {
+    const deadline = setTimeout(() => {
       if (!this.isIn) socket.destroy();
-    });
+    }, LOGIN_MS).unref();
+    socket.once("close", () => clearTimeout(deadline));
     this.frames = new Frames(socket, (letter, body) => this.hear(letter, body));
   }
 
   private hear(letter: string, body: Buffer): void {
+    // A client that was refused gets no second attempt.
+    if (this.socket.writableEnded) return void this.socket.destroy();
     if (letter === "") return this.begin(body);
     if (letter === "p") return this.logIn(body);
     if (!this.isIn || letter === "X") return void this.socket.destroy();
