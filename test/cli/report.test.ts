@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
-import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
+import { copyFile, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { registerReport } from "../../src/cli/commands/report.js";
 import { reportShape } from "../../src/cli/report/shapes.js";
 import { loadConfig } from "../../src/config/load.js";
@@ -174,4 +174,21 @@ test("of a witness only the disk of its log is looked at, since it has no data o
     return JSON.parse(await nodeReport(parts as never)).machine.disks.map((disk: { folder: string }) => disk.folder);
   };
   expect([await disksOf(false), await disksOf(true)]).toEqual([[folder, join(folder, "pgdata")], [folder]]);
+});
+
+test("it collects the newest journal lines of its own cluster, and none of another", async () => {
+  const { home, file } = await secretive();
+  const line = (cluster: string, msg: string) =>
+    `${JSON.stringify({ level: "warn", time: new Date().toISOString(), cluster, node: "n1", msg })}\n`;
+  const filler = line("shop", "x".repeat(1000)).repeat(9000);
+  await writeFile(join(home, "quorate.journal"), `${line("other", "foreign line")}foreign stack trace\n`);
+  await writeFile(join(home, "quorate@new.journal"), `${line("shop", "oldest")}${filler}${line("shop", "newest")}`);
+  await writeFile(join(home, "journalctl"), `#!/bin/sh\nexec cat "${home}/$2.journal"\n`, { mode: 0o755 });
+  vi.stubEnv("PATH", `${home}:${process.env.PATH}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await copyFile(file, join(home, "new.yaml"));
+  const archive = join(home, "r.tar.gz");
+  expect((await report(join(home, "new.yaml"), "--output", archive)).code).toBe(0);
+  const log = (await unpacked(archive)).get("n1/log.txt") ?? "";
+  expect(["foreign", "oldest", "newest"].filter((word) => log.includes(word))).toEqual(["newest"]);
 });

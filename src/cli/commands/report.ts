@@ -33,7 +33,7 @@ interface ReportOptions {
   readonly output?: string;
   readonly json?: boolean;
   readonly log?: readonly string[];
-  readonly unit: string;
+  readonly unit?: string;
 }
 
 export function registerReport(program: Command, context: CliContext): void {
@@ -45,7 +45,7 @@ export function registerReport(program: Command, context: CliContext): void {
     .option("-o, --output <file>", "the archive (default: quorate-report-CLUSTER-DATE.tar.gz, here)")
     .option("--json", "print what was written as JSON")
     .option("--log <file>", "a log of this host's sidecar, instead of the journal; repeatable", oneMore)
-    .option("--unit <name>", "the systemd unit of the sidecar", "quorate")
+    .option("--unit <name>", "the systemd unit of the sidecar (default: quorate, and quorate@NAME for NAME.yaml)")
     .addHelpText("after", EXAMPLES)
     .action(async (_: unknown, self: Command) => {
       const options = self.opts<ReportOptions>();

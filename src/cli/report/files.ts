@@ -48,7 +48,8 @@ function logsOf({ nodes, here }: Gathered): readonly (readonly [string, string])
   let id = here.nodes.length === 1 ? (here.nodes[0] ?? "this-host") : "this-host";
   for (const line of here.log.lines) {
     id = line.node ?? id;
-    own.set(id, [...(own.get(id) ?? []), line]);
+    if (!own.has(id)) own.set(id, []);
+    own.get(id)?.push(line);
   }
   const told = nodes.flatMap(({ id: node, report }) =>
     report === null || own.has(node) ? [] : [[node, report.log.lines] as const],

@@ -48,7 +48,7 @@ export async function gather(context: CliContext, { config, node, logged, missin
   );
   const [told, log, machine, passwords] = await Promise.all([
     config === null ? NOT_ASKED : askSidecars(context, config, node),
-    config === null ? UNREAD : ownLog(logged, atMs),
+    config === null ? UNREAD : ownLog(logged, config, atMs),
     machineOf(here.length === 0 ? [process.cwd()] : here.flatMap(foldersOf)),
     config === null ? [] : passwordsOf(context, config, here),
   ]);

@@ -1,6 +1,9 @@
 /** The last hour of a sidecar's log on this host: of the journal, or of the files that the command line names. */
-import { execFile } from "node:child_process";
+import { spawn } from "node:child_process";
 import { open } from "node:fs/promises";
+import { parse } from "node:path";
+import type { Readable } from "node:stream";
+import type { ClusterConfig } from "../../config/cluster_config.js";
 import { type LogLine, readLine } from "../../telemetry/recent_lines.js";
 
 const HOUR_MS = 3_600_000;
@@ -21,18 +24,31 @@ export interface OwnLine extends LogLine {
 
 export interface WhereLogged {
   readonly files: readonly string[];
-  readonly unit: string;
+  /** Undefined: the units that may run this configuration. */
+  readonly unit: string | undefined;
 }
 
-export async function ownLog({ files, unit }: WhereLogged, nowMs: number): Promise<OwnLog> {
-  const texts = files.length > 0 ? await Promise.all(files.map(endOf)) : [await journalOf(unit)];
+/** Lines of other clusters on this host are left out: their secrets are unknown here, so they could not be redacted. */
+export async function ownLog(
+  { files, unit }: WhereLogged,
+  { cluster, file }: Pick<ClusterConfig, "cluster" | "file">,
+  nowMs: number,
+): Promise<OwnLog> {
+  const units = unit === undefined ? unitsOf(file) : [unit];
+  const texts = await Promise.all(files.length > 0 ? files.map(endOf) : units.map(journalOf));
   const reasons = texts.flatMap(({ reason }) => reason ?? []);
-  const lines = texts.flatMap(({ text }) => linesOf(text, nowMs));
+  const lines = texts.flatMap(({ text }) => linesOf(text, cluster, nowMs));
   if (lines.length > 0 || reasons.length > 0) return { lines, reason: reasons.join("; ") || null };
   return {
     lines,
-    reason: `${files.length > 0 ? files.join(", ") : `the journal of ${unit}`} has nothing of the last hour`,
+    reason: `${files.length > 0 ? files.join(", ") : `the journal of ${units.join(" and ")}`} has no line of cluster ${cluster} from the last hour`,
   };
+}
+
+/** `quorate@NAME` runs `NAME.yaml`. */
+function unitsOf(configFile: string): readonly string[] {
+  const { name } = parse(configFile);
+  return name !== "quorate" && /^[\w.-]+$/.test(name) ? ["quorate", `quorate@${name}`] : ["quorate"];
 }
 
 interface Read {
@@ -56,26 +72,45 @@ async function endOf(path: string): Promise<Read> {
   }
 }
 
+/** Keeps the end of a long journal: the newest lines matter most. */
 function journalOf(unit: string): Promise<Read> {
   const args = ["-u", unit, "--since", "1 hour ago", "-o", "cat", "--no-pager", "-q"];
-  const limits = { maxBuffer: BYTES_MAX, timeout: JOURNAL_WITHIN_MS };
+  const child = spawn("journalctl", args, { stdio: ["ignore", "pipe", "pipe"] });
+  const limit = setTimeout(() => child.kill(), JOURNAL_WITHIN_MS);
+  const [text, errors] = [tailOf(child.stdout), tailOf(child.stderr)];
   return new Promise((resolve) => {
-    execFile("journalctl", args, limits, (error, text, said) => {
-      if (error === null) return resolve({ text, reason: null });
-      const why =
-        "code" in error && error.code === "ENOENT" ? "this host has no journal" : said.trim() || error.message;
-      // A journal that is too long is cut, and its lines are of use.
-      resolve({ text, reason: `journalctl -u ${unit}: ${why}` });
-    });
+    const end = (why: string | null) => {
+      clearTimeout(limit);
+      resolve({ text: text(), reason: why === null ? null : `journalctl -u ${unit}: ${why}` });
+    };
+    child.once("error", (error: NodeJS.ErrnoException) =>
+      end(error.code === "ENOENT" ? "this host has no journal" : error.message),
+    );
+    child.once("close", (code, signal) => end(code === 0 ? null : errors().trim() || `ended with ${signal ?? code}`));
   });
 }
 
-function linesOf(text: string, nowMs: number): OwnLine[] {
-  const lines = text
-    .split("\n")
-    .filter((line) => line.trim() !== "")
-    .map((line) => ({ ...readLine(line), node: /"node":"([\w.-]+)"/.exec(line)?.[1] ?? null }));
-  // Lines without a time, such as the end of a process that crashed, belong to the one before them.
+/** Collects the last `BYTES_MAX` of a stream. */
+function tailOf(stream: Readable): () => string {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  stream.on("data", (chunk: Buffer) => {
+    chunks.push(chunk);
+    bytes += chunk.length;
+    while (bytes > BYTES_MAX) bytes -= chunks.shift()?.length ?? bytes;
+  });
+  return () => Buffer.concat(chunks).toString("utf8");
+}
+
+/** A line without a cluster or a time, such as the stack trace of a crash, belongs to the line before it. */
+function linesOf(text: string, cluster: string, nowMs: number): OwnLine[] {
+  const lines: OwnLine[] = [];
+  let writer = cluster;
+  for (const line of text.split("\n")) {
+    writer = /"cluster":"([^"]*)"/.exec(line)?.[1] ?? writer;
+    if (writer === cluster && line.trim() !== "")
+      lines.push({ ...readLine(line), node: /"node":"([\w.-]+)"/.exec(line)?.[1] ?? null });
+  }
   const first = lines.findIndex(({ at }) => at !== null && Date.parse(at) >= nowMs - HOUR_MS);
   return first < 0 ? [] : lines.slice(first);
 }
