@@ -1,5 +1,5 @@
 import { dirname, join } from "node:path";
-import type { ClusterConfig } from "../config/cluster_config.js";
+import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isOnThisHost } from "../config/hosts.js";
 import type { TlsMaterial, TlsPaths } from "../tls/material.js";
 import { readMaterial } from "../tls/material.js";
@@ -19,11 +19,13 @@ export async function requireMaterial(
   node: string | undefined,
   needs = "A command needs a certificate as well: run it as the sidecar's user on a node, or with the folder `admin` that `quorate tls init` makes.",
 ): Promise<TlsMaterial | null> {
-  const ofNodes = candidatesOf(config, node, context.hosts);
+  // The certificate of a witness cannot run administrative commands, so any other goes first.
+  const named = config.nodes.find(({ id, witness }) => id === node && !witness)?.id;
+  const ofNodes = candidatesOf(config, named, context.hosts);
   // Where `quorate tls init` has left it, on the machine of the administrator. It goes first: a node that was removed has a
   // certificate as well, and the members take no order from it.
   const admin = ofNodes.length > 0 ? [pathsIn(join(dirname(config.file), "quorate-tls", "admin"))] : [];
-  const candidates = node === undefined ? [...admin, ...ofNodes] : [...ofNodes, ...admin];
+  const candidates = named === undefined ? [...admin, ...ofNodes] : [...ofNodes, ...admin];
   let refusal: string | null = null;
   for (const paths of candidates) {
     const read = await readMaterial(paths, { cluster: config.cluster, node: null, nowMs: Date.now() });
@@ -46,10 +48,11 @@ export async function requireMaterialOf(
   return requireMaterial(context, config, flag === undefined ? undefined : nodeNamed(config, flag).id);
 }
 
-/** The files to try, each once: those of the named node first, then of this host's nodes, then of the others. */
+/** The files to try, each once: those of the named node first, then of this host's nodes, then of the others, and witnesses last. */
 function candidatesOf(config: ClusterConfig, node: string | undefined, hosts: readonly string[]): TlsPaths[] {
-  const rank = (id: string, host: string) => (id === node ? 0 : isOnThisHost(host, hosts) ? 1 : 2);
-  const sorted = [...config.nodes].sort((a, b) => rank(a.id, a.host) - rank(b.id, b.host));
+  const rank = ({ id, host, witness }: NodeConfig) =>
+    id === node ? 0 : witness ? 3 : isOnThisHost(host, hosts) ? 1 : 2;
+  const sorted = [...config.nodes].sort((a, b) => rank(a) - rank(b));
   const seen = new Set<string>();
   return sorted.flatMap(({ tls }) => {
     if (tls === null || seen.has(tls.key)) return [];

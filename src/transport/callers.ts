@@ -9,12 +9,16 @@ export interface Caller {
   getAuthContext(): { readonly sslPeerCertificate?: { readonly subjectaltname?: string } };
 }
 
+/** What the certificate of a node may do. `none`: an observer, or a removed or unknown node. */
+export type Membership = "member" | "witness" | "none";
+
 export interface CallersOptions {
+  readonly self: NodeId;
   readonly cluster: string;
   /** What tells who calls: the certificate, on loopback the user of the operating system, or nothing. */
   readonly known: "by_certificate" | "by_user" | "not";
   readonly refusals: Refusals;
-  readonly isMember: (node: NodeId) => boolean;
+  readonly membership: (node: NodeId) => Membership;
 }
 
 /** No client is left to read it. */
@@ -41,17 +45,37 @@ export class Callers {
     return reason;
   }
 
-  /** Why the other end may only ask, and give no order; undefined: it may. */
-  bystander(call: Caller): string | undefined {
-    const { cluster, known, refusals, isMember } = this.options;
+  /**
+   * Why the caller may not run administrative commands; undefined: it may.
+   * @param scope `sidecar`: the request concerns only this process, so a witness may send it to itself.
+   */
+  bystander(call: Caller, scope: "cluster" | "sidecar" = "cluster"): string | undefined {
+    const { self, cluster, known, refusals, membership } = this.options;
     if (known !== "by_certificate") return this.foreigner(call);
     const identity = identityOf(namesOf(call), cluster);
     if (identity === null) return GONE;
     if (identity.kind === "admin") return undefined;
     if (identity.kind === "pooler") return ONLY_ROUTE;
-    if (isMember(identity.node)) return undefined;
-    const reason = `the certificate is that of ${identity.node}, which is no member; use that of a member, or an administrator's`;
+    const role = membership(identity.node);
+    if (role === "member" || (role === "witness" && scope === "sidecar" && identity.node === self)) return undefined;
+    const reason =
+      role === "witness"
+        ? `the certificate is that of ${identity.node}, a witness, which cannot run administrative commands; run the command on a data node, or use an administrator's certificate`
+        : `the certificate is that of ${identity.node}, which is no member; use that of a member, or an administrator's`;
     refusals.tell(`an order of ${identity.node}`, reason);
+    return reason;
+  }
+
+  /** Why the caller may not register as a pooler, for which a switchover waits; undefined: it may. */
+  notPooler(call: Caller): string | undefined {
+    const { cluster, known, refusals, membership } = this.options;
+    if (known !== "by_certificate") return this.foreigner(call);
+    const identity = identityOf(namesOf(call), cluster);
+    if (identity === null) return GONE;
+    if (identity.kind === "admin" || identity.kind === "pooler" || membership(identity.node) !== "none")
+      return undefined;
+    const reason = `the certificate is that of ${identity.node}, which is no member; use the one that quorate tls init --pooler creates`;
+    refusals.tell(`a pooler on ${identity.node}`, reason);
     return reason;
   }
 

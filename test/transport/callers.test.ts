@@ -4,7 +4,13 @@ import { type Caller, Callers } from "../../src/transport/callers.js";
 import { Refusals } from "../../src/transport/refusals.js";
 
 const refusals = new Refusals({ info: () => undefined, warn: () => undefined });
-const callers = new Callers({ cluster: "shop", known: "by_certificate", refusals, isMember: (id) => id === "n1" });
+const callers = new Callers({
+  self: "n1",
+  cluster: "shop",
+  known: "by_certificate",
+  refusals,
+  membership: (id) => (id === "n1" ? "member" : "none"),
+});
 
 function caller(subjectaltname?: string): Caller {
   const shown = subjectaltname === undefined ? {} : { sslPeerCertificate: { subjectaltname } };
@@ -17,6 +23,7 @@ test("a client that has hung up shows no certificate any more, and gives no orde
   const throws = { ...caller(), getAuthContext: () => expect.fail("the session is gone") };
   for (const gone of [caller(), throws]) {
     expect(callers.bystander(gone)).toBe("the connection is gone");
+    expect(callers.notPooler(gone)).toBe("the connection is gone");
     expect(callers.impostor(gone, "n1")).toBe("the connection is gone");
   }
 });

@@ -1,0 +1,85 @@
+import { afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
+import type { Pooler } from "../../src/core/messages/poolers.js";
+import type { Pair } from "../../src/tls/authority.js";
+import type { Identity } from "../../src/tls/identity.js";
+import { fetchReport, fetchStatus } from "../../src/transport/admin_client.js";
+import type { Membership } from "../../src/transport/callers.js";
+import { giveOrder, ORDERS } from "../../src/transport/order_client.js";
+import { RouteClient } from "../../src/transport/route_client.js";
+import { ADMIN, authority, material, node, source } from "./certificates.js";
+import { address, closeAll, freePort, HOST, party, sampleStatus, until } from "./cluster_of_transports.js";
+
+const POOLER: Identity = { kind: "pooler" };
+const SERVES = { state: "serves", term: 1n, askedMs: null, port: 5432 } as const;
+
+let ca: Pair;
+beforeAll(async () => {
+  ca = await authority();
+});
+afterEach(closeAll);
+
+const certificate = (identity: Identity) => material({ by: ca, identity });
+
+async function sidecar(id: string, peers: readonly ReturnType<typeof address>[] = []) {
+  const port = await freePort();
+  const roles: Record<string, Membership> = { n1: "member", n2: "member", w: "witness" };
+  const seen = { poolers: [] as readonly Pooler[] };
+  const made = party({
+    id,
+    port,
+    peers,
+    tls: source(await certificate(node(id))),
+    membership: (each) => roles[each] ?? "none",
+    report: async () => "{}",
+    poolers: (poolers) => {
+      seen.poolers = poolers;
+    },
+  });
+  made.transport.publish(sampleStatus(id));
+  await made.transport.start();
+  made.transport.route(SERVES);
+  const target = async (identity: Identity) => ({
+    id,
+    node: id,
+    host: HOST,
+    port,
+    cluster: "shop",
+    deadlineMs: 5_000,
+    tls: await certificate(identity),
+  });
+  /** Resolves once the sidecar has sent a route, or has refused. */
+  const register = async (identity: Identity, name: string) => {
+    const { tls, ...place } = await target(identity);
+    const pooler = { id: crypto.randomUUID(), name };
+    let settle = (_: boolean) => {};
+    const admitted = new Promise<boolean>((resolve) => {
+      settle = resolve;
+    });
+    const [heard, lost] = [() => settle(true), () => settle(false)];
+    const client = new RouteClient({ ...place, tls: () => tls, pooler, heard, lost });
+    onTestFinished(() => client.close());
+    return { client, admitted: await admitted };
+  };
+  return { party: made, port, roles, seen, target, register };
+}
+
+test("a witness takes part as a member and reads the status, but runs no administrative command", async () => {
+  const n1 = await sidecar("n1");
+  const witness = await sidecar("w", [address("n1", n1.port)]);
+  await until("the witness receives a status", () => witness.party.of("peer_status").length > 0);
+  expect(await fetchStatus(await n1.target(node("w")))).toMatchObject({ ok: true });
+  for (const each of [n1, witness]) {
+    expect(await giveOrder(await each.target(node("w")), ORDERS.setPause, true)).toMatchObject({ ok: false });
+    expect(each.party.of("set_pause")).toEqual([]);
+  }
+  expect(await fetchReport(await n1.target(node("w")))).toMatchObject({ ok: false });
+  expect(await fetchReport(await witness.target(node("w")))).toMatchObject({ ok: true });
+});
+
+test("only poolers, members and administrators register as a pooler", async () => {
+  const n1 = await sidecar("n1");
+  const callers = { pooler: POOLER, admin: ADMIN, member: node("n2"), observer: node("n3") };
+  for (const [name, identity] of Object.entries(callers))
+    expect((await n1.register(identity, name)).admitted, name).toBe(name !== "observer");
+  expect(n1.seen.poolers.map(({ name }) => name)).toEqual(["pooler", "admin", "member"]);
+});
