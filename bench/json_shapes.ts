@@ -77,7 +77,7 @@ export const benchClientsShape = z.looseObject({
 export const benchMoveShape = z.looseObject({
   ...bench,
   bench: z.literal("move"),
-  settings: z.looseObject({ gb: count, clients: count }),
+  settings: z.looseObject({ gb: count, clients: count, large_objects: count }),
   copy_s: count,
   verify_s: z.number(),
   pause_while_verifying_ms: ms,
@@ -85,6 +85,8 @@ export const benchMoveShape = z.looseObject({
   pause_while_copying_ms: ms,
   /** The same at the switch. */
   pause_ms: ms,
+  /** The same at a second cutover, after the large objects were created. */
+  pause_with_large_objects_ms: ms.nullable(),
   acked: count,
   /** Acknowledged, and not in the new cluster. */
   lost: count,

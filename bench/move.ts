@@ -1,6 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type * as z from "zod";
 import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/demo/client.js";
+import type { LocalCluster } from "../src/demo/cluster.js";
 import { HOST } from "../src/demo/plan.js";
 import { type Bench, describeMachine, formCluster, runBench } from "./bench.js";
 import type { benchMoveShape } from "./json_shapes.js";
@@ -21,8 +22,9 @@ const PAD = 960;
 const ROWS_AT_ONCE = 200_000;
 
 async function measure(bench: Bench): Promise<Result> {
-  const gigabytes = wholeNumber(bench.flags, "gb", 1);
+  const gigabytes = wholeNumber(bench.flags, "gb", 0);
   const clients = wholeNumber(bench.flags, "clients", 1);
+  const objects = wholeNumber(bench.flags, "large-objects", 0);
   const cluster = await formCluster(bench, { settings: SETTINGS });
   const old = await singlePostgres(bench);
   await fill(bench, old, gigabytes);
@@ -38,6 +40,7 @@ async function measure(bench: Bench): Promise<Result> {
     await move(bench, cluster, ["switch"]);
     await delay(SETTLED_MS, undefined, { signal: bench.signal });
     const doneMs = performance.now();
+    const withObjects = objects === 0 ? null : await pauseWithLargeObjects(bench, cluster, old, writers, objects);
     await writers.end();
     const { leader } = await cluster.untilHealthy("a healthy cluster", HEAL_MS);
     const result = {
@@ -46,14 +49,43 @@ async function measure(bench: Bench): Promise<Result> {
       verify_s: rounded((verifiedMs - copiedMs) / 1000, 1),
       pause_while_verifying_ms: rounded(longestPause(writers.ackedMs, copiedMs, verifiedMs), 0),
       pause_ms: rounded(longestPause(writers.ackedMs, verifiedMs, doneMs), 0),
+      pause_with_large_objects_ms: withObjects,
       acked: writers.acked.length,
       lost: await writers.missingAt(cluster.plan.nodes.find(({ id }) => id === leader)?.pgPort ?? 0),
     };
     const machine = describeMachine(bench.binaries);
-    return { schema: "quorate.bench/1", bench: "move", machine, settings: { gb: gigabytes, clients }, ...result };
+    return {
+      schema: "quorate.bench/1",
+      bench: "move",
+      machine,
+      settings: { gb: gigabytes, clients, large_objects: objects },
+      ...result,
+    };
   } finally {
     await writers.end();
   }
+}
+
+/** Rolls back, creates objects of 192 bytes, and cuts over again. */
+async function pauseWithLargeObjects(
+  bench: Bench,
+  cluster: LocalCluster,
+  source: Place,
+  writers: Writers,
+  count: number,
+) {
+  await move(bench, cluster, ["back"]);
+  const client = await connect({ ...source, database: DATABASE }, CONNECT_PATIENTLY_MS);
+  await client.query(
+    "select count(lo_from_bytea(0, repeat(md5(i::text), 6)::bytea)) from generate_series(1, $1) as i",
+    [count],
+  );
+  hangUp(client);
+  await delay(SETTLED_MS, undefined, { signal: bench.signal });
+  const startedMs = performance.now();
+  await move(bench, cluster, ["switch"]);
+  await delay(SETTLED_MS, undefined, { signal: bench.signal });
+  return rounded(longestPause(writers.ackedMs, startedMs, performance.now()), 0);
 }
 
 async function fill({ say, signal }: Bench, place: Place, gigabytes: number): Promise<void> {
@@ -76,7 +108,11 @@ async function fill({ say, signal }: Bench, place: Place, gigabytes: number): Pr
 }
 
 function render({ settings, copy_s, pause_ms, pause_while_copying_ms, acked, lost: missing, ...more }: Result): string {
-  return `${settings.gb} GB, ${settings.clients} clients that write: copied in ${copy_s} s, with ${pause_while_copying_ms} ms without a write at most; verified in ${more.verify_s} s, with ${more.pause_while_verifying_ms} ms; at the switch ${pause_ms} ms; ${missing} of ${acked} acknowledged rows are missing`;
+  const objects =
+    settings.large_objects === 0
+      ? ""
+      : `, and ${more.pause_with_large_objects_ms} ms with ${settings.large_objects} large objects`;
+  return `${settings.gb} GB, ${settings.clients} clients that write: copied in ${copy_s} s, with ${pause_while_copying_ms} ms without a write at most; verified in ${more.verify_s} s, with ${more.pause_while_verifying_ms} ms; at the switch ${pause_ms} ms${objects}; ${missing} of ${acked} acknowledged rows are missing`;
 }
 
-await runBench({ gb: "5", clients: "16" }, measure, render);
+await runBench({ gb: "5", clients: "16", "large-objects": "0" }, measure, render);
