@@ -8,6 +8,7 @@ import type {
   Progress,
   StartResult,
 } from "../migration/api.js";
+import { failureText } from "../migration/api.js";
 import { leftText, megabytes } from "./rejoin_text.js";
 import { renderTable } from "./render.js";
 
@@ -18,8 +19,15 @@ const CLOSE_BYTES = 16 * 1024 ** 2;
 
 /** Databases whose changes the side that follows does not take at this moment. */
 export function standing({ databases }: Progress): readonly string[] {
-  return databases.filter(({ flows }) => !flows).map(({ name }) => name);
+  return databases.filter(({ flows, failure }) => !flows || failure !== null).map(({ name }) => name);
 }
+
+const failures = ({ databases }: Progress) =>
+  databases.flatMap(({ name, failure }) =>
+    failure === null ? [] : [`error: ${failureText(name, failure)}\n  next: ${failure.next}`],
+  );
+
+const STARTING = "quorate move start is running";
 
 const behind = ({ databases }: Progress) => Math.max(0, ...databases.map(({ bytes_behind }) => bytes_behind ?? 0));
 
@@ -78,6 +86,9 @@ export function progressBar(fraction: number): string {
 
 /** One line of `--wait`. */
 export function waitLine(now: Progress, first: Progress | null, ms: number): string {
+  if (now.start_running || now.waits.length > 0)
+    return [...(now.start_running ? [STARTING] : []), ...now.waits].join("\n");
+  if (failures(now).length > 0) return failures(now).join("\n");
   if (standing(now).length > 0) return `waits for the worker that takes the changes of ${standing(now).join(", ")}`;
   if (now.phase !== "copying") return `all tables are copied, and changes are ${megabytes(behind(now))} behind`;
   const done = sum(now);
@@ -109,6 +120,9 @@ const verifiedLine = (at: string | null) =>
 function headOf(progress: Progress): string {
   const { phase, since, broken, serves, databases } = progress;
   if (broken !== null && serves === "old") return "the old side serves, and the new one cannot take over";
+  if (progress.start_running) return `the source cluster serves, and ${STARTING}`;
+  if (serves === "old" && failures(progress).length > 0)
+    return "the source cluster serves, and replication to the target fails";
   if (phase === "copying") return "the old side serves, and its rows are being copied";
   if (phase === "following" && databases.some(({ changed }) => changed.length > 0))
     return "the old side serves, and the new one lacks its last definitions";
@@ -126,7 +140,7 @@ function headOf(progress: Progress): string {
 function notesOf(progress: Progress): readonly string[] {
   const { databases, broken, serves } = progress;
   const stands =
-    broken === null && standing(progress).length > 0
+    broken === null && failures(progress).length === 0 && standing(progress).length > 0
       ? [
           `no worker takes the changes of ${standing(progress).join(", ")}; next, if that lasts for over 5 s: the log of Postgres on the side that follows says why`,
         ]
@@ -137,11 +151,6 @@ function notesOf(progress: Progress): readonly string[] {
   const fresh = databases.flatMap(({ name, changed }) =>
     changed.length === 0 ? [] : [`${name} has new or changed definitions: ${changed.join(", ")}; next: ${bring}`],
   );
-  const failing = databases.some(({ errors }) => errors > 0)
-    ? [
-        "errors: Postgres tries again every 5 s, and its log on the side that follows names them. After a failover of the old side: quorate move start",
-      ]
-    : [];
   const lasts = databases.flatMap(({ lasts_s }) => lasts_s ?? []);
   const shortest = Math.min(...lasts);
   const days =
@@ -154,7 +163,8 @@ function notesOf(progress: Progress): readonly string[] {
     ...(broken === null ? [] : [`broken: ${broken}${broken.includes("; next: ") ? "" : `; next: ${again}`}`]),
     ...fresh,
     ...stands,
-    ...failing,
+    ...failures(progress),
+    ...progress.waits,
     ...days,
   ];
 }

@@ -101,6 +101,25 @@ export interface FinishResult {
   readonly left: string | null;
 }
 
+/** A subscription worker whose last attempt ended with an error. PostgreSQL retries it for ever. */
+export interface WorkerFailure {
+  readonly worker: "apply" | "table_sync";
+  /** The table of a table synchronization worker, without its schema. */
+  readonly table: string | null;
+  readonly cause: "truncate" | "schema" | "conflict" | "connection" | "disabled" | "other";
+  /** From the subscriber's server log. Null: it could not be read. */
+  readonly error: string | null;
+  /** Where that log is. */
+  readonly log: string;
+  readonly next: string;
+}
+
+export function failureText(database: string, { worker, table, cause, error }: WorkerFailure): string {
+  if (cause === "disabled") return `the subscription of database ${database} is disabled`;
+  const which = worker === "apply" ? "the apply worker" : `the table synchronization worker for ${table}`;
+  return `${which} in database ${database} fails${error === null ? ", and its error could not be read from the server log" : `: ${error}`}`;
+}
+
 export interface DatabaseProgress {
   readonly name: string;
   readonly tables: number;
@@ -113,6 +132,7 @@ export interface DatabaseProgress {
   /** Whether the other side takes changes at this moment. */
   readonly flows: boolean;
   readonly errors: number;
+  readonly failure: WorkerFailure | null;
   /** Definitions that were made or changed since the move began. */
   readonly changed: readonly string[];
   /** After so many seconds without the other side its place is lost, at the average rate of the log. Null: it never is. */
@@ -127,6 +147,10 @@ export interface Progress {
   /** Why the other side can take over no more. */
   readonly broken: string | null;
   readonly databases: readonly DatabaseProgress[];
+  /** While it creates the subscriptions, `databases` is empty. */
+  readonly start_running: boolean;
+  /** Sessions that block a command or a worker of the migration at this moment, one sentence each. */
+  readonly waits: readonly string[];
 }
 
 export interface VerifyProgress {

@@ -10,6 +10,7 @@ import { start } from "./start.js";
 import { progressOf } from "./status.js";
 import { lastVerified } from "./verify/history.js";
 import { verify, verifyBeforeCutover } from "./verify/verify.js";
+import { WaitReporter } from "./waits.js";
 
 export const migration = {
   check,
@@ -25,4 +26,5 @@ export const migration = {
   recordExcludedNodes,
   clearExcludedNodes,
   MigrationRefused,
+  WaitReporter,
 };

@@ -4,13 +4,13 @@
  */
 
 import { type Client, escapeIdentifier } from "pg";
-import type { Endpoint, StartRequest, StartResult } from "./api.js";
+import type { Endpoint, StartRequest, StartResult, WorkerFailure } from "./api.js";
 import { schemaDifferences } from "./cutover/completeness.js";
 import { terminateSessions } from "./cutover/terminate_sessions.js";
 import { MigrationRefused } from "./error.js";
-import { takeMigrationLock } from "./lock.js";
+import { announceStart, takeMigrationLock, withdrawStart } from "./lock.js";
 import { requireReadyToStart } from "./preflight/enforce.js";
-import { requireCatchUp } from "./replication/catch_up.js";
+import { type CatchUp, replicationFailure, requireCatchUp } from "./replication/catch_up.js";
 import { beginSubscribing, recordLeader } from "./replication/leader_tracking.js";
 import { leadershipOf } from "./replication/leadership.js";
 import {
@@ -33,6 +33,8 @@ import {
   subscribe,
   unsubscribe,
 } from "./replication/subscription.js";
+import { dropBlockingForeignKeys, installTruncateFunctions } from "./replication/truncate.js";
+import { WorkerFailed, workerFailure } from "./replication/worker_failure.js";
 import { applySchemaChanges } from "./schema/apply_changes.js";
 import { findPrograms } from "./schema/client_programs.js";
 import { createDatabase, type SchemaCopy, schemaCopyOf } from "./schema/copy.js";
@@ -40,7 +42,7 @@ import { abandonTableSyncs, installDdlApply } from "./schema/ddl_apply.js";
 import { captureTableShapes, installDdlCapture } from "./schema/ddl_capture.js";
 import { fingerprintsOf, recordFingerprints } from "./schema/fingerprints.js";
 import { copyDatabaseSettings, copyRoles } from "./schema/roles.js";
-import { connectPrimary, firstValue, rowsOf, STATE_DATABASE, withSession } from "./session.js";
+import { firstValue, rowsOf, STATE_DATABASE, withSession } from "./session.js";
 import { recordSourceAddress, requireSameMigration, systemIdentifierOf } from "./source_address.js";
 import {
   createState,
@@ -90,19 +92,20 @@ export async function start(asked: StartRequest): Promise<StartResult> {
   await createState(to, "follows", await systemIdentifierOf(from));
   // From here on quorate move cancel finds what there is to undo.
   await recordSourceAddress(to, from);
-  await asked.keepLeader();
-  const leader = await beginSubscribing(to, asked.resync || copies.size === 0);
-  const notes = { from: await connectPrimary(from, STATE_DATABASE), to: await connectPrimary(to, STATE_DATABASE) };
-  try {
-    const work = await workOf(asked, notes, copies.size > 0);
-    say("roles");
-    const withPasswords = await copyRoles(work.copying, notes.to);
-    await bring(work, moving, there);
-    await recordLeader(to, leader);
-    return { databases: moving.map(({ name }) => name), withPasswords };
-  } finally {
-    await Promise.all([notes.from.end(), notes.to.end()]);
-  }
+  return withSession(from, STATE_DATABASE, (onSource) =>
+    withSession(to, STATE_DATABASE, async (onTarget) => {
+      await announceStart(onTarget);
+      await asked.keepLeader();
+      const leader = await beginSubscribing(to, asked.resync || copies.size === 0);
+      const work = await workOf(asked, { from: onSource, to: onTarget }, copies.size > 0);
+      say("copying roles");
+      const withPasswords = await copyRoles(work.copying, onTarget);
+      await bring(work, moving, there);
+      await recordLeader(to, leader);
+      await withdrawStart(onTarget);
+      return { databases, withPasswords };
+    }),
+  );
 }
 
 function mustBeBeforeSwitch(before: MigrationState | null, there: MigrationState | null): void {
@@ -166,14 +169,14 @@ async function bring(work: Work, moving: readonly MigratedDatabase[], there: Mig
     await recordDatabase(notes.from, database);
     if (known !== undefined && !anew && (await isSubscribed(to, database))) continue;
     if (known !== undefined) await dropCopy(work, known);
-    say(`${database.name}: definitions`);
+    say(`${database.name}: copying the schema`);
     await withSession(from, database.name, (client) => copyDefinitions(work, database, client));
     fresh.push(database);
   }
   // Only now: the tables of one database would take the workers that the next one needs for its shapes.
   for (const database of fresh) await copyRows(work, database);
   for (const database of moving) {
-    if (!fresh.includes(database)) await bringNew(work, database);
+    if (!fresh.includes(database)) await resume(work, database);
     await copyDatabaseSettings(work.copying, notes.to, database);
   }
 }
@@ -196,7 +199,9 @@ async function copyDefinitions(work: Work, database: MigratedDatabase, from: Cli
   await createDatabase(work.copying, database.name, work.convert);
   await withSession(work.target, database.name, async (to) => {
     await installDdlApply(to, shapes);
+    await installTruncateFunctions(to);
     await recordFingerprints(notes.to, database, await fingerprintsOf(to));
+    work.report(`${database.name}: creating the subscription and its replication slot`);
     await subscribe(to, database, { subscriber: work.target, publisher, after: null });
     // Shapes come in their order only once their own table is copied, which could wait behind the largest ones.
     await requireCatchUp({ database, from, to, say: (line) => work.report(`${database.name}: ${line}`) });
@@ -221,26 +226,50 @@ async function isSubscribed(to: Endpoint, database: MigratedDatabase): Promise<b
   return exists !== null;
 }
 
-/** What applications have made or changed since. */
-async function bringNew(work: Work, database: MigratedDatabase): Promise<void> {
-  const { notes, binDirs } = work;
+/** Applies the schema changes since the last start, repairs what a worker cannot get past, and verifies that changes arrive. */
+async function resume(work: Work, database: MigratedDatabase): Promise<void> {
   const say = (line: string) => work.report(`${database.name}: ${line}`);
   await withSession(work.source, database.name, (from) =>
     withSession(work.target, database.name, async (to) => {
-      if (await hasLostCopySlot({ from, to })) await abandonTableSyncs(to);
-      if ((await schemaDifferences(notes, { database, from, to }, work.source)).length === 0) return;
-      await keepSwitchOut(notes, to);
-      say("compares the definitions of both sides");
-      // An older pg_dump cannot read the new side.
-      const major = await majorOf(to);
-      const copying = { ...work.copying, folder: await findPrograms(binDirs, major, major) };
-      await applySchemaChanges({ database, side: work.target, from, to, notes, copying, say });
+      const pair = { database, from, to, say };
+      // The migration may have been started by a version without them.
+      await installTruncateFunctions(to);
+      if (await hasLostCopySlot(pair)) await abandonTableSyncs(to);
+      const known = await workerFailure(to, database);
+      if (known?.cause === "truncate") await repair(work, pair, known);
+      for (let repaired = false; ; repaired = true) {
+        await synchronizeIfChanged(work, pair);
+        const failure = await replicationFailure(pair);
+        if (failure === null) return;
+        if (repaired || !(await repair(work, pair, failure))) throw new WorkerFailed(database, failure);
+      }
     }),
   );
 }
 
+/** The schema synchronization that follows restores what this removes. @returns whether it has changed anything. */
+async function repair({ notes }: Work, { to, say }: CatchUp, { cause, worker }: WorkerFailure): Promise<boolean> {
+  if (cause !== "truncate" && worker !== "table_sync") return false;
+  await excludeCutover(notes, to);
+  if (cause !== "truncate") return abandonTableSyncs(to);
+  say("dropping foreign keys on the target until a TRUNCATE has been applied");
+  return dropBlockingForeignKeys(to);
+}
+
+async function synchronizeIfChanged(work: Work, pair: CatchUp): Promise<void> {
+  const { notes, binDirs } = work;
+  const { database, from, to, say } = pair;
+  if ((await schemaDifferences(notes, pair, work.source)).length === 0) return;
+  await excludeCutover(notes, to);
+  say("comparing the schemas");
+  // An older pg_dump cannot read the target.
+  const major = await majorOf(to);
+  const copying = { ...work.copying, folder: await findPrograms(binDirs, major, major) };
+  await applySchemaChanges({ database, side: work.target, from, to, notes, copying, say });
+}
+
 /** A switch that is under way fails by it, unless it has shut the old side already. @param client in a database of the new side. */
-async function keepSwitchOut(notes: Work["notes"], client: Client): Promise<void> {
+async function excludeCutover(notes: Work["notes"], client: Client): Promise<void> {
   await takeMigrationLock(client);
   if ((await stateIn(notes.from))?.access.state !== "open")
     throw new MigrationRefused(ANOTHER, "see quorate move status");
@@ -263,7 +292,7 @@ async function dropCopy(
   const exists = "select 1 from pg_catalog.pg_database where datname = $1 and datallowconn";
   if ((await firstValue(notes.to, exists, [database.name])) !== null)
     await withSession(to, database.name, async (client) => {
-      await keepSwitchOut(notes, client);
+      await excludeCutover(notes, client);
       await unsubscribe(client, database);
     });
   await withSession(from, STATE_DATABASE, (client) => dropSlot(client, database));

@@ -1,72 +1,91 @@
-/** How far a move is, and how long it can go on. */
+/** The progress and the health of a migration. */
 
 import type { Client } from "pg";
 import type { DatabaseProgress, Endpoint, Progress } from "./api.js";
 import { schemaDifferences } from "./cutover/completeness.js";
 import type { AccessState } from "./cutover/write_block_rules.js";
 import { MigrationRefused } from "./error.js";
+import { isStartRunning } from "./lock.js";
 import { howToFinish, leaderChangeSince, NO_LEADER } from "./replication/leader_tracking.js";
 import { errorsOf, slotOf } from "./replication/subscription.js";
+import { workerFailure } from "./replication/worker_failure.js";
 import { firstValue, messageOf, type Row, rowsOf, STATE_DATABASE, withSession } from "./session.js";
 import { requireSameMigration } from "./source_address.js";
 import { type MigratedDatabase, type MigrationState, readState } from "./state.js";
+import { waitsOn } from "./waits.js";
 
-/** One that has ended the move serves as well. */
+/** A cluster that has ended the migration serves as well. */
 const SERVING: ReadonlySet<AccessState> = new Set(["open", "ended"]);
 
-/** Null: no move is under way. */
-export async function progressOf(from: Endpoint, to: Endpoint): Promise<Progress | null> {
-  const [old, fresh] = [await readState(from), await readState(to)];
-  if (old === null && fresh?.access.state === "follows")
+/** Null: no migration is in progress. */
+export async function progressOf(source: Endpoint, target: Endpoint): Promise<Progress | null> {
+  const starting = async () =>
+    (await readState(target)) !== null && withSession(target, STATE_DATABASE, isStartRunning);
+  // Checked before and after: a start may end or begin while the state is read.
+  const wasStarting = await starting();
+  const [ofSource, ofTarget] = [await readState(source), await readState(target)];
+  if (ofSource === null && ofTarget?.access.state === "follows")
     throw new MigrationRefused(
-      "the move was cancelled on the old side alone",
-      "quorate move cancel clears the new side too",
+      "the migration was cancelled on the source cluster only",
+      "quorate move cancel clears the target cluster too",
+      "cancel_incomplete",
     );
-  if (old === null || fresh === null) return null;
-  await requireSameMigration(to, fresh, from);
-  await requireSameMigration(from, old, to);
-  if (SERVING.has(old.access.state) && SERVING.has(fresh.access.state))
+  if (ofSource === null || ofTarget === null) return null;
+  await requireSameMigration(target, ofTarget, source);
+  await requireSameMigration(source, ofSource, target);
+  if (SERVING.has(ofSource.access.state) && SERVING.has(ofTarget.access.state))
     throw new MigrationRefused(
-      "both sides say that they serve: they have changed this very moment, or one was restored from a backup",
-      "repeat the command. If it stays so, keep applications away from the side that was restored",
+      "both clusters are recorded as serving: a cutover happened at this moment, or one cluster was restored from a backup",
+      "repeat the command. If the error remains, keep applications away from the cluster that was restored",
+      "both_serving",
     );
-  if (old.access.state === "shut" || fresh.access.state === "shut")
-    return { phase: "changing", serves: null, since: old.since, broken: null, databases: [] };
-  const copies = new Set(fresh.databases.map(({ name }) => name));
-  const missing = old.databases.filter(({ name }) => !copies.has(name)).map(({ name }) => name);
-  if (missing.length > 0 && old.access.state === "open")
+  const basis = { since: ofSource.since, broken: null, databases: [], start_running: false, waits: [] };
+  if (ofSource.access.state === "shut" || ofTarget.access.state === "shut")
+    return { ...basis, phase: "changing", serves: null };
+  const running = {
+    start_running: wasStarting || (await starting()),
+    waits: [...(await waitsOn(source)), ...(await waitsOn(target))],
+  };
+  const copies = new Set(ofTarget.databases.map(({ name }) => name));
+  const missing = ofSource.databases.filter(({ name }) => !copies.has(name)).map(({ name }) => name);
+  // Until then databases and subscriptions are being created and dropped.
+  if (running.start_running && ofSource.access.state === "open" && (ofTarget.leader === null || missing.length > 0))
+    return { ...basis, ...running, phase: "copying", serves: "old" };
+  if (missing.length > 0 && ofSource.access.state === "open")
     throw new MigrationRefused(
       `quorate move start has not come to ${missing.join(", ")}`,
-      "repeat it: it says what stops it. Or quorate move cancel",
+      "repeat it to see what stops it, or run quorate move cancel",
+      "start_incomplete",
     );
-  const serves = SERVING.has(old.access.state) ? "old" : SERVING.has(fresh.access.state) ? "new" : null;
-  const [source, target] = serves === "new" ? [to, from] : [from, to];
-  const follower = serves === "new" ? old : fresh;
+  const serves = SERVING.has(ofSource.access.state) ? "old" : SERVING.has(ofTarget.access.state) ? "new" : null;
+  const [publisher, subscriber] = serves === "new" ? [target, source] : [source, target];
+  const ofSubscriber = serves === "new" ? ofSource : ofTarget;
   const databases: DatabaseProgress[] = [];
-  // It may refuse every session.
-  const follows = follower.leader !== NO_LEADER;
-  for (const database of follows ? old.databases : []) databases.push(await databaseProgress(source, target, database));
+  // A cluster without reverse replication may reject every connection.
+  for (const database of ofSubscriber.leader === NO_LEADER ? [] : ofSource.databases)
+    databases.push(await databaseProgress(publisher, subscriber, database));
   const copying = databases.some(({ tables, copied }) => copied < tables);
   return {
     phase: serves === null ? "undecided" : serves === "new" ? "moved" : copying ? "copying" : "following",
     serves,
-    since: (serves === "new" ? fresh : old).since,
-    broken: await whyBroken(target, follower, databases),
+    since: (serves === "new" ? ofTarget : ofSource).since,
+    broken: await whyBroken(subscriber, ofSubscriber, databases),
     databases,
+    ...running,
   };
 }
 
 async function whyBroken(
-  side: Endpoint,
-  { leader, access: door }: MigrationState,
+  subscriber: Endpoint,
+  { leader, access }: MigrationState,
   databases: readonly DatabaseProgress[],
 ): Promise<string | null> {
-  if (leader === null) return `${side.name} does not follow yet; next: ${howToFinish(side, door)}`;
-  if (leader === NO_LEADER) return `${side.name} gets no changes`;
+  if (leader === null) return `${subscriber.name} does not follow yet; next: ${howToFinish(subscriber, access)}`;
+  if (leader === NO_LEADER) return `${subscriber.name} gets no changes`;
   const lost = databases.filter(({ bytes_behind: behind }) => behind === null).map(({ name }) => name);
   if (lost.length > 0)
-    return `the log that ${side.name} needs for ${lost.join(", ")} is gone: the other side had a failover, or it was away for too long`;
-  return leaderChangeSince(side, leader).catch(messageOf);
+    return `the WAL that ${subscriber.name} needs for ${lost.join(", ")} is gone: the serving cluster had a failover, or the subscriber was down for too long`;
+  return leaderChangeSince(subscriber, leader).catch(messageOf);
 }
 
 const RELATIONS = `
@@ -80,31 +99,32 @@ const SIZES = `
   select relid::pg_catalog.regclass::text as name, pg_catalog.pg_table_size(relid)::text as bytes,
          greatest(n_live_tup, reltuples)::bigint::text as rows
     from pg_catalog.pg_stat_user_tables join pg_catalog.pg_class c on c.oid = relid where schemaname <> 'quorate'`;
-const PLACE = `
-  select (pg_catalog.pg_current_wal_lsn() - confirmed_flush_lsn)::text as behind, safe_wal_size::text as spared, active::text
+const SLOT = `
+  select (pg_catalog.pg_current_wal_lsn() - confirmed_flush_lsn)::text as behind, safe_wal_size::text as spare, active::text
     from pg_catalog.pg_replication_slots where slot_name = $1 and wal_status <> 'lost'`;
 /** Bytes a second, on average. */
 export const RATE = `
   select (wal_bytes / greatest(1, extract(epoch from pg_catalog.now() - stats_reset)))::text from pg_catalog.pg_stat_wal`;
 
 async function databaseProgress(
-  source: Endpoint,
-  target: Endpoint,
+  publisher: Endpoint,
+  subscriber: Endpoint,
   database: MigratedDatabase,
 ): Promise<DatabaseProgress> {
   const name = slotOf(database);
-  const there = await withSession(target, database.name, async (client) => ({
+  const subscription = await withSession(subscriber, database.name, async (client) => ({
     relations: await rowsOf(client, RELATIONS, [name]),
     copying: await rowsOf(client, COPYING),
     errors: await errorsOf(client, database),
+    failure: await workerFailure(client, database),
   }));
-  const sizes = await withSession(source, database.name, (client) => rowsOf(client, SIZES));
-  const place = await withSession(source, STATE_DATABASE, (client) => placeOf(client, name));
-  const ready = there.relations.filter(({ state }) => state === "r").map((row) => row.name ?? null);
+  const sizes = await withSession(publisher, database.name, (client) => rowsOf(client, SIZES));
+  const slot = await withSession(publisher, STATE_DATABASE, (client) => slotProgress(client, name));
+  const ready = subscription.relations.filter(({ state }) => state === "r").map((row) => row.name ?? null);
   const sizeOf = new Map(sizes.map((row) => [row.name ?? null, Number(row.bytes)]));
-  const published = there.relations.map((row) => row.name ?? null);
+  const published = subscription.relations.map((row) => row.name ?? null);
   const tables = new Map(sizes.map((row) => [row.name, row]));
-  const partly = there.copying
+  const partly = subscription.copying
     .filter((copy) => !ready.includes(copy.name ?? null))
     .reduce((sum, copy) => sum + copiedOf(copy, tables.get(copy.name)), 0);
   return {
@@ -113,34 +133,35 @@ async function databaseProgress(
     copied: ready.length,
     bytes: total(published, sizeOf),
     bytes_copied: total(ready, sizeOf) + partly,
-    errors: there.errors,
-    changed: await changed(source, target, database),
-    ...place,
+    errors: subscription.errors,
+    failure: subscription.failure,
+    changed: await changed(publisher, subscriber, database),
+    ...slot,
   };
 }
 
-/** By its rows, if Postgres has counted them: as text they may take a hundred times their room on the disk, or a tenth. */
+/** By rows, if PostgreSQL has an estimate: as text they may take a hundred times their size on disk, or a tenth. */
 function copiedOf(copy: Row, table: Row | undefined): number {
   const [bytes, rows] = [Number(table?.bytes ?? 0), Number(table?.rows ?? 0)];
   return Math.min(bytes, rows > 0 ? Math.round((bytes * Number(copy.rows)) / rows) : Number(copy.bytes));
 }
 
-function changed(source: Endpoint, target: Endpoint, database: MigratedDatabase): Promise<readonly string[]> {
+function changed(publisher: Endpoint, subscriber: Endpoint, database: MigratedDatabase): Promise<readonly string[]> {
   const inBoth = <T>(name: string, use: (sessions: { from: Client; to: Client }) => Promise<T>) =>
-    withSession(source, name, (from) => withSession(target, name, (to) => use({ from, to })));
-  return inBoth(STATE_DATABASE, (notes) =>
-    inBoth(database.name, (ends) => schemaDifferences(notes, { database, ...ends }, source)),
+    withSession(publisher, name, (from) => withSession(subscriber, name, (to) => use({ from, to })));
+  return inBoth(STATE_DATABASE, (state) =>
+    inBoth(database.name, (ends) => schemaDifferences(state, { database, ...ends }, publisher)),
   );
 }
 
-async function placeOf(client: Client, name: string) {
-  const [place] = await rowsOf(client, PLACE, [name]);
+async function slotProgress(client: Client, name: string) {
+  const [slot] = await rowsOf(client, SLOT, [name]);
   const rate = Number((await firstValue(client, RATE)) ?? 0);
-  const spared = place?.spared == null ? null : Number(place.spared);
+  const spare = slot?.spare == null ? null : Number(slot.spare);
   return {
-    bytes_behind: place === undefined ? null : Math.max(0, Number(place.behind)),
-    flows: place?.active === "true",
-    lasts_s: spared === null || rate <= 0 ? null : Math.round(spared / rate),
+    bytes_behind: slot === undefined ? null : Math.max(0, Number(slot.behind)),
+    flows: slot?.active === "true",
+    lasts_s: spare === null || rate <= 0 ? null : Math.round(spare / rate),
   };
 }
 

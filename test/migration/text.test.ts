@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { progressText, waitLine } from "../../src/cli/migration_text.js";
+import { isClose, progressText, waitLine } from "../../src/cli/migration_text.js";
 import type { DatabaseProgress, Progress } from "../../src/migration/api.js";
 
 const MB = 1024 ** 2;
@@ -12,12 +12,21 @@ const SHOP: DatabaseProgress = {
   bytes_behind: 0,
   flows: true,
   errors: 0,
+  failure: null,
   changed: [],
   lasts_s: null,
 };
 
 function progress(phase: Progress["phase"], more: Partial<DatabaseProgress>): Progress {
-  return { phase, serves: "old", since: "", broken: null, databases: [{ ...SHOP, ...more }] };
+  return {
+    phase,
+    serves: "old",
+    since: "",
+    broken: null,
+    start_running: false,
+    waits: [],
+    databases: [{ ...SHOP, ...more }],
+  };
 }
 
 test("the estimate goes by the bytes, or by the tables if many small ones are left", () => {
@@ -33,4 +42,11 @@ test("the new side is ready only while changes arrive, and are close", () => {
   expect(text({})).toContain("ready for quorate move switch");
   expect(text({ bytes_behind: 500 * MB })).toContain("lacks its last changes");
   expect(text({ flows: false })).toMatch(/lacks its last changes.*no worker takes the changes of shop/s);
+});
+
+test("a failing worker is shown with its error and remedy, also while it is connected", () => {
+  const failure = { worker: "apply", table: null, cause: "other", error: "ERROR", log: "", next: "REMEDY" } as const;
+  const failing = progress("following", { failure });
+  for (const text of [progressText(failing), waitLine(failing, null, 0)]) expect(text).toMatch(/shop.*ERROR.*REMEDY/s);
+  expect(isClose(failing)).toBe(false);
 });

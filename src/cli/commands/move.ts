@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { stripVTControlCharacters } from "node:util";
 import { type Command, Option } from "commander";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { parseDuration } from "../../config/duration.js";
@@ -21,7 +22,7 @@ import { SOURCE, TARGET } from "../../migration/api.js";
 import { ask, best } from "../answers.js";
 import { requireMaterialOf } from "../certificates.js";
 import { requireClusterUri, uriFor } from "../client_uri.js";
-import { type CliContext, CommandFailed, type RegisterCommand } from "../context.js";
+import { type CliContext, CommandFailed, type Output, type RegisterCommand } from "../context.js";
 import { EXIT } from "../exit_codes.js";
 import {
   checkedText,
@@ -77,9 +78,17 @@ export interface MoveParts extends VerifyParts {
   readonly excludedNodes: (side: Endpoint) => Promise<readonly string[]>;
   readonly recordExcludedNodes: (side: Endpoint, nodes: readonly string[]) => Promise<void>;
   readonly clearExcludedNodes: (side: Endpoint) => Promise<void>;
+  readonly WaitReporter: new (report: (line: string) => void, step: string) => Waits;
   readonly MigrationRefused: new (...reason: never[]) => Error;
   /** The user's own variables: PGPASSWORD and the like. */
   readonly environment: NodeJS.ProcessEnv;
+}
+
+/** Reports what a command waits for while it prints nothing. */
+interface Waits {
+  watch(...endpoints: readonly Endpoint[]): void;
+  beginStep(line: string): void;
+  stop(): void;
 }
 
 interface MoveOptions extends CommonOptions {
@@ -104,9 +113,33 @@ interface Asked {
   readonly parts: MoveParts;
   readonly options: MoveOptions;
   readonly address: string | undefined;
+  readonly waits: Waits;
 }
 
 type Action = (asked: Asked) => Promise<void>;
+
+/** Whatever the action prints as progress begins a new step. */
+async function reportingWaits(command: string, asked: Omit<Asked, "waits">, action: Action): Promise<void> {
+  const { context, parts } = asked;
+  const waits = new parts.WaitReporter((line) => writeLines(context.stderr, line), command);
+  const observed = <T extends Output>(output: T): T =>
+    Object.assign(Object.create(output), {
+      write: (text: string) => {
+        waits.beginStep(stripVTControlCharacters(text).trim());
+        return output.write(text);
+      },
+    });
+  try {
+    await action({
+      ...asked,
+      waits,
+      context: { ...context, stderr: observed(context.stderr) },
+      parts: { ...parts, stderr: observed(parts.stderr ?? context.stderr) },
+    });
+  } finally {
+    waits.stop();
+  }
+}
 
 export function registerMove(parts: MoveParts): RegisterCommand {
   return (program, context) => {
@@ -123,7 +156,8 @@ export function registerMove(parts: MoveParts): RegisterCommand {
             if (name_.startsWith("PG")) process.env[name_] = value;
           if (address !== undefined)
             warnOfPassword(context, "the address", address, "set PGPASSWORD, or write it into ~/.pgpass (mode 600)");
-          await action({ context, parts, options: self.opts<MoveOptions>(), address }).catch((error: unknown) => {
+          const asked = { context, parts, options: self.opts<MoveOptions>(), address };
+          await reportingWaits(`quorate move ${name}`, asked, action).catch((error: unknown) => {
             if (error instanceof parts.MigrationRefused)
               throw new CommandFailed(EXIT.refused, `refused: ${error.message}`);
             // A TypeError is of this program. Others are what Postgres, its programs or the network say.
@@ -179,9 +213,10 @@ function oldSide(uri: string): Endpoint {
   return { ...SOURCE, uri, logins: null };
 }
 
-async function sidesOf({ context, parts, options, address }: Asked): Promise<Sides> {
+async function sidesOf({ context, parts, options, address, waits }: Asked): Promise<Sides> {
   const { config, to } = await newSide(context, options);
   const uri = address ?? (await parts.recordedSourceAddress(to));
+  if (uri !== null) waits.watch(oldSide(uri), to);
   if (uri !== null) return { config, to, from: oldSide(uri) };
   throw new CommandFailed(
     EXIT.refused,
@@ -202,7 +237,7 @@ async function roomsOf(
     .flatMap(({ id: node, free_bytes: freeBytes }) => (freeBytes == null ? [] : [{ node, freeBytes }]));
 }
 
-const runCheck: Action = async ({ context, parts, options, address }) => {
+const runCheck: Action = async ({ context, parts, options, address, waits }) => {
   if (address === undefined)
     throw new CommandFailed(EXIT.usage, "name the old side: quorate move check postgresql://postgres@10.0.0.1/");
   // People look months before there is a new cluster.
@@ -212,6 +247,7 @@ const runCheck: Action = async ({ context, parts, options, address }) => {
     return null;
   });
   const say = (line: string) => writeLines(context.stderr, line);
+  waits.watch(oldSide(address), ...(fresh === null ? [] : [fresh.to]));
   const binDirs = fresh === null ? [] : binDirsOf(fresh.config);
   const rooms = fresh === null ? [] : await roomsOf(context, fresh.config, options);
   const found = await parts.check({
@@ -364,6 +400,7 @@ async function cancel(asked: Asked): Promise<FinishResult> {
     );
   if (silent === null) return finishBoth("cancel", asked, await sidesOf(asked));
   writeLines(context.stderr, `the new side does not answer (${silent.message})`);
+  if (address !== undefined) asked.waits.watch(oldSide(address));
   if (address !== undefined) return parts.finish(oldSide(address), null);
   throw new CommandFailed(
     EXIT.nobodyAnswered,

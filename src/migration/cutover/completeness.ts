@@ -2,6 +2,7 @@
 import type { Client } from "pg";
 import type { CutoverRequest, Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
+import { requireWorkingSubscription } from "../replication/catch_up.js";
 import type { Pair } from "../replication/markers.js";
 import { databasesToMigrate, PUBLICATION, publishedTables, unpublished } from "../replication/publication.js";
 import { slotOf, tablesStillCopying } from "../replication/subscription.js";
@@ -78,6 +79,7 @@ export async function requireSameSchema(
         : "quorate move start brings the changes along",
     );
   const copying = await tablesStillCopying(to);
+  if (copying > 0) await requireWorkingSubscription({ database, to });
   if (copying > 0)
     throw new MigrationRefused(
       `${copying} tables of ${name} are still being copied`,

@@ -11,6 +11,7 @@ import { howToFinish, leaderChangeSince, NO_LEADER } from "../replication/leader
 import { awaitLowLag, type Pair } from "../replication/markers.js";
 import { publish } from "../replication/publication.js";
 import { dropSlot, makeSlot } from "../replication/subscription.js";
+import { installTruncateFunctions } from "../replication/truncate.js";
 import { schemaCopyOf } from "../schema/copy.js";
 import { catalogVersion } from "../schema/fingerprints.js";
 import { copyDatabaseSettings, copyRoles } from "../schema/roles.js";
@@ -62,6 +63,8 @@ export async function prepareCutover(request: CutoverRequest, serving: Migration
     const pairs: Pair[] = [];
     for (const database of databases) {
       const publisher = await open(from, database.name);
+      // A migration that an earlier version has started lacks them.
+      await installTruncateFunctions(publisher);
       const trace = await catalogVersion(publisher);
       pairs.push({ database, from: publisher, to: await open(to, database.name), trace });
     }

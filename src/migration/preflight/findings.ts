@@ -1,6 +1,7 @@
 /** Catalog queries on one source database: what would stop a migration, or would not be migrated. */
 import type { Client } from "pg";
 import { NAMESAKES, OWN_TABLES, PUBLICATION, WITHOUT_KEY } from "../replication/publication.js";
+import { TRUNCATE_TRIGGER } from "../replication/truncate.js";
 import { hasCode, messageOf, rowsOf } from "../session.js";
 import type { Problem } from "./problem.js";
 
@@ -96,7 +97,7 @@ const QUESTIONS: readonly Question[] = [
     sql: `select pg_catalog.format('trigger %I on %s also fires for replicated rows, so it would run again on the target', tgname, t.name) as what,
                  pg_catalog.format('alter table %s enable trigger %I, until the migration has ended', t.name, tgname) as next
             from pg_catalog.pg_trigger g join (${OWN_TABLES}) as t on t.oid = g.tgrelid
-           where g.tgenabled in ('A', 'R') and not g.tgisinternal`,
+           where g.tgenabled in ('A', 'R') and tgname <> '${TRUNCATE_TRIGGER}' and not g.tgisinternal`,
   },
   {
     kind: "stop",

@@ -1,58 +1,70 @@
-/** Waits for the workers of a subscription, which try again for ever after an error. */
+/** Waits for a subscription to catch up, for as long as its workers do not fail. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { MigrationRefused } from "../error.js";
-import { firstValue } from "../session.js";
+import type { WorkerFailure } from "../api.js";
 import type { Pair } from "./markers.js";
 import { hasMarker, writeMarker } from "./publication.js";
-import { errorsOf, slotOf, tablesStillCopying } from "./subscription.js";
+import { tablesStillCopying } from "./subscription.js";
+import { WorkerFailed, WorkerWatch, workerFailure } from "./worker_failure.js";
 
-interface Waiting extends Omit<Pair, "trace"> {
+export interface CatchUp extends Pick<Pair, "database" | "from" | "to"> {
   readonly say: (line: string) => void;
 }
 
-const LOOK_EVERY_MS = 100;
-const SAY_EVERY_MS = 5_000;
-/** Postgres tries again after each error. One may be of a network, or of a moment before the remedy. */
-const LASTING_ERRORS = 3;
-const LASTING_MS = 5_000;
-const NO_WORKER_MS = 60_000;
+/** *Changes:* the apply worker. *Everything:* also the initial copies of all tables. */
+type Scope = "changes" | "everything";
 
-/** A table whose copy is to come needs a worker of its own, and Postgres may have none to spare. */
-const WORKER = `
-  select 1 from pg_stat_subscription
-   where pid is not null and case when $2 and exists (select from pg_subscription_rel where srsubstate in ('i', 'd'))
-                                  then relid is not null else subname = $1 end`;
+const POLL_MS = 100;
+const RECOVERY_POLL_MS = 500;
+const REPORT_AFTER_MS = 1_500;
 
-/** @param remedy is tried whenever it stands still, and says whether it has changed anything. */
-export async function requireCatchUp(work: Waiting, remedy = async () => false): Promise<void> {
-  do if (await catchesUp(work, "everything")) return;
-  while (await remedy());
-  throw new MigrationRefused(
-    `changes of ${work.database.name} do not arrive: the log of Postgres on the new side says why`,
-    "mend that and repeat the command, or copy again by quorate move start --anew",
-  );
+/** @param repair is tried after each lasting failure, and returns whether it has changed anything. */
+export async function requireCatchUp(work: CatchUp, repair = async () => false): Promise<void> {
+  for (;;) {
+    const failure = await awaitCatchUp(work, "everything");
+    if (failure === null) return;
+    if (!(await repair())) throw new WorkerFailed(work.database, failure);
+  }
 }
 
-/** Waits for what is written by now, for as long as Postgres gets on with it. *Changes:* without the first copies of tables. */
-export async function catchesUp(
-  { database, from, to, say }: Waiting,
-  what: "changes" | "everything",
-): Promise<boolean> {
-  const [n, copies] = [await writeMarker(from), what === "everything"];
-  let [saidMs, workedMs] = [performance.now(), performance.now()];
-  let progress = { tables: -1, errors: 0, atMs: 0 };
+export async function catchesUp(work: CatchUp, scope: Scope): Promise<boolean> {
+  return (await awaitCatchUp(work, scope)) === null;
+}
+
+/** Verifies that a change arrives and that no initial copy keeps failing. It does not wait for copies that make progress. */
+export async function replicationFailure(work: CatchUp): Promise<WorkerFailure | null> {
+  return (await awaitCatchUp(work, "changes")) ?? awaitRecovery(work);
+}
+
+/** Returns at once unless a worker is failing. */
+export async function requireWorkingSubscription(pair: Pick<Pair, "database" | "to">): Promise<void> {
+  const failure = await awaitRecovery(pair);
+  if (failure !== null) throw new WorkerFailed(pair.database, failure);
+}
+
+async function awaitRecovery({ database, to }: Pick<Pair, "database" | "to">): Promise<WorkerFailure | null> {
+  const watch = new WorkerWatch(to, database, true);
+  while ((await workerFailure(to, database)) !== null) {
+    await sleep(RECOVERY_POLL_MS);
+    const failure = await watch.lastingFailure();
+    if (failure !== null) return failure;
+  }
+  return null;
+}
+
+/** @returns null once everything that is committed by now has arrived. */
+async function awaitCatchUp({ database, from, to, say: report }: CatchUp, scope: Scope): Promise<WorkerFailure | null> {
+  const [marker, copies] = [await writeMarker(from), scope === "everything"];
+  const watch = new WorkerWatch(to, database, copies);
+  let reported = { tables: -1, atMs: performance.now() };
   for (;;) {
     const tables = copies ? await tablesStillCopying(to) : 0;
-    if (tables === 0 && (await hasMarker(to, n))) return true;
-    const [errors, nowMs] = [await errorsOf(to, database, copies), performance.now()];
-    if (tables !== progress.tables) progress = { tables, errors, atMs: nowMs };
-    if (errors >= progress.errors + LASTING_ERRORS && nowMs - progress.atMs > LASTING_MS) return false;
-    if ((await firstValue(to, WORKER, [slotOf(database), copies])) !== null) workedMs = nowMs;
-    if (nowMs - workedMs > NO_WORKER_MS) return false;
-    if (nowMs - saidMs > SAY_EVERY_MS) {
-      saidMs = nowMs;
-      say(tables === 0 ? "waits for the last changes" : `waits for the rows of ${tables} tables`);
+    if (tables === 0 && (await hasMarker(to, marker))) return null;
+    const failure = await watch.lastingFailure();
+    if (failure !== null) return failure;
+    if (tables !== reported.tables && performance.now() - reported.atMs > REPORT_AFTER_MS) {
+      reported = { tables, atMs: performance.now() };
+      report(tables === 0 ? "waiting for the apply worker" : `waiting for the initial copy of ${tables} tables`);
     }
-    await sleep(LOOK_EVERY_MS);
+    await sleep(POLL_MS);
   }
 }

@@ -1,30 +1,31 @@
-/** A row that is committed on one side, and seen on the other one: all before it has arrived. */
+/** A marker is a row that is committed on the publisher. Once it is visible on the subscriber, all earlier commits have arrived. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "pg";
 import type { CutoverRequest } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import type { MigratedDatabase } from "../state.js";
 import { hasMarker, writeMarker } from "./publication.js";
+import { WorkerFailed, WorkerWatch, workerFailure } from "./worker_failure.js";
 
-/** A mark that passes as quickly shows that every worker runs and that none is behind. */
+/** A marker that arrives as quickly shows that every worker runs and that none lags. */
 const READY_MS = 300;
 const READY_WITHIN_MS = 60_000;
 const PATIENCE_MS = 15_000;
-const SAY_EVERY_MS = 2_000;
-const LOOK_EVERY_MS = 2;
+const REPORT_EVERY_MS = 2_000;
+const POLL_MS = 2;
 
 export interface Pair {
   readonly database: MigratedDatabase;
   readonly from: Client;
   readonly to: Client;
-  /** Of the definitions, before they were compared. */
+  /** The catalog version of the publisher, from before the schemas were compared. */
   readonly trace: string;
 }
 
-/** Under a heavy load the workers are always a little behind. Then writes wait that much longer. */
-export async function awaitLowLag(pairs: readonly Pair[], { deadlineMs, report: say }: CutoverRequest): Promise<void> {
+/** Under heavy load the workers always lag a little. The write pause is then that much longer. */
+export async function awaitLowLag(pairs: readonly Pair[], { deadlineMs, report }: CutoverRequest): Promise<void> {
   const startedMs = performance.now();
-  let saidMs = startedMs;
+  let reportedMs = startedMs;
   for (;;) {
     const atMs = performance.now();
     const late = await passMarkers(pairs, startedMs + READY_WITHIN_MS);
@@ -33,23 +34,28 @@ export async function awaitLowLag(pairs: readonly Pair[], { deadlineMs, report: 
     if (late.length === 0 && atMs - startedMs > PATIENCE_MS && tookMs < deadlineMs / 4) return;
     if (late.length > 0 || performance.now() - startedMs > READY_WITHIN_MS)
       throw new MigrationRefused(
-        `changes arrive ${Math.round(tookMs)} ms late, which is too much for a deadline of ${deadlineMs / 1000} s`,
-        "see quorate move status for errors; try again when less is written, or allow more by --deadline",
+        `replication lag is ${late.length > 0 ? "over " : ""}${Math.round(tookMs)} ms, which is too much for a deadline of ${deadlineMs / 1000} s`,
+        "try again when less is written, or allow more by --deadline",
+        "replication_lag",
       );
-    if (performance.now() - saidMs < SAY_EVERY_MS) continue;
-    saidMs = performance.now();
-    say(`the other side is ${Math.round(tookMs)} ms behind: waits until it is close`);
+    if (performance.now() - reportedMs < REPORT_EVERY_MS) continue;
+    reportedMs = performance.now();
+    report(`waiting for the replication lag to fall from ${Math.round(tookMs)} ms`);
   }
 }
 
-/** @returns the databases whose mark did not arrive in time. */
+/** @returns the databases whose marker was late. @throws WorkerFailed if the cause is an error, not lag. */
 export async function passMarkers(pairs: readonly Pair[], untilMs: number): Promise<readonly string[]> {
   const late = await Promise.all(
     pairs.map(async ({ database, from, to }) => {
-      const n = await writeMarker(from);
-      while (!(await hasMarker(to, n))) {
-        if (performance.now() > untilMs) return [database.name];
-        await sleep(LOOK_EVERY_MS);
+      const marker = await writeMarker(from);
+      const watch = new WorkerWatch(to, database, false);
+      while (!(await hasMarker(to, marker))) {
+        const isLate = performance.now() > untilMs;
+        const failure = isLate ? await workerFailure(to, database) : await watch.lastingFailure();
+        if (failure !== null) throw new WorkerFailed(database, failure);
+        if (isLate) return [database.name];
+        await sleep(POLL_MS);
       }
       return [];
     }),

@@ -1,4 +1,4 @@
-/** Which databases and tables move, and how their changes are published. */
+/** Which databases and tables are migrated, and how their changes are published. */
 
 import { randomInt } from "node:crypto";
 import type { Client } from "pg";
@@ -6,18 +6,18 @@ import type { Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import { firstValue, type Row, rowsOf, STATE_DATABASE, withSession } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
+import { alterTable } from "./alter_table.js";
+import { dropTruncateTriggers } from "./truncate.js";
 
 export const PUBLICATION = "quorate_move";
-/** A row that is committed last on one side, and then seen on the other one, proves that everything has arrived. */
-const MARKS = "quorate_move.mark";
-/** See shapes_told.ts. */
+/** A marker that is visible on the subscriber proves that all earlier commits have arrived. Negative ones announce a TRUNCATE. */
+const MARKERS = "quorate_move.mark";
+/** See schema/ddl_capture.ts. */
 export const SHAPES = "quorate_move.shapes";
 /** The event triggers that write there. */
 export const EVENT_TRIGGERS = { ddl_command_end: "quorate_move_changes", sql_drop: "quorate_move_drops" } as const;
-/** An application must not wait for long behind a lock that this one waits for. */
-const SHORT_LOCKS = "set local lock_timeout = '3s'";
 
-/** Extensions fill their own tables. Quorate's are of its cluster. */
+/** Extensions fill their own tables. Quorate's tables belong to their cluster. */
 export const OWN_TABLES = `
   select c.oid::pg_catalog.regclass::text as name, c.*
     from pg_catalog.pg_class c join pg_catalog.pg_namespace n on n.oid = c.relnamespace
@@ -39,34 +39,35 @@ export const WITHOUT_KEY = `
 /**
  * All databases but the templates, and `postgres` only if it has tables of a user. A provider of managed Postgres keeps
  * databases of its own, which no role of a customer may enter.
- * @param but names that are left out.
+ * @param except names that are left out.
  */
 export async function databasesToMigrate(
-  side: Endpoint,
-  but: readonly string[] = [],
+  endpoint: Endpoint,
+  except: readonly string[] = [],
 ): Promise<readonly MigratedDatabase[]> {
-  const found = await withSession(side, "template1", (client) =>
+  const found = await withSession(endpoint, "template1", (client) =>
     rowsOf(
       client,
       `select datname as name, oid::text as oid from pg_catalog.pg_database
         where datallowconn and not datistemplate and datname <> all($1)
           and pg_catalog.has_database_privilege(oid, 'connect') order by datname`,
-      [[STATE_DATABASE, ...but]],
+      [[STATE_DATABASE, ...except]],
     ),
   );
-  const moving: MigratedDatabase[] = [];
+  const databases: MigratedDatabase[] = [];
   for (const { name, oid } of found) {
     const one = { name: name ?? "", id: oid ?? "" };
-    if (one.name !== "postgres" || (await withSession(side, one.name, publishedTables)).length > 0) moving.push(one);
+    if (one.name !== "postgres" || (await withSession(endpoint, one.name, publishedTables)).length > 0)
+      databases.push(one);
   }
-  return moving;
+  return databases;
 }
 
 export async function publishedTables(client: Client): Promise<readonly string[]> {
   return (await rowsOf(client, PUBLISHED)).map(({ name }) => name ?? "");
 }
 
-/** Tables in a schema that has the name of Quorate's own, and is a user's. They would be left behind without a word. */
+/** Tables in a schema that has the name of Quorate's own, and is a user's. They would silently not be migrated. */
 export const NAMESAKES = `
   select c.oid::pg_catalog.regclass::text as name
     from pg_catalog.pg_class c join pg_catalog.pg_namespace n on n.oid = c.relnamespace
@@ -74,7 +75,7 @@ export const NAMESAKES = `
    order by 1`;
 
 /**
- * The nightly pg_dump of an application has to read the tables of the move. A superuser runs what stands there, so neither default
+ * The nightly pg_dump of an application has to read the tables of the migration. A superuser runs what they hold, so neither default
  * privileges nor `pg_write_all_data` may let others write.
  */
 export const OTHERS_ONLY_READ = `
@@ -100,89 +101,91 @@ export const OTHERS_ONLY_READ = `
 /** The owner of a schema could put its own code into the place of what a superuser runs. */
 export async function createOwnSchema(client: Client): Promise<void> {
   await client.query("create schema if not exists quorate_move");
-  const stranger = await firstValue(
+  const otherOwner = await firstValue(
     client,
     `select rolname from pg_catalog.pg_namespace join pg_catalog.pg_roles r on r.oid = nspowner
       where nspname = 'quorate_move' and not rolsuper and rolname <> current_user`,
   );
-  if (stranger !== null)
+  if (otherOwner !== null)
     throw new MigrationRefused(
-      `${client.database} has a schema quorate_move that belongs to ${stranger}`,
-      "move as that role, or alter schema quorate_move rename to another name",
+      `${client.database} has a schema quorate_move that belongs to ${otherOwner}`,
+      "run the migration as that role, or alter schema quorate_move rename to another name",
+      "schema_name_taken",
     );
-  await client.query(`create table if not exists ${MARKS} (n bigint primary key)`);
+  await client.query(`create table if not exists ${MARKERS} (n bigint primary key)`);
 }
 
-/** Before a table is published: else the application's updates fail. It notes what it changes before it changes it. */
+/** Must precede the publication of a table, or the application's updates fail. Records each previous value first. */
 export async function setReplicaIdentities(
-  notes: Client,
+  state: Client,
   client: Client,
   { name: database }: MigratedDatabase,
 ): Promise<void> {
   for (const { name, before, oid } of await rowsOf(client, WITHOUT_KEY)) {
-    const noted = "insert into quorate_move.identities values ($1, $2, $3) on conflict do nothing";
-    await notes.query(noted, [database, oid, before]);
-    await client.query(`${SHORT_LOCKS}; alter table ${name} replica identity full`);
+    const recorded = "insert into quorate_move.identities values ($1, $2, $3) on conflict do nothing";
+    await state.query(recorded, [database, oid, before]);
+    await alterTable(client, `alter table ${name} replica identity full`);
   }
 }
 
-/** The tables whose replica identity the move has changed, by the names that they have now. */
+/** The tables whose replica identity the migration has changed, by the names that they have now. */
 export async function changedReplicaIdentities(
-  notes: Client,
+  state: Client,
   client: Client,
   { name }: MigratedDatabase,
 ): Promise<readonly Row[]> {
-  const noted = await rowsOf(notes, "select relation, before from quorate_move.identities where database = $1", [name]);
+  const recorded = await rowsOf(state, "select relation, before from quorate_move.identities where database = $1", [
+    name,
+  ]);
   return rowsOf(
     client,
     `select c.oid::pg_catalog.regclass::text as name, before
-       from pg_catalog.json_to_recordset($1) as noted(relation oid, before text)
+       from pg_catalog.json_to_recordset($1) as recorded(relation oid, before text)
        join pg_catalog.pg_class c on c.oid = relation and c.relreplident = 'f'`,
-    [JSON.stringify(noted)],
+    [JSON.stringify(recorded)],
   );
 }
 
-export async function publish(notes: Client, client: Client, database: MigratedDatabase): Promise<void> {
+export async function publish(state: Client, client: Client, database: MigratedDatabase): Promise<void> {
   // A table that is made in between has no replica identity yet.
   const tables = await publishedTables(client);
-  await setReplicaIdentities(notes, client, database);
+  await setReplicaIdentities(state, client, database);
   await setPublished(client, tables);
 }
 
 export async function setPublished(client: Client, tables: readonly string[]): Promise<void> {
-  // Shapes go one way only.
-  const tells = (await firstValue(client, "select pg_catalog.to_regproc('quorate_move.tell')::text")) !== null;
-  const all = [MARKS, ...(tells ? [SHAPES] : []), ...tables].map((name) => `only ${name}`).join(", ");
-  const there = await firstValue(client, "select 1 from pg_catalog.pg_publication where pubname = $1", [PUBLICATION]);
-  const command = there === null ? `create publication ${PUBLICATION} for` : `alter publication ${PUBLICATION} set`;
-  await client.query(`${SHORT_LOCKS}; ${command} table ${all}`);
+  // DDL is replicated from the source only.
+  const capturesDdl = (await firstValue(client, "select pg_catalog.to_regproc('quorate_move.tell')::text")) !== null;
+  const all = [MARKERS, ...(capturesDdl ? [SHAPES] : []), ...tables].map((name) => `only ${name}`).join(", ");
+  const exists = await firstValue(client, "select 1 from pg_catalog.pg_publication where pubname = $1", [PUBLICATION]);
+  const command = exists === null ? `create publication ${PUBLICATION} for` : `alter publication ${PUBLICATION} set`;
+  await alterTable(client, `${command} table ${all}`);
 }
 
-/** Tables of an application that the other side does not get. */
+/** Tables of an application that are not in the publication. */
 export async function unpublished(client: Client): Promise<readonly string[]> {
   const sql = `${PUBLISHED.replace("order by name", "")} and oid not in (
     select prrelid from pg_catalog.pg_publication_rel join pg_catalog.pg_publication p on p.oid = prpubid where pubname = $1) order by name`;
   return (await rowsOf(client, sql, [PUBLICATION])).map(({ name }) => name ?? "");
 }
 
-/** Puts a database back as it was before the move. */
-export async function unpublish(notes: Client, client: Client, database: MigratedDatabase): Promise<void> {
+/** Puts a database back as it was before the migration. */
+export async function unpublish(state: Client, client: Client, database: MigratedDatabase): Promise<void> {
   for (const name of Object.values(EVENT_TRIGGERS)) await client.query(`drop event trigger if exists ${name}`);
   await client.query(`drop publication if exists ${PUBLICATION}`);
-  for (const { name, before } of await changedReplicaIdentities(notes, client, database))
-    await client.query(
-      `${SHORT_LOCKS}; alter table ${name} replica identity ${before === "n" ? "nothing" : "default"}`,
-    );
+  for (const { name, before } of await changedReplicaIdentities(state, client, database))
+    await alterTable(client, `alter table ${name} replica identity ${before === "n" ? "nothing" : "default"}`);
+  await dropTruncateTriggers(client);
   await client.query("drop schema if exists quorate_move cascade");
 }
 
-/** Drawn, and not counted: a side that was restored, or has failed over, would count to marks that the other one has already. */
+/** Random, not sequential: after a restore or a failover, a counter would repeat markers that the subscriber already has. */
 export async function writeMarker(client: Client): Promise<string> {
   const n = `${randomInt(2 ** 48 - 1)}`;
-  await client.query(`insert into ${MARKS} values ($1)`, [n]);
+  await client.query(`insert into ${MARKERS} values ($1)`, [n]);
   return n;
 }
 
 export async function hasMarker(client: Client, n: string): Promise<boolean> {
-  return (await firstValue(client, `select 1 from ${MARKS} where n = $1`, [n])) !== null;
+  return (await firstValue(client, `select 1 from ${MARKERS} where n = $1`, [n])) !== null;
 }

@@ -1,5 +1,6 @@
 /** Which definitions of a database have changed. Every catalog counts, also one of a later version, unless it is excepted here. */
 import type { Client } from "pg";
+import { TRUNCATE_TRIGGER } from "../replication/truncate.js";
 import { firstValue, rowsOf } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
 
@@ -70,7 +71,8 @@ export type Fingerprints = ReadonlyMap<string, string>;
 export async function fingerprintsOf(client: Client): Promise<Fingerprints> {
   const parts = (await rowsOf(client, CATALOGS)).map(({ name, numbered }) => {
     const object = PART_OF.get(name ?? "") ?? (numbered === "true" ? "tableoid::regclass, oid" : PUBLIC);
-    return `select ${object}, (${CONTENT.get(name ?? "") ?? "c"})::text from pg_catalog.${name} c`;
+    const filter = name === "pg_trigger" ? `where tgname <> '${TRUNCATE_TRIGGER}'` : "";
+    return `select ${object}, (${CONTENT.get(name ?? "") ?? "c"})::text from pg_catalog.${name} c ${filter}`;
   });
   const rows = await rowsOf(
     client,
