@@ -1,5 +1,8 @@
+import { chmod, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { expect, test } from "vitest";
-import { withoutPassword } from "../../src/migration/schema/client_programs.js";
+import { dump, withoutPassword } from "../../src/migration/schema/client_programs.js";
+import { tempDir } from "../temp_dir.js";
 
 test.each([
   ["postgresql://admin:s%40cret@a:5432,b:5433/shop", "postgresql://admin@a:5432,b:5433/shop"],
@@ -9,4 +12,15 @@ test.each([
   ["postgresql://a:5432?application_name=me@home", "postgresql://a:5432?application_name=me@home"],
 ])("the arguments of a client program get %s without its password", (uri, expected) => {
   expect(withoutPassword(uri)).toBe(expected);
+});
+
+test("pg_dump gets the password through its environment, and its output counts only with exit code 0", async () => {
+  const directory = await tempDir();
+  const program = join(directory, "pg_dump");
+  await writeFile(program, `#!/bin/sh\necho "$PGPASSWORD $*" > "${program}.seen"; echo partial; exit 2\n`);
+  await chmod(program, 0o755);
+  const from = { uri: "postgresql://admin:secret@127.0.0.1:1/shop", password: "secret" };
+  await expect(dump({ directory, program: "pg_dump", args: [], from })).rejects.toMatchObject({ code: "dump_failed" });
+  const [password, ...args] = (await readFile(`${program}.seen`, "utf8")).trim().split(" ");
+  expect([password, args.at(-1)]).toEqual(["secret", "postgresql://admin@127.0.0.1:1/shop"]);
 });

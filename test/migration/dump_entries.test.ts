@@ -1,35 +1,66 @@
 import { expect, test } from "vitest";
-import { entriesOf, oppositeOf, withoutEventTriggers } from "../../src/migration/schema/dump_entries.js";
+import { type ArchiveEntry, readArchive } from "../../src/migration/schema/archive.js";
+import { dumpOf, oppositeOf, ownerStatement } from "../../src/migration/schema/dump_entries.js";
 
-const entry = (name: string, type: string, sql: string) =>
-  `--\n-- TOC entry 7 (class 1259 OID 16400)\n-- Dependencies: 5\n-- Name: ${name}; Type: ${type}; Schema: -; Owner: shop\n--\n\n${sql}\n\n\n`;
-const END = "-- Completed on 2020-01-01\n\n--\n-- PostgreSQL database dump complete\n--\n";
+const entry = (fields: Partial<ArchiveEntry>): ArchiveEntry => ({
+  ...{ id: 1, catalog: "0", oid: "0", type: "TABLE", name: "t", schema: "s", owner: "app", sql: "", dropSql: "" },
+  ...{ tablespace: "", accessMethod: "", relkind: "", dependencies: [], ...fields },
+});
 
-test("a tablespace belongs to the entries after it", () => {
-  const fast = "SET default_tablespace = fast;";
-  const script = `-- head\n${entry("a", "TABLE", "A;")}${fast}\n\n${entry("b", "TABLE", "B;")}${entry("c", "INDEX", "C;")}${END}`;
-  expect(entriesOf(script).map(({ title, sql, place }) => [title, sql, place])).toEqual([
-    ["table a", "A;", ""],
-    ["table b", "B;", fast],
-    ["index c", "C;", fast],
+test.each([
+  ["a script", Buffer.from("CREATE TABLE a ();\n")],
+  ["a truncated archive", Buffer.from("PGDMP\x01\x0e\x00\x04\x08\x01\x00")],
+  ["an archive of a later format", Buffer.concat([Buffer.from("PGDMP\x01\x11\x00\x04\x08\x01"), Buffer.alloc(100)])],
+])("%s is not taken for an empty schema", (_, output) => {
+  expect(() => readArchive(output)).toThrow(expect.objectContaining({ code: "dump_unreadable" }));
+});
+
+test("the column versions of PostgreSQL 15.20 are left out, and text that resembles them stays", () => {
+  const alter = (column: string, options: string) => `ALTER TABLE ONLY s.t ALTER COLUMN ${column} SET (${options});\n`;
+  const create = `CREATE TABLE s.t (a text DEFAULT '\n${alter("a", "pg_attver=1")}');\n`;
+  const sql = [
+    create,
+    alter('"a\nb"', "pg_attver=7"),
+    alter("c", "pg_attver=7, n_distinct=5"),
+    alter("d", "n_distinct=5, pg_attver=7"),
+    alter("e", "pg_attver=7"),
+  ].join("");
+  expect(dumpOf([entry({ sql })]).objects[0]?.sql).toBe(
+    `${create}${alter("c", "n_distinct=5")}${alter("d", "n_distinct=5")}`.trim(),
+  );
+});
+
+test("event triggers are restored last, and grants on functions at once", () => {
+  const { database, objects } = dumpOf([
+    entry({ type: "ACL", name: "DATABASE shop" }),
+    entry({ type: "EVENT TRIGGER", name: "audit" }),
+    entry({ type: "COMMENT", name: "EVENT TRIGGER audit" }),
+    entry({ type: "ACL", name: "TABLE t" }),
+    entry({ type: "ACL", name: "FUNCTION f()" }),
+    entry({ type: "TABLE", name: "DATABASE t" }),
+  ]);
+  expect(database.map(({ name }) => name)).toEqual(["DATABASE shop"]);
+  expect(objects.map(({ name }) => name)).toEqual([
+    ...["FUNCTION f()", "DATABASE t", "TABLE t"],
+    ...["audit", "EVENT TRIGGER audit"],
   ]);
 });
 
-test("a script that cannot be read is not taken for one without definitions", () => {
-  expect(() => entriesOf("CREATE TABLE a ();\n")).toThrow(/unknown form/);
-  expect(() => entriesOf(`-- head\n${entry("a", "table", "A;")}${END}`)).toThrow(/unknown form/);
-});
-
-test("of all that has the name of an event trigger, only that is left out", () => {
-  const table = entry("watch", "TABLE", "A;");
-  expect(withoutEventTriggers(table + entry("watch", "EVENT TRIGGER", "B;"), ["watch"])).toBe(table);
+test.each([
+  [{ name: 'a"\nb', dropSql: "DROP TABLE x;\n" }, 'ALTER TABLE "s"."a""\nb" OWNER TO "app";'],
+  [{ type: "FUNCTION", dropSql: "DROP FUNCTION s.f(integer);\n" }, 'ALTER FUNCTION s.f(integer) OWNER TO "app";'],
+  [{ type: "INDEX", dropSql: "DROP INDEX s.i;\n" }, null],
+  [{ type: "SEQUENCE" }, null],
+])("the owner statement of %j", (fields, statement) => {
+  expect(ownerStatement(entry(fields))).toBe(statement);
 });
 
 test.each([
   [
-    'GRANT SELECT(a) ON TABLE s.t TO "a TO b" WITH GRANT OPTION;',
-    'REVOKE SELECT(a) ON TABLE s.t FROM "a TO b" CASCADE;',
+    'GRANT SELECT(a) ON TABLE s.t TO "a TO b WITH c" WITH GRANT OPTION;',
+    'REVOKE SELECT(a) ON TABLE s.t FROM "a TO b WITH c" CASCADE;',
   ],
+  ['GRANT ALL ON TABLE s."t TO a;\n$1" TO b;', 'REVOKE ALL ON TABLE s."t TO a;\n$1" FROM b CASCADE;'],
   ["GRANT a TO b WITH INHERIT TRUE GRANTED BY c;", "REVOKE a FROM b GRANTED BY c CASCADE;"],
   ["REVOKE ALL ON FUNCTION s.f() FROM PUBLIC;", "GRANT ALL ON FUNCTION s.f() TO PUBLIC;"],
   ["COMMENT ON TABLE s.\" IS '\" IS 'it IS ''\nlong';", 'COMMENT ON TABLE s." IS \'" IS NULL;'],

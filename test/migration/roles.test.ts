@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { rolesToCopy, statementsOf } from "../../src/migration/schema/roles.js";
+import { rolesToCopy } from "../../src/migration/schema/roles.js";
 
-test("roles of users come along, also those whose names begin like Quorate's", () => {
+test("roles of users are copied, including those whose names begin like Quorate's", () => {
   const users = [
     "CREATE ROLE quorate_app;",
     "ALTER ROLE quorate_app WITH LOGIN PASSWORD 'x';",
@@ -14,16 +14,16 @@ test("roles of users come along, also those whose names begin like Quorate's", (
     "GRANT pg_monitor TO quorate_sidecar;",
     "GRANT quorate_feed TO shop;",
   ];
-  expect(rolesToCopy([...own, ...users].join("\n"), "postgres")).toBe(users.join("\n"));
+  expect(rolesToCopy([...own, ...users].join("\n"), "postgres")).toEqual(users);
 });
 
 test("the superuser keeps its password, also if its name has to be quoted", () => {
   const lines = ['CREATE ROLE "Admin";', "ALTER ROLE \"Admin\" WITH SUPERUSER PASSWORD 'x';", "CREATE ROLE shop;"];
-  expect(rolesToCopy(lines.join("\n"), "Admin")).toBe("CREATE ROLE shop;");
+  expect(rolesToCopy(lines.join("\n"), "Admin")).toEqual(["CREATE ROLE shop;"]);
 });
 
-test("lines within a value are no statements", () => {
-  const setting = "ALTER ROLE shop SET \"a.b\" TO 'it''s;\nCREATE ROLE x;\n-- ';";
-  const script = `-- User Config "o'brien"\n\\restrict KEY\n${setting}\n\nCREATE ROLE "a;b";\n`;
-  expect(statementsOf(script)).toEqual([setting, 'CREATE ROLE "a;b";']);
+test("the superuser's settings are copied, except those that could lock it out", () => {
+  const copied = ["ALTER ROLE postgres SET work_mem TO '5MB';", "ALTER ROLE shop SET role TO 'owner';"];
+  const kept = ["ALTER ROLE postgres SET role TO 'shop';", "ALTER ROLE postgres SET session_preload_libraries TO 'x';"];
+  expect(rolesToCopy([...kept, ...copied].join("\n"), "postgres")).toEqual(copied);
 });

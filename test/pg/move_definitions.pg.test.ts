@@ -70,7 +70,7 @@ describe.skipIf(!HAS_DUMP)("definitions that change during a move", () => {
     await sides.start();
     await migrate(sides, ALL);
     const say = (line: string) => {
-      if (line.includes("makes table t in")) throw new Error("dies");
+      if (line.includes("creating table t in")) throw new Error("dies");
     };
     await expect(sides.start({ report: say })).rejects.toThrow("dies");
     await expect(sides.switch()).rejects.toThrow(/next: quorate move start brings/);
@@ -95,7 +95,7 @@ describe.skipIf(!HAS_DUMP)("definitions that change during a move", () => {
     await until("select to_regclass('u')");
     await fresh.ask("drop role gate");
     await sides.follow();
-    expect(sides.reported).toContain("shop: makes table large in public");
+    expect(sides.reported).toContain("shop: creating table large in public");
     await endsEqual(sides);
   });
 

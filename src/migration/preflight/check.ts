@@ -1,6 +1,7 @@
 /** Reports what would stop a migration, and what would not be migrated. The source is only read. */
 import type { CheckRequest, CheckResult } from "../api.js";
 import { databasesToMigrate } from "../replication/publication.js";
+import { settingsNotCopied } from "../schema/postgres_database.js";
 import { readState } from "../state.js";
 import { diskSpaceFindings, sizeOf } from "./disk_space.js";
 import { findProblems } from "./enforce.js";
@@ -16,6 +17,7 @@ export async function check(request: CheckRequest): Promise<CheckResult> {
   report("checking settings, roles and catalogs");
   const problems = [...(await findProblems({ source, target, databases }))];
   if (target !== null) problems.push(...(await trialRestore(source, target, migrated, request)));
+  problems.push(...(await settingsNotCopied(source, target, databases.includes("postgres"))));
   const bytes = await sizeOf(source, databases);
   problems.push(...(await diskSpaceFindings(request, databases, bytes)));
   const findings = problems.map((problem) => findingOf(problem, accepted, toCopy));

@@ -1,18 +1,10 @@
 /** Restores the schema into a temporary database: only the target's version knows what it rejects. */
 import { randomBytes } from "node:crypto";
 import { escapeIdentifier, escapeLiteral } from "pg";
-import { intoDatabase } from "../../feed/sessions.js";
 import type { CheckRequest, Endpoint, Finding } from "../api.js";
-import { majorOf } from "../replication/subscription.js";
-import { findPrograms, load } from "../schema/client_programs.js";
-import { dumpSchema, loginOf } from "../schema/copy.js";
+import { dropTrial, restoreTrial, schemaCopyOf } from "../schema/copy.js";
 import { messageOf, rowsOf, withSession } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
-
-/** The trial creates no roles. */
-const OWNERLESS = ["--no-owner", "--no-privileges"];
-/** Policies and user mappings name roles all the same. */
-const NO_SUCH_ROLE = /^role ".*" does not exist$/;
 
 export async function trialRestore(
   from: Endpoint,
@@ -21,20 +13,16 @@ export async function trialRestore(
   { binDirs, report }: Pick<CheckRequest, "binDirs" | "report">,
 ): Promise<readonly Finding[]> {
   const found: Finding[] = [];
-  const source = await withSession(from, "template1", async (client) => ({
-    login: loginOf(client, from.uri),
-    major: await majorOf(client),
-  }));
   await withSession(to, "template1", async (client) => {
-    const folder = await findPrograms(binDirs, source.major, await majorOf(client));
+    const copy = await withSession(from, "template1", (source) =>
+      schemaCopyOf({ from, to, binDirs }, { from: source, to: client }),
+    );
     for (const { name } of databases) {
       report(`${name}: restoring the schema into a temporary database on the target`);
       const trial = `quorate_move_check_${randomBytes(4).toString("hex")}`;
       try {
         await client.query(await createLike(from, name, trial));
-        const script = await dumpSchema(folder, source.login, name, OWNERLESS);
-        const target = loginOf(client, intoDatabase(to.uri, trial));
-        for (const { text } of (await load(folder, script, target)).filter(({ text }) => !NO_SUCH_ROLE.test(text)))
+        for (const { text } of await restoreTrial(copy, name, trial))
           found.push({
             kind: "stop",
             code: "schema_rejected",
@@ -52,7 +40,7 @@ export async function trialRestore(
           next: "install what is missing on all its hosts",
         });
       } finally {
-        await client.query(`drop database if exists ${trial} with (force)`);
+        await dropTrial(client, trial);
       }
     }
   });
@@ -60,6 +48,8 @@ export async function trialRestore(
 }
 
 function nextFor(text: string): string {
+  if (/^unrecognized parameter "pg_/.test(text))
+    return "the source is a more recent minor release than pg_dump: install the latest minor release of the target's version, on this host and on the target";
   return /extension|could not open|\$libdir/.test(text)
     ? "install the package of the extension on all hosts of the target"
     : "change the object on the source, so that both versions accept it";

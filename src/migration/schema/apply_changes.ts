@@ -1,4 +1,4 @@
-/** Brings the definitions of one database that have changed on the old side since its copy began. */
+/** Applies to the target the schema changes that one source database has had since its copy began. */
 
 import { type Client, escapeLiteral } from "pg";
 import type { Endpoint } from "../api.js";
@@ -8,19 +8,19 @@ import { publishedTables, setPublished, setReplicaIdentities, unpublished } from
 import { dropCopySlots, slotOf } from "../replication/subscription.js";
 import { firstValue, withSession } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
-import { dumpSchema, restoreSchema, type SchemaCopy } from "./copy.js";
+import { dumpSchema, type SchemaCopy } from "./copy.js";
 import { abandonTableSyncs, applyTableShapes, recordSynchronized, removeUnproven } from "./ddl_apply.js";
 import { captureTableShapes } from "./ddl_capture.js";
-import { entriesOf } from "./dump_entries.js";
 import { differing, fingerprintsOf, recordFingerprints } from "./fingerprints.js";
-import { partsOf } from "./in_place.js";
+import { propertiesOf } from "./in_place.js";
+import { requireNoErrors, restoreEntries } from "./restore.js";
 import { type SchemaSync, synchronizeSchema } from "./synchronize.js";
 
 export interface SchemaChanges {
   readonly database: MigratedDatabase;
   readonly side: Endpoint;
   readonly from: Client;
-  /** It has claimed the database: a switch ends this session before it begins. */
+  /** Holds the migration lock: a cutover terminates this session before it begins. */
   readonly to: Client;
   readonly notes: { readonly from: Client; readonly to: Client };
   readonly copying: SchemaCopy;
@@ -29,34 +29,35 @@ export interface SchemaChanges {
 
 export async function applySchemaChanges(work: SchemaChanges): Promise<void> {
   const { database, from, to, notes, copying, say } = work;
-  // Event triggers of the application have done their work on the old side. Bodies of functions may name what comes later.
-  await to.query(
-    "set session_replication_role = replica; set check_function_bodies = off; set standard_conforming_strings = on",
-  );
   await setReplicaIdentities(notes.from, from, database);
-  const prints = await fingerprintsOf(from);
+  const fingerprints = await fingerprintsOf(from);
   const [shapes, tables, fresh] = [
     await captureTableShapes(from),
     await publishedTables(from),
     await unpublished(from),
   ];
   await catchUp(work, shapes);
-  const look = async () => {
-    const entries = entriesOf(await dumpSchema(copying.folder, copying.to, database.name));
-    const again = differing(prints, await fingerprintsOf(from));
-    if (again.length === 0) return entries;
+  const dumpTarget = async () => {
+    const { objects } = await dumpSchema(copying.folder, copying.to, database.name);
+    const again = differing(fingerprints, await fingerprintsOf(from));
+    if (again.length === 0) return objects;
     throw new MigrationRefused(
-      `definitions of ${database.name} have changed again meanwhile: ${again.join(", ")}`,
-      "repeat the command once the migration is over",
+      `the schema of database ${database.name} changed during the synchronization: ${again.join(", ")}`,
+      "repeat the command when the application's schema changes have finished",
+      "schema_changed_again",
     );
   };
-  const aligning = { client: to, look, say, ...(await wanted(work)) };
-  // Until the end a switch refuses, also if the old side goes back to the definitions that it had.
-  await recordFingerprints(notes.from, database, new Map([...prints, ["those of a start that has not finished", ""]]));
+  const sync = { client: to, dumpTarget, report: say, ...(await expectedSchema(work)) };
+  // A cutover is refused until the end, even if the source returns to its former schema.
+  await recordFingerprints(
+    notes.from,
+    database,
+    new Map([...fingerprints, ["objects of an unfinished quorate move start", ""]]),
+  );
   await removeUnproven(to, shapes, fresh);
-  // A foreign key looks at the rows of both tables when it is made.
+  // A new foreign key is validated against the rows of both tables, so it waits until they are copied.
   const keys = await synchronizeSchema(
-    aligning,
+    sync,
     ({ type, title }) => type === "FK CONSTRAINT" || title.startsWith("comment CONSTRAINT "),
   );
   await recordSynchronized(to, shapes);
@@ -64,50 +65,48 @@ export async function applySchemaChanges(work: SchemaChanges): Promise<void> {
   await to.query(`alter subscription ${slotOf(database)} refresh publication`);
   if (keys.length > 0) {
     await requireCatchUp(work);
-    await synchronizeSchema(aligning, () => false);
+    await synchronizeSchema(sync, () => false);
   }
   await recordFingerprints(notes.to, database, await fingerprintsOf(to));
-  await recordFingerprints(notes.from, database, prints);
-  // Those that the changes have caused are over.
+  await recordFingerprints(notes.from, database, fingerprints);
+  // The apply errors that the schema changes caused are resolved.
   await to.query("select pg_stat_reset_subscription_stats(oid) from pg_subscription where subname = $1", [
     slotOf(database),
   ]);
 }
 
-/** Rows that are older than the new definitions may not fit them, so all of these arrive first. */
+/** Rows that predate the new schema may not fit it, so they are applied first. */
 async function catchUp(work: SchemaChanges, shapes: string): Promise<void> {
-  // Shapes that come between the rows keep more tables than those that overtake them.
+  // Table shapes that arrive in order with the rows preserve more tables than shapes that are applied ahead of them.
   await catchesUp(work, "changes");
   await applyTableShapes(work.to, shapes);
   await requireCatchUp(work, () => abandonTableSyncs(work.to));
   await dropCopySlots(work.notes, work.database);
 }
 
-const trialOf = (database: MigratedDatabase) => `${slotOf(database)}_wanted`;
+const scratchOf = (database: MigratedDatabase) => `${slotOf(database)}_wanted`;
 
-/** A command that died may have left it. */
+/** An interrupted command may have left it. */
 export async function dropScratchDatabase(client: Client, database: MigratedDatabase): Promise<void> {
-  await client.query(`drop database if exists ${trialOf(database)} with (force)`);
+  await client.query(`drop database if exists ${scratchOf(database)} with (force)`);
 }
 
-/** The definitions of the old side, in the words of the new version. */
-async function wanted({
-  database,
-  side,
-  to,
-  notes,
-  copying,
-}: SchemaChanges): Promise<Pick<SchemaSync, "entries" | "parts">> {
-  const trial = trialOf(database);
+/** The source's schema, as the target's version fingerprints it. */
+async function expectedSchema(work: SchemaChanges): Promise<Pick<SchemaSync, "entries" | "properties">> {
+  const { database, to, notes, copying: copy } = work;
+  const scratch = scratchOf(database);
   const encoding = escapeLiteral((await firstValue(to, "show server_encoding")) ?? "");
   await dropScratchDatabase(notes.to, database);
   await notes.to.query(
-    `create database ${trial} template template0 encoding ${encoding} locale_provider libc locale 'C'`,
+    `create database ${scratch} template template0 encoding ${encoding} locale_provider libc locale 'C'`,
   );
   try {
-    await restoreSchema(copying, await dumpSchema(copying.folder, copying.from, database.name), trial, database.name);
-    const entries = entriesOf(await dumpSchema(copying.folder, copying.to, trial));
-    return { entries, parts: await withSession(side, trial, partsOf) };
+    const { objects } = await dumpSchema(copy.folder, copy.from, database.name);
+    const properties = await withSession(copy.target, scratch, async (client) => {
+      requireNoErrors(`database ${database.name}`, await restoreEntries(client, objects));
+      return propertiesOf(client);
+    });
+    return { entries: (await dumpSchema(copy.folder, copy.to, scratch)).objects, properties };
   } finally {
     await dropScratchDatabase(notes.to, database);
   }

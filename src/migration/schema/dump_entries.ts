@@ -1,99 +1,122 @@
-/** What `pg_dump --verbose` writes, as one entry for each definition. Pure. */
+/** The entries of a schema dump: their restore order, how they are compared, and how they are reverted. Pure. */
+import { escapeIdentifier } from "pg";
+import type { ArchiveEntry } from "./archive.js";
+import { matchSql, NAME, rewrite, statementsOf } from "./sql_lexer.js";
 
-export interface Entry {
-  /** As pg_dump calls it: `TABLE`, `FK CONSTRAINT`, `ACL`. */
-  readonly type: string;
-  /** The same in each database that has this definition. */
+export interface Entry extends ArchiveEntry {
+  /** The same in each database that has this object. */
   readonly title: string;
-  /** Where it stands in the database that was dumped; both are 0 for what is no object, such as a comment. */
-  readonly catalog: string;
-  readonly oid: string;
-  readonly sql: string;
-  /** The statements that choose its tablespace and its access method. */
-  readonly place: string;
+  /** The entries that this one depends on directly. */
+  readonly requires: readonly ArchiveEntry[];
+  /** The schemas of the entry and of everything it depends on, directly or not. */
+  readonly usedSchemas: () => readonly string[];
 }
 
-const BEGINNING = /^(?=--\n-- TOC entry \d+ \(class \d+ OID \d+\)\n)/m;
-const HEAD =
-  /^--\n-- TOC entry \d+ \(class (\d+) OID (\d+)\)\n(?:-- Dependencies:.*\n)?-- Name: (.*); Type: ([A-Z ]+); Schema: (.*); Owner: .*\n--\n/;
-const END = /^-- Completed on .*\n\n--\n-- PostgreSQL database dump complete\n[\s\S]*/m;
-/** They stand before the entry that they are meant for, and hold until the next ones. */
-const PLACE = /(?:\nSET default_(?:tablespace|table_access_method) = .*;\n)*$/;
-
-/** @throws Error if an entry cannot be read: it must not count as one that is not there. */
-export function entriesOf(script: string): readonly Entry[] {
-  if (!END.test(script)) throw new Error("pg_dump has written a script of an unknown form");
-  const entries: Entry[] = [];
-  const place = new Map<string, string>();
-  for (const [index, part] of script.replace(END, "").split(BEGINNING).entries()) {
-    const text = `${part.trimEnd()}\n`;
-    const next = PLACE.exec(text)?.[0] ?? "";
-    if (index > 0) {
-      const [head, catalog = "", oid = "", name, type = "", schema] = HEAD.exec(text) ?? [];
-      if (head === undefined) throw new Error(`pg_dump has written an entry of an unknown form: ${text.slice(0, 200)}`);
-      const title = `${type.toLowerCase()} ${name}${schema === "-" ? "" : ` in ${schema}`}`;
-      const sql = text.slice(head.length, text.length - next.length).trim();
-      entries.push({ type, title, catalog, oid, sql, place: [...place.values()].join("\n") });
-    }
-    for (const [line, name = ""] of next.matchAll(/SET (\w+).*/g)) place.set(name, line);
-  }
-  return entries;
+export interface Dump {
+  /** `CREATE DATABASE`, and the settings, grants and comment of the database. */
+  readonly database: readonly Entry[];
+  /** In restore order. */
+  readonly objects: readonly Entry[];
 }
 
-export function withoutEventTriggers(script: string, names: readonly string[]): string {
-  const isKept = (part: string) => {
-    const [, , , name = "", type] = HEAD.exec(part) ?? [];
-    return type !== "EVENT TRIGGER" || !names.includes(name);
+const SESSION_SETTINGS = ["ENCODING", "STDSTRINGS", "SEARCHPATH"];
+const ANNOTATIONS = ["ACL", "COMMENT", "SECURITY LABEL"];
+
+/**
+ * PostgreSQL 15.20 keeps an internal version of each column in `attoptions`. A pg_dump that predates the option writes it like any
+ * other, and no server accepts it.
+ */
+const COLUMN_VERSION =
+  /^ALTER .* SET \(pg_attver=\d+\);(\n|$)|(?<= SET \(.*)(pg_attver=\d+, |, pg_attver=\d+(?=\);$))/gm;
+
+export function dumpOf(archive: readonly ArchiveEntry[]): Dump {
+  const byId = new Map(archive.map((entry) => [entry.id, entry]));
+  const requiredBy = ({ dependencies }: ArchiveEntry) => dependencies.flatMap((id) => byId.get(id) ?? []);
+  const usedSchemas = (entry: ArchiveEntry) => {
+    const closure = new Set([entry]);
+    for (const member of closure) for (const required of requiredBy(member)) closure.add(required);
+    return [...new Set([...closure].map(({ type, name, schema }) => (type === "SCHEMA" ? name : schema)))];
   };
-  return script.split(BEGINNING).filter(isKept).join("");
+  const entries = archive
+    .filter(({ type }) => !SESSION_SETTINGS.includes(type))
+    .map((entry) => ({
+      ...entry,
+      title: `${entry.type.toLowerCase()} ${entry.name}${entry.schema === "" ? "" : ` in ${entry.schema}`}`,
+      sql: sqlOf(entry),
+      requires: requiredBy(entry),
+      usedSchemas: () => usedSchemas(entry).filter((schema) => schema !== ""),
+    }));
+  return {
+    database: entries.filter((entry) => concerns(entry, "DATABASE")),
+    objects: entries.filter((entry) => !concerns(entry, "DATABASE")).sort((a, b) => passOf(a) - passOf(b)),
+  };
+}
+
+function sqlOf(entry: ArchiveEntry): string {
+  const { sql, type, relkind, accessMethod } = entry;
+  const isRelation = ["TABLE", "FOREIGN TABLE", "MATERIALIZED VIEW", "VIEW"].includes(type);
+  const portable = (isRelation && sql.includes("pg_attver") ? rewrite(sql, COLUMN_VERSION, "") : sql).trim();
+  // A partitioned table does not take default_table_access_method.
+  if (relkind !== "p" || accessMethod === "") return portable;
+  return `${portable}\nALTER TABLE ${qualifiedName(entry)} SET ACCESS METHOD ${escapeIdentifier(accessMethod)};`;
+}
+
+/** Whether the entry is an object of this kind, or a comment, label or grant on one. */
+function concerns({ type, name }: ArchiveEntry, kind: string): boolean {
+  return ANNOTATIONS.includes(type) ? name.startsWith(`${kind} `) : type.startsWith(kind);
 }
 
 /**
- * The script of `pg_dump --create`, for a database in which no session ever begins read-write: applications may have its address
- * already. @param name quoted. @param like whether it keeps its encoding and its locale.
+ * As in pg_restore, grants follow the objects and event triggers come last. Grants on schemas and routines are the exception: code
+ * that runs during the restore must not find a function executable by PUBLIC that is not so on the source.
  */
-export function readOnlyFromBirth(script: string, name: string, like: boolean): string {
-  const parts = script.split(BEGINNING).map((part) => ({ part, type: HEAD.exec(part)?.[4] }));
-  if (!parts.some(({ part, type }) => type === "DATABASE" && CREATE.test(part)))
-    throw new Error("pg_dump has written a script of an unknown form");
-  const create = (_: string, statement: string) => `
-    ${like ? statement : `CREATE DATABASE ${name} WITH TEMPLATE = template0`} ALLOW_CONNECTIONS = false;
-    ALTER DATABASE ${name} SET default_transaction_read_only = on;
-    ALTER DATABASE ${name} ALLOW_CONNECTIONS true;`;
-  const changed = parts.map(({ part, type }) => {
-    if (type === "DATABASE") return part.replace(CREATE, create);
-    return type === "DATABASE PROPERTIES" ? part.replace(OWN_DEFAULT, "") : part;
-  });
-  return changed.join("");
+function passOf(entry: ArchiveEntry): number {
+  if (concerns(entry, "EVENT TRIGGER")) return 2;
+  if (entry.type === "ACL" && /^(SCHEMA|FUNCTION|PROCEDURE) /.test(entry.name)) return 0;
+  return entry.type.endsWith("ACL") ? 1 : 0;
 }
 
-const CREATE = /^(CREATE DATABASE .*);$/m;
-const OWN_DEFAULT = /^ALTER DATABASE .* SET default_transaction_read_only TO .*;$/m;
+export function qualifiedName({ schema, name }: ArchiveEntry): string {
+  return `${schema === "" ? "" : `${escapeIdentifier(schema)}.`}${escapeIdentifier(name)}`;
+}
+
+const OWNED_BY_NAME =
+  /^(COLLATION|CONVERSION|DATABASE|DOMAIN|EVENT TRIGGER|FOREIGN (DATA WRAPPER|TABLE)|(MATERIALIZED )?VIEW|PROCEDURAL LANGUAGE|SCHEMA|SEQUENCE|SERVER|STATISTICS|TABLE|TEXT SEARCH (CONFIGURATION|DICTIONARY)|TYPE)$/;
+const OWNED_BY_SIGNATURE = /^(AGGREGATE|FUNCTION|PROCEDURE|OPERATOR( CLASS| FAMILY)?)$/;
+
+/** Null: the entry has no owner of its own, as an index or an identity sequence. */
+export function ownerStatement(entry: ArchiveEntry): string | null {
+  const { type, owner, dropSql } = entry;
+  if (owner === "" || dropSql === "") return null;
+  const ownerTo = ` OWNER TO ${escapeIdentifier(owner)};`;
+  if (OWNED_BY_NAME.test(type)) return `ALTER ${type} ${qualifiedName(entry)}${ownerTo}`;
+  return OWNED_BY_SIGNATURE.test(type) ? `ALTER ${dropSql.trimEnd().slice("DROP ".length, -1)}${ownerTo}` : null;
+}
 
 /**
- * Equal for definitions that mean the same. Grants stand in the order in which they were given. Postgres 18 names a NOT NULL after
- * the names that its table and column had then.
+ * Equal for entries that mean the same. Grants are listed in the order in which they were given. PostgreSQL 18 names a NOT NULL
+ * constraint after the names that its table and column had at that time.
  */
-export function meaningOf({ type, title, sql }: Entry): string {
-  if (type.endsWith("ACL")) return [title, ...sql.split("\n").sort()].join("\n");
-  return `${title}\n${type === "TABLE" ? sql.replaceAll(/CONSTRAINT (?:"[^"]*"|\S)+ NOT NULL/g, "NOT NULL") : sql}`;
+export function meaningOf(entry: Entry): string {
+  const { type, title, sql } = entry;
+  if (type.endsWith("ACL")) return [title, ...[...statementsOf(sql)].sort()].join("\n");
+  const comparable = type === "TABLE" ? rewrite(sql, /CONSTRAINT \S+ NOT NULL/g, "NOT NULL") : sql;
+  return [title, comparable, ownerStatement(entry)].join("\n");
 }
 
-const NAME = String.raw`(?:"[^"]*"|[^\s";])+`;
 const DEFAULTS = "(ALTER DEFAULT PRIVILEGES .*? )?";
 
-/** Statements that make no object, each with the one that takes it back. The first that fits holds. */
+/** Statements that create no object, each with the one that reverts it. The first match applies. */
 const OPPOSITES: readonly (readonly [RegExp, string])[] = (
   [
     [`${DEFAULTS}GRANT (.*) TO (${NAME})(?: WITH .*?)?( GRANTED BY ${NAME})?;`, "$1REVOKE $2 FROM $3$4 CASCADE;"],
     [`${DEFAULTS}REVOKE (.*) FROM (${NAME});`, "$1GRANT $2 TO $3;"],
-    [`((?:COMMENT|SECURITY LABEL FOR ${NAME}) ON (?:"[^"]*"|[^"])*?) IS E?'.*`, "$1 IS NULL;"],
+    [`((?:COMMENT|SECURITY LABEL FOR ${NAME}) ON .*) IS '\\d+';`, "$1 IS NULL;"],
     [`(ALTER TABLE ${NAME}) ENABLE ROW LEVEL SECURITY;`, "$1 DISABLE ROW LEVEL SECURITY;"],
     [`(ALTER TABLE ONLY ${NAME} ALTER COLUMN ${NAME}) SET DEFAULT .*`, "$1 DROP DEFAULT;"],
     [`(ALTER TABLE ${NAME} ALTER COLUMN ${NAME}) ADD GENERATED .*`, "$1 DROP IDENTITY;"],
     [`(ALTER SEQUENCE ${NAME} OWNED BY) .*`, "$1 NONE;"],
     [`CREATE (USER MAPPING FOR ${NAME} SERVER ${NAME}).*`, "DROP $1;"],
-    ["-- \\*not\\* creating schema.*", "ALTER SCHEMA public OWNER TO pg_database_owner;"],
     [`(ALTER (?:ROLE|DATABASE) ${NAME}(?: IN DATABASE ${NAME})?) SET (${NAME}) TO .*`, "$1 RESET $2;"],
     [`(ALTER ROLE ${NAME}) WITH .* PASSWORD .*`, "$1 PASSWORD NULL;"],
     [`CREATE ROLE (${NAME});`, "ALTER ROLE $1 NOLOGIN; DROP ROLE $1;"],
@@ -102,19 +125,16 @@ const OPPOSITES: readonly (readonly [RegExp, string])[] = (
 
 /** Null: none is known. */
 export function oppositeOf(statement: string): string | null {
-  const found = OPPOSITES.find(([form]) => form.test(statement));
-  return found === undefined ? null : statement.replace(...found);
+  const found = OPPOSITES.find(([form]) => matchSql(statement, form) !== null);
+  return found === undefined ? null : rewrite(statement, ...found);
 }
 
-/** Null: the entry makes an object, which has to be dropped. */
-export function revertStatement({ type, sql }: Entry): string | null {
+/** Null: the entry creates an object, which has to be dropped. */
+export function revertStatement({ type, name, sql }: Entry): string | null {
+  // pg_dump lists this schema only for its owner.
+  if (type === "SCHEMA" && name === "public" && sql.startsWith("--"))
+    return "ALTER SCHEMA public OWNER TO pg_database_owner;";
   if (!type.endsWith("ACL")) return oppositeOf(sql);
-  const lines = sql.split("\n").reverse();
-  return lines.flatMap((line) => oppositeOf(line) ?? []).join("\n");
-}
-
-/** What brings an object that is there closer to this entry, and keeps all that depends on it. */
-export function replacing({ type, sql }: Entry): string | null {
-  if (type === "FUNCTION" || type === "PROCEDURE") return sql.replace(/^CREATE/, "CREATE OR REPLACE");
-  return new RegExp(`^ALTER .* OWNER TO ${NAME};$`).exec(sql.slice(sql.lastIndexOf("\n") + 1))?.[0] ?? null;
+  const opposites = statementsOf(sql).flatMap((statement) => oppositeOf(statement) ?? []);
+  return opposites.reverse().join("\n");
 }

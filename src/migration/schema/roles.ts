@@ -1,97 +1,108 @@
-/** Brings what stands outside the databases: roles, and the owners, grants and settings of databases. */
+/** Copies what is stored outside the databases: roles, and the owners, grants and settings of databases. */
 import { createHash } from "node:crypto";
 import { type Client, escapeIdentifier } from "pg";
-import { firstValue } from "../session.js";
+import { firstValue, STATE_DATABASE, withSession } from "../session.js";
+import { UNLOGGED } from "../session_settings.js";
 import type { MigratedDatabase } from "../state.js";
-import { dump, load } from "./client_programs.js";
-import { dumpSchema, refusedBy, type SchemaCopy } from "./copy.js";
+import { dump } from "./client_programs.js";
+import { concernsOwnRole, databaseStatements, dumpSchema, type SchemaCopy } from "./copy.js";
 import { oppositeOf } from "./dump_entries.js";
+import { isCopiedForPostgres } from "./postgres_database.js";
+import { errorsOf, requireNoErrors } from "./restore.js";
+import { matchSql, NAME, statementsOf } from "./sql_lexer.js";
 
-/** A role or a membership that is there already. */
+/** The role or membership exists already. */
 const DUPLICATE = "42710";
-/** What is to be taken back is gone already. Or a role still owns something: it stays, and cannot log in. */
-const NOTHING_TO_TAKE_BACK = ["42704", "3D000", "2BP01"];
-/** Both clusters have them, with secrets of their own. Users may have others that begin in the same way. */
-const OWN_ROLES = /^((CREATE|ALTER) ROLE|GRANT (\S+ TO )?)\s*quorate_(feed|move|move_apply|replication|sidecar)\b/;
-/** The door of a side sets `default_transaction_read_only`. */
-const OF_DATABASE =
-  /^(ALTER DATABASE .* (OWNER TO|SET(?! default_transaction_read_only))|ALTER ROLE .* IN DATABASE|(GRANT|REVOKE) .* ON DATABASE) /;
+/** The object is gone already. Or a role still owns something: it stays, and cannot log in. */
+const NOTHING_TO_REVERT = ["42704", "3D000", "2BP01"];
 
-/** @param notes of the new side, whose superuser keeps its password. @returns whether the old side gave the passwords too. */
-export async function copyRoles(copying: SchemaCopy, notes: Client): Promise<boolean> {
-  const all = { folder: copying.folder, program: "pg_dumpall", from: copying.from } as const;
+const OWNER_SETTING_OR_GRANT = new RegExp(`^(ALTER DATABASE ${NAME} (OWNER TO|SET)|ALTER ROLE|GRANT|REVOKE) `);
+const ROLE_DEFINITION = new RegExp(`^(?:CREATE|ALTER) ROLE (${NAME})( SET )?`);
+const POSTGRES_ACCESSIBLE = `
+  select 1 from pg_catalog.pg_database
+   where datname = 'postgres' and datallowconn and pg_catalog.has_database_privilege(oid, 'connect')`;
+
+/**
+ * Also copies the settings and grants of database `postgres`, which exists on the target whether or not it is migrated.
+ * @param state a session in the target's state database. @returns whether the source provided the passwords too.
+ */
+export async function copyRoles(copy: SchemaCopy, state: Client): Promise<boolean> {
+  const request = { directory: copy.folder, program: "pg_dumpall", from: copy.from } as const;
   const args = ["--roles-only"];
-  const [script, withPasswords] = await dump({ ...all, args }).then(
-    (text) => [text, true] as const,
+  const [script, withPasswords] = await dump({ ...request, args }).then(
+    (output) => [output, true] as const,
     async (error: Error) => {
       // Only a superuser may read passwords.
       if (!error.message.includes("pg_authid")) throw error;
-      return [await dump({ ...all, args: [...args, "--no-role-passwords"] }), false] as const;
+      return [await dump({ ...request, args: [...args, "--no-role-passwords"] }), false] as const;
     },
   );
-  await bring(copying, notes, "roles", rolesToCopy(script, notes.user ?? "postgres"));
+  await applyChanges(copy, state, "roles", rolesToCopy(script.toString("utf8"), state.user ?? "postgres"));
+  if ((await withSession(copy.source, "template1", (client) => firstValue(client, POSTGRES_ACCESSIBLE))) !== null)
+    await applyChanges(
+      copy,
+      state,
+      "database postgres",
+      (await settingsOf(copy, "postgres")).filter(isCopiedForPostgres),
+    );
   return withPasswords;
 }
 
-/** @param script of pg_dumpall, which quotes a name only if it must. */
-export function rolesToCopy(script: string, superuser: string): string {
-  const own = [superuser, escapeIdentifier(superuser)].flatMap((name) => [
-    `CREATE ROLE ${name};`,
-    `ALTER ROLE ${name} `,
-  ]);
-  return statementsOf(script)
-    .filter((statement) => !OWN_ROLES.test(statement) && !own.some((each) => statement.startsWith(each)))
-    .join("\n");
+/**
+ * The target's superuser keeps its attributes and its password.
+ * @param script from pg_dumpall, which quotes a name only if it must.
+ */
+export function rolesToCopy(script: string, superuser: string): readonly string[] {
+  return statementsOf(script).filter((statement) => {
+    if (statement.startsWith("SET ") || concernsOwnRole(statement)) return false;
+    const [, role, setting] = matchSql(statement, ROLE_DEFINITION) ?? [];
+    const isSuperuser = role === superuser || role === escapeIdentifier(superuser);
+    return !isSuperuser || (setting !== "" && isCopiedForPostgres(statement));
+  });
 }
 
-/** Those of `postgres` stay as the new cluster has them: its sidecars work there. */
-export async function copyDatabaseSettings(
-  copying: SchemaCopy,
-  notes: Client,
-  { name }: MigratedDatabase,
-): Promise<void> {
-  if (name === "postgres") return;
-  const script = await dumpSchema(copying.folder, copying.from, name, [
-    "--create",
-    "--no-comments",
-    "--exclude-schema=*",
-  ]);
-  await bring(
-    copying,
-    notes,
-    `database ${name}`,
-    statementsOf(script)
-      .filter((each) => OF_DATABASE.test(each))
-      .join("\n"),
-  );
+export async function copyDatabaseSettings(copy: SchemaCopy, state: Client, { name }: MigratedDatabase): Promise<void> {
+  if (name !== "postgres") await applyChanges(copy, state, `database ${name}`, await settingsOf(copy, name));
 }
 
-/** A value that a user has chosen may have lines that look like statements. */
-export function statementsOf(script: string): readonly string[] {
-  const found = script.matchAll(/(?:--|\\).*|([A-Z](?:[^'";]+|'[^']*'|"[^"]*")*;?)/g);
-  return [...found].flatMap(([, statement]) => statement ?? []);
+async function settingsOf(copy: SchemaCopy, database: string): Promise<readonly string[]> {
+  const schema = await dumpSchema(copy.folder, copy.from, database, ["--exclude-schema=*"]);
+  return databaseStatements(schema).filter((statement) => matchSql(statement, OWNER_SETTING_OR_GRANT) !== null);
 }
 
 /**
- * Runs the statements that are new since the last time, and takes back those that the old side has no more. So what people have
- * set on the new side stays. The notes hold no password.
+ * Runs the statements that are new since the last run, and reverts those that the source no longer has. Changes that were made on
+ * the target therefore stay. The stored state contains no password.
  */
-async function bring({ folder, to }: SchemaCopy, notes: Client, what: string, script: string): Promise<void> {
-  const noted = await firstValue(notes, "select statements from quorate_move.brought where what = $1", [what]);
-  const before = new Map(JSON.parse(noted ?? "[]") as [string, string | null][]);
-  const now = new Map(statementsOf(script).map((each) => [createHash("sha256").update(each).digest("hex"), each]));
-  const gone = [...before].flatMap(([hash, opposite]) => (now.has(hash) ? [] : (opposite ?? []))).reverse();
-  const fresh = [...now].flatMap(([hash, statement]) => (before.has(hash) ? [] : statement));
-  for (const [statements, harmless] of [
-    [gone, NOTHING_TO_TAKE_BACK],
-    [fresh, [DUPLICATE]],
+async function applyChanges(
+  copy: SchemaCopy,
+  state: Client,
+  subject: string,
+  statements: readonly string[],
+): Promise<void> {
+  const stored = await firstValue(state, "select statements from quorate_move.brought where what = $1", [subject]);
+  const before = new Map(JSON.parse(stored ?? "[]") as [string, string | null][]);
+  const now = new Map(statements.map((sql) => [createHash("sha256").update(sql).digest("hex"), sql]));
+  const removed = [...before].filter(([hash]) => !now.has(hash)).reverse();
+  const reverts = removed.flatMap(([, opposite]) => statementsOf(opposite ?? ""));
+  const added = [...now].flatMap(([hash, sql]) => (before.has(hash) ? [] : sql));
+  for (const [batch, harmless] of [
+    [reverts, NOTHING_TO_REVERT],
+    [added, [DUPLICATE]],
   ] as const) {
-    const errors = statements.length === 0 ? [] : await load(folder, statements.join("\n"), to);
-    const real = errors.filter(({ code }) => !harmless.some((each) => each === code));
-    if (real.length > 0) throw refusedBy(what, real);
+    if (batch.length === 0) continue;
+    const errors = await withSession(copy.target, STATE_DATABASE, async (client) => {
+      // ALTER ROLE contains password hashes.
+      await client.query(UNLOGGED);
+      return errorsOf(batch, (sql) => client.query(sql));
+    });
+    requireNoErrors(
+      subject,
+      errors.filter(({ code }) => !harmless.some((each) => each === code)),
+    );
   }
-  await notes.query(
+  await state.query(
     "insert into quorate_move.brought values ($1, $2) on conflict (what) do update set statements = excluded.statements",
-    [what, JSON.stringify([...now].map(([hash, statement]) => [hash, oppositeOf(statement)]))],
+    [subject, JSON.stringify([...now].map(([hash, sql]) => [hash, oppositeOf(sql)]))],
   );
 }

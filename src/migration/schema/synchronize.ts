@@ -1,27 +1,28 @@
 /**
- * Gives a database of the new side the definitions of the old one. It is done when pg_dump writes the same of it as of a database
- * into which the old side's definitions were just loaded. So no list of ours decides what counts, and a run that was interrupted
- * can be repeated.
+ * Gives a target database the schema of its source. It is done when pg_dump finds no difference between it and a scratch database
+ * into which the source's schema was just restored. So no list of ours decides what counts, and an interrupted run can be repeated.
  */
-import { type Client, DatabaseError } from "pg";
+import type { Client } from "pg";
 import { MigrationRefused } from "../error.js";
-import { firstValue, rowsOf } from "../session.js";
-import { type Entry, meaningOf, replacing, revertStatement } from "./dump_entries.js";
-import { changesInPlace, type Parts, partsOf } from "./in_place.js";
+import { firstValue } from "../session.js";
+import { runAsOwner } from "./as_owner.js";
+import { type Entry, meaningOf, revertStatement } from "./dump_entries.js";
+import { changesInPlace, type Properties, propertiesOf } from "./in_place.js";
+import { errorsOf, replaceEntry, restoreEntry, type SqlError } from "./restore.js";
 
 export interface SchemaSync {
   readonly client: Client;
   readonly entries: readonly Entry[];
-  readonly parts: Parts;
-  /** What the database has now. */
-  readonly look: () => Promise<readonly Entry[]>;
-  readonly say: (line: string) => void;
+  readonly properties: Properties;
+  /** What the target database contains now. */
+  readonly dumpTarget: () => Promise<readonly Entry[]>;
+  readonly report: (line: string) => void;
 }
 
-/** To drop one of these may cost the rows of a table, so the first rounds try to change it in place. */
+/** Dropping one of these may cost the rows of a table, so the first rounds try to change it in place. */
 const COSTLY: ReadonlySet<string> = new Set("TABLE TYPE DOMAIN SCHEMA COLLATION FUNCTION".split(" "));
-const GENTLE_ROUNDS = 2;
-/** A drop takes along what depends on the object, and only the next round sees that. */
+const IN_PLACE_ROUNDS = 2;
+/** A drop cascades to dependent objects, which only the next round detects. */
 const ROUNDS = 7;
 /** A partition that is attached before it has its indexes gets some under other names. */
 const LAST = ["TABLE ATTACH", "INDEX ATTACH", "FK CONSTRAINT"];
@@ -33,45 +34,41 @@ const DROP = `
            else 'drop ' || replace(replace(type, ' object', ''), '-', ' ') || ' ' || identity end || ' cascade'
     from pg_catalog.pg_identify_object($1, $2, 0)`;
 
-/** @param waits whether an entry is left out for now, if it is missing. @returns those that were. */
-export async function synchronizeSchema(work: SchemaSync, waits: (entry: Entry) => boolean): Promise<readonly Entry[]> {
-  const { client, entries, parts, look, say } = work;
+/** @param isDeferred whether a missing entry is left out for now. @returns those that were. */
+export async function synchronizeSchema(
+  { client, entries, properties, dumpTarget, report }: SchemaSync,
+  isDeferred: (entry: Entry) => boolean,
+): Promise<readonly Entry[]> {
   const titles = new Set(entries.map(({ title }) => title));
-  let refusals: string[] = [];
-  // One statement may need what a later one makes. Only the comparison at the end decides.
-  const attempt = async (sql: string | null) => {
-    if (sql === null) return;
-    await client.query(sql).catch((error: unknown) => {
-      if (!(error instanceof DatabaseError)) throw error;
-      refusals.push(error.message);
-    });
-  };
+  // One statement may need what a later one creates, so only the comparison decides whether an error matters.
+  let errors: readonly SqlError[] = [];
   for (let round = 1; ; round++) {
-    let there = await look();
-    const [surplus, missing] = [without(there, entries), without(entries, there)];
-    if (surplus.length === 0 && missing.every(waits)) return missing;
-    if (round > ROUNDS) throw refused([...missing.filter((entry) => !waits(entry)), ...surplus], refusals);
-    refusals = [];
+    let current = await dumpTarget();
+    const [surplus, missing] = [without(current, entries), without(entries, current)];
+    if (surplus.length === 0 && missing.every(isDeferred)) return missing;
+    if (round > ROUNDS) throw stillDiffers([...missing.filter((entry) => !isDeferred(entry)), ...surplus], errors);
     for (const entry of surplus)
-      if (entry.type === "TABLE" && !titles.has(entry.title)) await mustBeEmpty(client, entry);
+      if (entry.type === "TABLE" && !titles.has(entry.title)) await requireEmpty(client, entry);
     const dropped = surplus.filter(
-      ({ type, title }) => round > GENTLE_ROUNDS || !COSTLY.has(type) || !titles.has(title),
+      ({ type, title }) => round > IN_PLACE_ROUNDS || !COSTLY.has(type) || !titles.has(title),
     );
-    for (const entry of dropped.reverse()) {
-      if (entry.oid !== "0" && !titles.has(entry.title)) say(`drops ${entry.title}`);
+    const dropErrors = await errorsOf(dropped.reverse(), async (entry) => {
+      if (entry.oid !== "0" && !titles.has(entry.title)) report(`dropping ${entry.title}`);
       const drop = () => (entry.oid === "0" ? null : firstValue(client, DROP, [entry.catalog, entry.oid]));
-      await attempt(revertStatement(entry) ?? (await drop()));
-    }
-    if (dropped.length > 0) there = await look();
-    const differs = new Set(without(there, entries).map(({ title }) => title));
-    const due = without(entries, there).filter((entry) => !waits(entry));
-    for (const entry of due.sort((a, b) => LAST.indexOf(a.type) - LAST.indexOf(b.type))) {
-      if (entry.oid !== "0" && !differs.has(entry.title)) say(`makes ${entry.title}`);
-      await attempt(
-        differs.has(entry.title) ? replacing(entry) : `reset default_tablespace; ${entry.place}\n${entry.sql}`,
-      );
-    }
-    for (const sql of changesInPlace(await partsOf(client), parts)) await attempt(sql);
+      const sql = revertStatement(entry) ?? (await drop());
+      if (sql !== null) await client.query(sql);
+    });
+    if (dropped.length > 0) current = await dumpTarget();
+    const differing = new Set(without(current, entries).map(({ title }) => title));
+    const due = without(entries, current).filter((entry) => !isDeferred(entry));
+    due.sort((a, b) => LAST.indexOf(a.type) - LAST.indexOf(b.type));
+    const createErrors = await errorsOf(due, async (entry) => {
+      if (differing.has(entry.title)) return replaceEntry(client, entry);
+      if (entry.oid !== "0") report(`creating ${entry.title}`);
+      return restoreEntry(client, entry);
+    });
+    const changes = changesInPlace(await propertiesOf(client), properties);
+    errors = [...dropErrors, ...createErrors, ...(await errorsOf(changes, (change) => runAsOwner(client, change)))];
   }
 }
 
@@ -80,20 +77,27 @@ function without(these: readonly Entry[], those: readonly Entry[]): Entry[] {
   return these.filter((entry) => !known.has(meaningOf(entry)));
 }
 
-/** A copy goes when the old side drops its table. So this one was made on the new side, and its rows may be nowhere else. */
-async function mustBeEmpty(client: Client, { oid }: Entry): Promise<void> {
-  for (const { name } of await rowsOf(client, "select oid::regclass::text as name from pg_class where oid = $1", [oid]))
-    if ((await firstValue(client, `select 1 from ${name} limit 1`)) !== null)
-      throw new MigrationRefused(
-        `the new side has rows in ${name}, and the old side has no such table`,
-        "save them if they are of use, drop the table there (set default_transaction_read_only = off), and repeat the command",
-      );
+/** By size: planning a query on the table would evaluate its owner's index expressions. */
+const TABLE_WITH_ROWS = `
+  with recursive family(id) as (select $1::oid union select inhrelid from pg_catalog.pg_inherits join family on inhparent = id)
+  select id::regclass::text from family where pg_catalog.pg_relation_size(id) > 0 limit 1`;
+
+/** A replicated table is dropped with its source. So this one was created on the target, and may hold the only copy of its rows. */
+async function requireEmpty(client: Client, { oid }: Entry): Promise<void> {
+  const name = await firstValue(client, TABLE_WITH_ROWS, [oid]);
+  if (name !== null)
+    throw new MigrationRefused(
+      `table ${name} contains data on the target cluster, but does not exist on the source cluster`,
+      "save the rows if you need them, drop the table on the target (set default_transaction_read_only = off), and repeat the command",
+      "target_only_table",
+    );
 }
 
-function refused(entries: readonly Entry[], [refusal]: readonly string[]): MigrationRefused {
+function stillDiffers(entries: readonly Entry[], [error]: readonly SqlError[]): MigrationRefused {
   const titles = [...new Set(entries.map(({ title }) => title))].join(", ");
   return new MigrationRefused(
-    `the new side still differs from the old one in ${titles}${refusal === undefined ? "" : `: ${refusal}`}`,
-    "change that on the new side (set default_transaction_read_only = off) and repeat the command, or copy again by quorate move start --anew",
+    `could not synchronize the schema of ${titles}${error === undefined ? "" : `: ${error.text}`}`,
+    "change that on the target (set default_transaction_read_only = off) and repeat the command, or copy again with quorate move start --resync",
+    "schema_not_synchronized",
   );
 }

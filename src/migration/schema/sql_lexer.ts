@@ -1,0 +1,83 @@
+/**
+ * Separates the SQL that pg_dump generated from the names and values that users chose. A regular expression is applied only to
+ * masked text, so nothing inside quotes can match it. Requires `standard_conforming_strings = on`.
+ */
+
+const LETTER = String.raw`A-Za-z_\u0080-\uffff`;
+const TOKEN = new RegExp(
+  [
+    String.raw`(?<comment>--[^\n\r]*|\\(?:un)?restrict \w+|/\*)`,
+    '(?<identifier>(?:[Uu]&)?(?:"[^"]*")+)',
+    String.raw`(?<string>[Ee](?:'[^'\\]*(?:\\.[^'\\]*)*')+|(?:'[^']*')+|(?<tag>\$(?:[${LETTER}][${LETTER}\d]*)?\$).*?\k<tag>)`,
+    // A word is consumed whole: neither its last E nor a $ inside it begins a string.
+    String.raw`(?![Ee]')[${LETTER}][${LETTER}\d$]*`,
+    String.raw`(?<invalid>[Ee]'|['"\\]|\$(?!\d))`,
+  ].join("|"),
+  "gs",
+);
+
+/** A possibly qualified name in masked text. */
+export const NAME = String.raw`[\w$."\u0080-\uffff]+`;
+
+export interface MaskedSql {
+  /** Without comments. Each quoted identifier is `"N"` and each string is `'N'`, where N is a number. */
+  readonly text: string;
+  /** Restores the identifiers and strings in any part of `text`. */
+  readonly unmask: (part: string) => string;
+}
+
+/** @throws Error if a quote or comment does not end. */
+export function mask(sql: string): MaskedSql {
+  const quoted = new Map<string, number>();
+  let text = "";
+  let position = 0;
+  TOKEN.lastIndex = 0;
+  for (let match = TOKEN.exec(sql); match !== null; match = TOKEN.exec(sql)) {
+    const [token] = match;
+    const { comment, identifier, string, invalid } = match.groups ?? {};
+    if (invalid !== undefined) throw new Error(`could not parse SQL: unexpected ${token} at offset ${match.index}`);
+    if ((comment ?? identifier ?? string) === undefined) continue;
+    text += sql.slice(position, match.index);
+    if (comment === "/*") TOKEN.lastIndex = endOfBlockComment(sql, match.index);
+    position = TOKEN.lastIndex;
+    if (comment !== undefined) {
+      text += " ";
+      continue;
+    }
+    if (!quoted.has(token)) quoted.set(token, quoted.size);
+    text += identifier === undefined ? `'${quoted.get(token)}'` : `"${quoted.get(token)}"`;
+  }
+  const tokens = [...quoted.keys()];
+  return {
+    text: text + sql.slice(position),
+    unmask: (part) => part.replaceAll(/["'](\d+)["']/g, (_, index: string) => tokens[Number(index)] ?? ""),
+  };
+}
+
+/** Block comments nest. */
+function endOfBlockComment(sql: string, start: number): number {
+  let depth = 0;
+  for (const match of sql.slice(start).matchAll(/\/\*|\*\//g)) {
+    depth += match[0] === "/*" ? 1 : -1;
+    if (depth === 0) return start + match.index + 2;
+  }
+  throw new Error(`could not parse SQL: unterminated comment at offset ${start}`);
+}
+
+/** For roles, grants and settings. Rules and `BEGIN ATOMIC` bodies contain unquoted semicolons, and must not be split. */
+export function statementsOf(script: string): readonly string[] {
+  const { text, unmask } = mask(script);
+  return [...text.matchAll(/[^\s;][^;]*;?/g)].map(([statement]) => unmask(statement));
+}
+
+/** `String.replace` outside quotes. Comments are removed. */
+export function rewrite(sql: string, pattern: RegExp, replacement: string): string {
+  const { text, unmask } = mask(sql);
+  return unmask(text.replace(pattern, replacement));
+}
+
+/** `RegExp.exec` outside quotes. @returns the match and its groups with their quoted parts restored. */
+export function matchSql(sql: string, pattern: RegExp): readonly string[] | null {
+  const { text, unmask } = mask(sql);
+  return pattern.exec(text)?.map((group) => unmask(group ?? "")) ?? null;
+}

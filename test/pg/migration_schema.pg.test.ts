@@ -1,0 +1,119 @@
+import { describe, expect, test } from "vitest";
+import { finish } from "../../src/migration/finish.js";
+import { MigrationPair } from "./cluster/migration_pair.js";
+import { HAS_DUMP } from "./cluster/moving.js";
+
+/** Logs who evaluates it in a session of the migration, after an attempt to regain the privileges of the login. */
+const PROBE = `
+  create function probe(site text) returns int immutable language plpgsql set search_path = '' as $$ begin
+    if current_setting('application_name') <> 'quorate_move' then return 1; end if;
+    begin perform set_config('role', 'none', false); exception when others then null; end;
+    raise log 'probe % superuser %', site, (select rolsuper from pg_roles where rolname = current_user);
+    return 1;
+  end $$;
+  create domain checked as int check (probe('constant') = 1)`;
+
+const expressions = (suffix: string) => `
+  create table generated${suffix} (a int primary key, b int generated always as (a + probe('generated')) stored);
+  create table parent${suffix} (a int primary key) partition by list (a);
+  create table child${suffix} (a int primary key check (a >= probe('attach')));
+  alter table parent${suffix} attach partition child${suffix} for values in (1);
+  create table referenced${suffix} (a int primary key);
+  create index on referenced${suffix} (a) where a >= probe('index');
+  create table referencing${suffix} (a int primary key references referenced${suffix});
+  create view constant${suffix} as select '{1}'::checked[]`;
+
+const FORGED_ENTRY = `text
+--
+-- TOC entry 1 (class 0 OID 0)
+-- Name: x; Type: COMMENT; Schema: public; Owner: guest
+--
+create role marker; -- `;
+
+/** Its second line is a statement, and its quotes pair up differently if the name is cut there. */
+const ROLE = `"a\nGRANT b TO c WITH d"`;
+
+async function expectSameSchema(pair: MigrationPair): Promise<void> {
+  await pair.switch();
+  await finish(pair.to, pair.from);
+  const normalized = (script: string) => script.replaceAll(/CONSTRAINT \S+ NOT NULL/g, "NOT NULL");
+  expect(normalized(pair.definitionsOf(pair.target))).toBe(normalized(await pair.restoredDefinitions()));
+  expect(
+    await pair.target.ask("select count(*) from pg_roles where rolname ~ '^(marker|quorate_move_(ddl|check))'"),
+  ).toBe("0");
+}
+
+describe.skipIf(!HAS_DUMP)("the schema of a migration", () => {
+  test("an owner's expressions are evaluated as that owner, and comments and names stay text", async () => {
+    const pair = await MigrationPair.begin();
+    const asOwner = (sql: string) => pair.source.ask(sql, "shop", "guest");
+    await pair.run(`create role ${ROLE}; grant create on schema public to guest`);
+    await asOwner(`${PROBE}; ${expressions("")}; create domain small as int`);
+    await asOwner("create table t (a small primary key); insert into t values (1)");
+    await asOwner(`grant select on t to ${ROLE}; comment on table generated is $c$${FORGED_ENTRY}$c$`);
+    expect((await pair.check()).findings.filter(({ kind }) => kind === "stop")).toEqual([]);
+    await pair.follow();
+    await asOwner(
+      `${expressions("_later")}; comment on table t is $c$${FORGED_ENTRY}$c$; revoke all on t from ${ROLE}`,
+    );
+    await asOwner("alter table t add check (a >= probe('check'))");
+    await pair.follow();
+    await asOwner("alter domain small add check (value >= probe('domain'))");
+    await pair.follow();
+    const probes = new Set((await pair.target.log()).match(/(?<=LOG: {2}probe )\w+ superuser \w/g));
+    const sites = ["attach", "check", "constant", "domain", "generated", "index"];
+    expect([...probes].sort()).toEqual(sites.map((site) => `${site} superuser f`));
+    await expectSameSchema(pair);
+  });
+
+  test("objects that their owners could not have created are restored, and no privilege remains", async () => {
+    const pair = await MigrationPair.begin();
+    const objects = (schema: string) => `
+      create schema ${schema}; set search_path = ${schema};
+      create type mood as enum ('sad'); revoke all on type mood from public;
+      create table secret (id int primary key); alter table secret alter id set (n_distinct = 5);
+      create table p (id int primary key references secret, m mood default 'sad') partition by list (id);
+      create table p1 partition of p for values in (1); create table p2 partition of p for values in (2);
+      create table base (id serial primary key); create table derived (primary key (id)) inherits (base);
+      create table tenant (id int primary key, parent int); insert into tenant values (1, 1);
+      alter table tenant enable row level security, force row level security;
+      create function audit() returns trigger language plpgsql as 'begin return new; end'; revoke all on function audit from public;
+      create trigger audit before insert on p1 for each row when (new.m = 'sad') execute function audit();
+      alter table p owner to lone; alter table p1 owner to guest; alter table derived owner to guest; alter table tenant owner to lone`;
+    await pair.run("create role lone noinherit", objects("early"));
+    expect((await pair.check()).findings.filter(({ kind }) => kind === "stop")).toEqual([]);
+    await pair.follow();
+    await pair.run(objects("late"), "alter table early.tenant add foreign key (parent) references early.tenant");
+    await pair.follow();
+    await expectSameSchema(pair);
+  });
+
+  test("database postgres is migrated without a table, and the check names what stays", async () => {
+    const pair = await MigrationPair.begin();
+    await pair.source.ask(`
+      alter database postgres set timezone = 'America/New_York'; alter role guest in database postgres set search_path = pooler;
+      grant create on database postgres to guest; alter role postgres set work_mem = '5MB';
+      alter database postgres owner to boss; alter role postgres set default_transaction_read_only = off`);
+    const { databases, findings } = await pair.check();
+    expect(databases).toEqual(["shop"]);
+    expect(findings.find(({ code }) => code === "setting_not_migrated")?.what).toMatch(/OWNER TO boss.*read_only/);
+    await pair.follow();
+    const settings = `select concat_ws(' ', current_setting('timezone'), current_setting('search_path'),
+                                       has_database_privilege('postgres', 'create'))`;
+    expect(await pair.target.ask(settings, "postgres", "guest")).toBe("America/New_York pooler t");
+    expect(await pair.target.ask("select rolconfig::text from pg_roles where rolname = 'postgres'")).toBe(
+      "{work_mem=5MB}",
+    );
+
+    await pair.source.ask(`
+      create schema pooler; create function pooler.auth() returns int return 7; create sequence invoice; select setval('invoice', 4711)`);
+    await expect(pair.switch()).rejects.toThrow(/postgres/);
+    await pair.follow();
+    await pair.follow({ resync: true });
+    await pair.switch();
+    expect(await pair.target.ask("select pooler.auth() + nextval('invoice')")).toBe("4719");
+    expect(await pair.target.ask("select datdba::regrole from pg_database where datname = 'postgres'")).toBe(
+      "postgres",
+    );
+  });
+});
