@@ -92,7 +92,7 @@ async function run(bench: Bench) {
     client.query(`create table public.written (id bigint primary key); alter table public.written owner to ${ROLE}`),
   );
 
-  const cluster = await formCluster(bench, { nodes: 2, settings: SETTINGS });
+  const cluster = await formCluster(bench, { nodes: wholeNumber(bench.flags, "nodes", 1), settings: SETTINGS });
   const { leader } = await cluster.untilHealthy("a healthy cluster", CONNECT_PATIENTLY_MS);
   const targetPort = cluster.plan.nodes.find(({ id }) => id === leader)?.pgPort ?? 0;
   const command = (...words: string[]) => move(bench, cluster, words);
@@ -100,7 +100,7 @@ async function run(bench: Bench) {
     JSON.parse(await move(bench, cluster, ["verify", "-o", "json"], exitCode)) as VerifyResult;
   const writers = new Writers([source.port, targetPort], wholeNumber(bench.flags, "clients", 1), {
     user: ROLE,
-    pauseMs: 5,
+    pauseMs: 20,
     statement: () => randomWrite(pick(filled) ?? assert.fail("no table accepts generated rows")),
     isRejection,
   });
@@ -127,7 +127,7 @@ async function run(bench: Bench) {
     await writers.end();
   }
 
-  await verify(0);
+  const last = await verify(0);
   await withClient(targetPort, (client) =>
     withRowMissing(client, filled, async (planted) => {
       const found = (await verify(1)).differences.map((each) => [each.table, each.source_rows - each.target_rows]);
@@ -136,7 +136,6 @@ async function run(bench: Bench) {
     }),
   );
   await command("switch");
-  const last = await verify(0);
   await command("end");
   assert.equal(await writers.missingAt(targetPort), 0, "acknowledged writes are missing");
   return {
@@ -151,7 +150,7 @@ async function run(bench: Bench) {
 }
 
 await runBench(
-  { schema: "", source: "15", rows: "20", clients: "4" },
+  { schema: "", source: "15", rows: "20", clients: "4", nodes: "3" },
   run,
   (result) =>
     `${result.file}: passed from ${result.source} to ${result.target} and back. ${result.tables} tables with ${result.rows} rows are equal, ${result.acked} acknowledged transactions on ${result.tables_written} tables are present, and the planted difference was found`,

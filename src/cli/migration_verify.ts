@@ -46,14 +46,15 @@ export async function withProgress<T>(
 ): Promise<T> {
   const redraws = stderr.isTTY === true;
   const clear = redraws ? CLEAR_LINE : "";
-  const startedMs = performance.now();
+  let first: { readonly bytes: number; readonly atMs: number } | null = null;
   let shownMs = Number.NEGATIVE_INFINITY;
   const report = (line: string) => void stderr.write(`${clear}${printable(line)}\n`);
   const progress = (now: VerifyProgress) => {
     const nowMs = performance.now();
+    first ??= { bytes: now.bytes, atMs: nowMs };
     if (nowMs - shownMs < (redraws ? REDRAW_MS : PLAIN_EVERY_MS)) return;
     shownMs = nowMs;
-    const line = progressLine(now, nowMs - startedMs);
+    const line = progressLine(now, now.bytes - first.bytes, nowMs - first.atMs);
     if (!redraws) report(line);
     else stderr.write(clear + printable(line.replaceAll("\n", " ")).slice(0, (stderr.columns || 80) - 1));
   };
@@ -64,8 +65,8 @@ export async function withProgress<T>(
   }
 }
 
-function progressLine({ table, bytes, total }: VerifyProgress, elapsedMs: number): string {
-  const left = bytes === 0 || elapsedMs < 2_000 ? "" : `, ${leftText(((total - bytes) / bytes) * elapsedMs)} left`;
+function progressLine({ table, bytes, total }: VerifyProgress, read: number, elapsedMs: number): string {
+  const left = read === 0 || elapsedMs < 2_000 ? "" : `, ${leftText(((total - bytes) / read) * elapsedMs)} left`;
   return `${progressBar(total === 0 ? 1 : bytes / total)}, ${megabytes(bytes)} of ${megabytes(total)}${left}, ${table}`;
 }
 
