@@ -32,8 +32,10 @@ async function withClient<T>(port: number, use: (client: pg.Client) => Promise<T
 }
 
 async function loadSchema(binDir: string, port: number, file: string): Promise<void> {
-  const named = (await readFile(file, "utf8")).matchAll(/^ALTER .* OWNER TO (\w+);$/gm);
-  const owners = new Set([...named].map(([, name]) => name).filter((name) => name !== "postgres" && name !== ROLE));
+  const named = (await readFile(file, "utf8")).matchAll(/^(?:ALTER .* OWNER|GRANT .*|REVOKE .*) (?:TO|FROM) (\w+);$/gm);
+  const owners = new Set(
+    [...named].map(([, name]) => name).filter((name) => !["postgres", "PUBLIC", ROLE].includes(name ?? "")),
+  );
   const create = [`create role ${ROLE} login superuser`, `create database ${DATABASE} owner ${ROLE}`];
   for (const sql of [...create, ...[...owners].map((name) => `create role ${name} role ${ROLE}`)])
     await withClient(port, (client) => client.query(sql), "postgres");
@@ -92,7 +94,7 @@ async function run(bench: Bench) {
     client.query(`create table public.written (id bigint primary key); alter table public.written owner to ${ROLE}`),
   );
 
-  const cluster = await formCluster(bench, { nodes: wholeNumber(bench.flags, "nodes", 1), settings: SETTINGS });
+  const cluster = await formCluster(bench, { nodes: wholeNumber(bench.flags, "nodes", 2), settings: SETTINGS });
   const { leader } = await cluster.untilHealthy("a healthy cluster", CONNECT_PATIENTLY_MS);
   const targetPort = cluster.plan.nodes.find(({ id }) => id === leader)?.pgPort ?? 0;
   const command = (...words: string[]) => move(bench, cluster, words);

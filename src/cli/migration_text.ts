@@ -176,7 +176,7 @@ const VERIFICATION: Readonly<Record<CutoverVerification, string>> = {
   equal: "verification passed before the cutover",
   incomplete: "verification found no difference before the cutover, but did not compare all tables",
   too_large: "verification was not run, because the tables exceed 1 GB: quorate move verify compares them",
-  timed_out: "verification timed out before the cutover: quorate move verify compares the tables",
+  unavailable: "verification was not run, because it got no snapshots: quorate move verify compares the tables",
   disabled: "verification was not run (--no-verify)",
 };
 

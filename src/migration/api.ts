@@ -214,4 +214,4 @@ export interface VerifyResult {
 }
 
 /** Whether a cutover has compared the rows, and if not, why. */
-export type CutoverVerification = "equal" | "incomplete" | "too_large" | "timed_out" | "disabled";
+export type CutoverVerification = "equal" | "incomplete" | "too_large" | "unavailable" | "disabled";

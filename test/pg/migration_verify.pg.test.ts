@@ -160,7 +160,7 @@ test("verification runs no owner's code as superuser, names what it cannot compa
   const temporarySlots = () => pair.source.ask("select count(*) from pg_replication_slots where temporary");
   await open.query("begin; insert into app.secured values (2)");
   const request = { from: pair.from, to: pair.to, report, waitMs: 500 };
-  expect(await migration.verifyBeforeCutover(request)).toBe("timed_out");
+  expect(await migration.verifyBeforeCutover(request)).toBe("unavailable");
   await waitFor("the slot to be dropped", HEAL_MS, async () => (await temporarySlots()) === "0");
   let truncating: Promise<unknown> | undefined;
   const blocker = await session(pair.source);

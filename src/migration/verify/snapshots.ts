@@ -18,7 +18,8 @@ import { errorsOf, slotOf } from "../replication/subscription.js";
 import { connectPrimary, firstValue, hasCode, messageOf, type Protocol, rowsOf } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
 
-export const TIMED_OUT = "verify_timed_out";
+/** The code of a refusal that says nothing about the rows: a wait or a resource limit prevents the snapshots. */
+export const UNAVAILABLE = "verify_unavailable";
 
 const MARKERS = "quorate_move.mark";
 const ATTEMPTS = 5;
@@ -42,8 +43,8 @@ const TAKE_TURN = `select pg_try_advisory_lock(${0x71756f72}, ${0x76657269})::te
 const WORKER = `
   select pid::text, pg_blocking_pids(pid)::text as blockers from pg_stat_subscription
    where subname = $1 and relid is null and pid is not null`;
-const PASSED = `
-  select (pg_replication_origin_progress('pg_' || oid, false) > $2::pg_lsn)::text from pg_subscription where subname = $1`;
+const APPLIED = "select pg_replication_origin_progress('pg_' || oid, false) from pg_subscription where subname = $1";
+const PASSED = `select ((${APPLIED}) > $2::pg_lsn)::text`;
 const REQUESTED = "select 1 from pg_locks where pid = $1 and locktype = 'relation' and mode = 'ShareLock'";
 
 /** The first message of type R (82) has the OID of the table that the first change is for. */
@@ -91,7 +92,7 @@ export async function beginMatchingSnapshots(
   throw new MigrationRefused(
     `could not take matching snapshots of database ${database.name}: ${cause}`,
     "repeat the command",
-    TIMED_OUT,
+    UNAVAILABLE,
   );
 }
 
@@ -143,6 +144,7 @@ class Attempt {
       async () => (await firstValue(to, TAKE_TURN)) === "true",
       async () => "another quorate move verify",
     );
+    await this.requireSameHistory();
     let [held, next] = [await this.holder(), await this.holder()];
     const { walsender, lsn, snapshot } = await this.createSlot(held);
     if (await this.hasPassed(lsn)) return false;
@@ -186,10 +188,29 @@ class Attempt {
     }
   }
 
+  /** After a failover that lost commits, the publisher skips new ones up to the subscriber's LSN, and markers too. */
+  private async requireSameHistory(): Promise<void> {
+    const applied = await firstValue(this.control.to, APPLIED, [this.subscription]);
+    if ((await firstValue(this.control.from, "select $1::pg_lsn > pg_current_wal_insert_lsn()", [applied])) !== "t")
+      return;
+    throw new MigrationRefused(
+      `${this.request.to.name} has applied changes to database ${this.database.name} that ${this.request.from.name} has lost`,
+      "quorate move status shows the remedy",
+      "subscriber_ahead",
+    );
+  }
+
   /** Returns with the worker blocked by `holder`, at a marker that almost always precedes the LSN. */
   private async createSlot(holder: Holder) {
     await this.holdAtNewMarker(holder);
-    const walsender = await this.connect("from", "walsender");
+    const walsender = await this.connect("from", "walsender").catch((error: unknown) => {
+      if (!(error instanceof MigrationRefused)) throw error;
+      throw new MigrationRefused(
+        error.reason,
+        "check max_wal_senders and the role's REPLICATION attribute",
+        UNAVAILABLE,
+      );
+    });
     // Decoded rows are not converted: those of a SQL_ASCII database may not be valid UTF-8.
     await walsender.query("set client_encoding = 'SQL_ASCII'; set idle_in_transaction_session_timeout = '1min'");
     this.walsenderPid = await firstValue(walsender, "select pg_backend_pid()");
@@ -220,7 +241,7 @@ class Attempt {
       throw new MigrationRefused(
         `could not create a temporary replication slot on ${this.request.from.name}: ${messageOf(error)}`,
         "drop an unused slot or increase max_replication_slots",
-        "verify_no_slot",
+        UNAVAILABLE,
       );
     });
     this.walsenderPid = null;
@@ -265,7 +286,7 @@ class Attempt {
     while (!(await condition())) {
       const nowMs = performance.now();
       if (nowMs > this.untilMs)
-        throw new MigrationRefused(`timed out waiting for ${await what()}`, "run quorate move verify", TIMED_OUT);
+        throw new MigrationRefused(`timed out waiting for ${await what()}`, "run quorate move verify", UNAVAILABLE);
       if (nowMs > reportMs) {
         reportMs = nowMs + REPORT_EVERY_MS;
         this.request.report(`${this.database.name}: waiting for ${await what()}`);

@@ -20,7 +20,7 @@ import { type MigratedDatabase, readState } from "../state.js";
 import { type Comparison, compareCopies } from "./checksums.js";
 import { copyIdOf, recordVerification } from "./history.js";
 import { Reader, TableChanged } from "./reader.js";
-import { beginMatchingSnapshots, TIMED_OUT } from "./snapshots.js";
+import { beginMatchingSnapshots, UNAVAILABLE } from "./snapshots.js";
 import { replicatedBytes, type Table, tablesOf } from "./tables.js";
 
 const RANGES_SHOWN = 20;
@@ -54,7 +54,7 @@ export async function verifyBeforeCutover(
   const found: Findings = { tables: 0, rows: 0, differences: [], skipped: [] };
   const result = await compareDatabases({ waitMs: CUTOVER_WAIT_MS, ...request }, databases, bytes, found).catch(
     (error: unknown) => {
-      if (!(error instanceof MigrationRefused) || error.code !== TIMED_OUT) throw error;
+      if (!(error instanceof MigrationRefused) || error.code !== UNAVAILABLE) throw error;
       report(`rows not verified: ${error.reason}`);
       return null;
     },
@@ -67,7 +67,7 @@ export async function verifyBeforeCutover(
     );
   for (const { database, table, reason } of found.skipped)
     report(`${database}: ${table ?? "database"} not compared: ${reason}`);
-  return result === null ? "timed_out" : result.outcome === "equal" ? "equal" : "incomplete";
+  return result === null ? "unavailable" : result.outcome === "equal" ? "equal" : "incomplete";
 }
 
 async function replicatingDatabases(from: Endpoint, to: Endpoint): Promise<readonly MigratedDatabase[]> {
