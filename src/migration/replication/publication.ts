@@ -4,6 +4,7 @@ import { randomInt } from "node:crypto";
 import type { Client } from "pg";
 import type { Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
+import { hasUserObjects } from "../schema/postgres_database.js";
 import { firstValue, type Row, rowsOf, STATE_DATABASE, withSession } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
 import { alterTable } from "./alter_table.js";
@@ -37,7 +38,7 @@ export const WITHOUT_KEY = `
         and (relreplident = 'd' and indisprimary or relreplident = 'i' and indisreplident))`;
 
 /**
- * All databases but the templates, and `postgres` only if it has tables of a user. A provider of managed Postgres keeps
+ * All databases but the templates, and `postgres` only if a user has created something in it. A provider of managed Postgres keeps
  * databases of its own, which no role of a customer may enter.
  * @param except names that are left out.
  */
@@ -57,8 +58,7 @@ export async function databasesToMigrate(
   const databases: MigratedDatabase[] = [];
   for (const { name, oid } of found) {
     const one = { name: name ?? "", id: oid ?? "" };
-    if (one.name !== "postgres" || (await withSession(endpoint, one.name, publishedTables)).length > 0)
-      databases.push(one);
+    if (one.name !== "postgres" || (await withSession(endpoint, one.name, hasUserObjects))) databases.push(one);
   }
   return databases;
 }
