@@ -7,6 +7,7 @@ import type { AccessState } from "./cutover/write_block_rules.js";
 import { MigrationRefused } from "./error.js";
 import { isStartRunning } from "./lock.js";
 import { howToFinish, leaderChangeSince, NO_LEADER } from "./replication/leader_tracking.js";
+import { publisherFailover } from "./replication/publisher_failover.js";
 import { errorsOf, slotOf } from "./replication/subscription.js";
 import { workerFailure } from "./replication/worker_failure.js";
 import { firstValue, messageOf, type Row, rowsOf, STATE_DATABASE, withSession } from "./session.js";
@@ -69,13 +70,14 @@ export async function progressOf(source: Endpoint, target: Endpoint): Promise<Pr
     phase: serves === null ? "undecided" : serves === "new" ? "moved" : copying ? "copying" : "following",
     serves,
     since: (serves === "new" ? ofTarget : ofSource).since,
-    broken: await whyBroken(subscriber, ofSubscriber, databases),
+    broken: await whyBroken(publisher, subscriber, ofSubscriber, databases),
     databases,
     ...running,
   };
 }
 
 async function whyBroken(
+  publisher: Endpoint,
   subscriber: Endpoint,
   { leader, access }: MigrationState,
   databases: readonly DatabaseProgress[],
@@ -85,7 +87,8 @@ async function whyBroken(
   const lost = databases.filter(({ bytes_behind: behind }) => behind === null).map(({ name }) => name);
   if (lost.length > 0)
     return `the WAL that ${subscriber.name} needs for ${lost.join(", ")} is gone: the serving cluster had a failover, or the subscriber was down for too long`;
-  return leaderChangeSince(subscriber, leader).catch(messageOf);
+  const change = await leaderChangeSince(subscriber, leader).catch(messageOf);
+  return change ?? (await publisherFailover(publisher, subscriber))?.message ?? null;
 }
 
 const RELATIONS = `
