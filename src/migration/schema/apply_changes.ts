@@ -91,7 +91,7 @@ export async function dropScratchDatabase(client: Client, database: MigratedData
   await client.query(`drop database if exists ${scratchOf(database)} with (force)`);
 }
 
-/** The source's schema, as the target's version fingerprints it. */
+/** The source's schema, as the target's version prints it. */
 async function expectedSchema(work: SchemaChanges): Promise<Pick<SchemaSync, "entries" | "properties">> {
   const { database, to, notes, copying: copy } = work;
   const scratch = scratchOf(database);

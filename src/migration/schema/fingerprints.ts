@@ -1,10 +1,10 @@
-/** Which definitions of a database have changed. Every catalog counts, also one of a later version, unless it is excepted here. */
+/** Detects which objects of a database have changed. Every catalog counts, including those of later versions, unless excluded here. */
 import type { Client } from "pg";
 import { TRUNCATE_TRIGGER } from "../replication/truncate.js";
 import { firstValue, rowsOf } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
 
-/** Rows of applications, statistics, what follows from other catalogs, and replication, which does not move. */
+/** Excludes large objects, statistics, what is derived from other catalogs, and logical replication, which is not migrated. */
 const CATALOGS = `
   select relname as name, exists (select from pg_attribute where attrelid = c.oid and attname = 'oid')::text as numbered
     from pg_catalog.pg_class c
@@ -56,10 +56,10 @@ const CONTENT: ReadonlyMap<string, string> = new Map([
   ["pg_type", "row(oid, xmin)"],
 ]);
 
-/** The schema `public` is the one object that comes with Postgres and that people change. */
+/** The schema `public` is the only built-in object that users change. */
 const PUBLIC = "'pg_namespace'::regclass, 2200::oid";
 
-/** Catalogs know roles by their oids, which stay when a role is renamed. It also has grants on what comes with Postgres. */
+/** Catalogs refer to roles by OID, which a rename does not change. pg_shdepend also lists grants on built-in objects. */
 const ROLES = `
   select classid::regclass, objid, pg_get_userbyid(refobjid)::text from pg_catalog.pg_shdepend
    where dbid = (select oid from pg_catalog.pg_database where datname = current_database()) and refclassid = 'pg_authid'::regclass
@@ -88,7 +88,7 @@ export async function fingerprintsOf(client: Client): Promise<Fingerprints> {
   return new Map(rows.map(({ name, print }) => [name ?? "", print ?? ""]));
 }
 
-/** While it stays the same, no definition has changed. It takes milliseconds where the fingerprints of a large schema take a second. */
+/** While this value stays the same, the schema has not changed. It takes milliseconds where the fingerprints of a large schema take a second. */
 export async function catalogVersion(client: Client): Promise<string> {
   const sums = (await rowsOf(client, CATALOGS)).map(
     ({ name }) => `(select count(*) || ' ' || sum(xmin::text::bigint) from pg_catalog.${name})`,
@@ -96,25 +96,25 @@ export async function catalogVersion(client: Client): Promise<string> {
   return (await firstValue(client, `select array[${sums.join(", ")}]::text`)) ?? "";
 }
 
-/** What was made, changed or dropped. */
+/** The objects that were created, changed or dropped. */
 export function differing(before: Fingerprints, now: Fingerprints): readonly string[] {
   return [...new Set([...before.keys(), ...now.keys()])].filter((name) => before.get(name) !== now.get(name)).sort();
 }
 
-/** @param notes of the same side. @param prints from when both sides had the same definitions. */
+/** @param state the state database of the same cluster. @param fingerprints from when both clusters had the same schema. */
 export async function recordFingerprints(
-  notes: Client,
+  state: Client,
   { name }: MigratedDatabase,
-  prints: Fingerprints,
+  fingerprints: Fingerprints,
 ): Promise<void> {
-  await notes.query(
+  await state.query(
     "insert into quorate_move.definitions values ($1, $2) on conflict (database) do update set state = excluded.state",
-    [name, JSON.stringify([...prints])],
+    [name, JSON.stringify([...fingerprints])],
   );
 }
 
-/** Without a note, everything counts as changed. */
-export async function changedIn(notes: Client, client: Client, { name }: MigratedDatabase): Promise<readonly string[]> {
-  const noted = await firstValue(notes, "select state from quorate_move.definitions where database = $1", [name]);
-  return differing(new Map(JSON.parse(noted ?? "[]") as [string, string][]), await fingerprintsOf(client));
+/** Without stored fingerprints, everything counts as changed. */
+export async function changedIn(state: Client, client: Client, { name }: MigratedDatabase): Promise<readonly string[]> {
+  const stored = await firstValue(state, "select state from quorate_move.definitions where database = $1", [name]);
+  return differing(new Map(JSON.parse(stored ?? "[]") as [string, string][]), await fingerprintsOf(client));
 }
