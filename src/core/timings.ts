@@ -28,6 +28,8 @@ export interface Timings extends LeaseTimings {
    * the others.
    */
   readonly askLateMs: number;
+  /** The same while a running node is behind in replay, and so needs longer for its answer. */
+  readonly askLateBehindMs: number;
   /** Between two coordinators of adjacent rank, so that they do not duel. */
   readonly rankDelayMs: number;
   /** A leader that was appointed but is not established after this long is suspected. */
@@ -100,6 +102,7 @@ export function timingsFrom(detectMs: number, { leases = false, progress = false
     askAgainMs: Math.max(100, Math.floor(detectMs / 3)),
     graceMs: 60,
     askLateMs: 300,
+    askLateBehindMs: Math.max(300, Math.floor(detectMs / 2)),
     rankDelayMs: Math.max(60, Math.floor(detectMs / 10)),
     establishMs: detectMs * 3,
     foundMs: Math.max(60_000, detectMs * 20),

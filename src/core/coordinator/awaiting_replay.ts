@@ -1,5 +1,6 @@
 /** The part of an election that depends on answers of nodes that are behind in replay (docs/protocol.md#replay-lag). */
 
+import { LAG_CAUGHT_UP_BYTES } from "../limits.js";
 import { comparePositions } from "../log/position.js";
 import { lookUp } from "../look_up.js";
 import { isReplayed } from "../proposal/decide.js";
@@ -13,6 +14,14 @@ import { decideOnAnswers } from "./answers.js";
 /** Whether this node's next answer may be unreplayed. A forced removal reads the rules of every remaining member. */
 export function acceptsUnreplayed(ctx: StepContext, { answers }: Recruiting, id: NodeId): boolean {
   return lookUp(answers, id) === undefined && ctx.volatile.leaderTransfer?.givingUp === undefined;
+}
+
+export function hasNodeBehindInReplay(ctx: StepContext): boolean {
+  const state = ctx.state();
+  const peers = Object.values(ctx.volatile.peers).flatMap((peer) => (isFresh(state, peer) ? [peer.status] : []));
+  return [ctx.postgres, ...peers].some(
+    ({ flushLsn, replayLsn }) => flushLsn !== null && replayLsn !== null && flushLsn - replayLsn > LAG_CAUGHT_UP_BYTES,
+  );
 }
 
 export function hasReplayed({ answers }: Recruiting, id: NodeId): boolean {

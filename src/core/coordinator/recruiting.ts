@@ -18,7 +18,7 @@ import { isMember } from "../view/membership.js";
 import { isFresh, seenOf } from "../view/peers.js";
 import { servesUntilLast } from "./adopted_last.js";
 import { decideOnAnswers, electorate, giveUp, overtaken } from "./answers.js";
-import { acceptsUnreplayed, askingAgain, hasReplayed } from "./awaiting_replay.js";
+import { acceptsUnreplayed, askingAgain, hasNodeBehindInReplay, hasReplayed } from "./awaiting_replay.js";
 import { carryOut } from "./catching_up.js";
 
 export function begin(ctx: StepContext, reason: Suspicion, failedAttempts: number): void {
@@ -37,7 +37,7 @@ export function begin(ctx: StepContext, reason: Suspicion, failedAttempts: numbe
     startedMs: ctx.nowMs,
     askAgainMs: ctx.nowMs + timings.askAgainMs,
     graceUntilMs: ctx.nowMs + timings.graceMs,
-    askLateMs: ctx.nowMs + timings.askLateMs,
+    askLateMs: ctx.nowMs + (hasNodeBehindInReplay(ctx) ? timings.askLateBehindMs : timings.askLateMs),
     awaitAllUntilMs: reason.term === TERM_NONE ? started + 2 * timings.detectMs : ctx.nowMs,
     asked: [],
     widened: false,
