@@ -1,6 +1,6 @@
 /** Writes streamed WAL into `pg_wal` of a running standby, as its walreceiver would: docs/postgres.md#replay-lag */
 import { constants } from "node:fs";
-import { type FileHandle, open, readFile, rename, rm } from "node:fs/promises";
+import { copyFile, type FileHandle, open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { History } from "../../core/log/history.js";
 import type { Lsn } from "../../core/log/lsn.js";
@@ -93,7 +93,7 @@ export class PgWalSink implements WalSink {
       const before = this.segmentAt(held, begins);
       const offset = Number(begins % BigInt(this.segmentBytes));
       await abortPartialRecord({ dataDir, position: { timeline: held, lsn: begins } }, user);
-      const start = offset === 0 ? null : (await readFile(this.path(before))).subarray(0, offset);
+      const start = offset === 0 ? null : { path: this.path(before), bytes: offset };
       const history = historyFileName(timeline);
       // Commits wait for these syncs. A start removes either file if the timeline has no record.
       const written = await Promise.allSettled([
@@ -144,14 +144,16 @@ export class PgWalSink implements WalSink {
   }
 
   /** Creates or replaces a segment of full size. Commits wait meanwhile, so it is not filled with zeros. */
-  private async create(segment: Segment, start: Buffer | null): Promise<void> {
+  private async create(segment: Segment, start: { path: string; bytes: number } | null): Promise<void> {
     const directory = join(this.dataDir, "pg_wal");
     const temporary = join(directory, TEMPORARY);
     await rm(temporary, { force: true });
-    const handle = await open(temporary, "wx", 0o600);
+    // The kernel copies, or shares the blocks: reading 16 MB into this process takes long while replay uses the CPU.
+    if (start !== null) await copyFile(start.path, temporary, constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE);
+    const handle = await open(temporary, start === null ? "wx" : constants.O_WRONLY | constants.O_NOFOLLOW, 0o600);
     try {
       if (this.user.drop) await handle.chown(this.user.uid, this.user.gid);
-      if (start !== null) await handle.writeFile(start);
+      if (start !== null) await handle.truncate(start.bytes);
       await handle.truncate(this.segmentBytes);
       await handle.sync();
     } finally {
