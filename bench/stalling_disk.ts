@@ -1,7 +1,7 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, rmdir, truncate, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 
@@ -36,6 +36,15 @@ export class StallingDisks {
     // A data directory has to be empty.
     await rmdir(join(path, "lost+found"));
     this.#below.set(path, below);
+  }
+
+  /** A file system of its own that never stops: `syncfs` on it writes no other node's data. */
+  async mountSeparate(path: string): Promise<void> {
+    await this.#mountFile(join(this.#files, `${basename(path)}.img`), INNER_BYTES, path);
+    const { stdout: device } = await run("findmnt", ["--noheadings", "--output", "SOURCE", path]);
+    // Without it every page would be cached twice.
+    await run("losetup", ["--direct-io=on", device.trim()]);
+    await rmdir(join(path, "lost+found"));
   }
 
   /** Resolves when the storage answers again. It does so too if this process dies meanwhile. */

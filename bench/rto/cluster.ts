@@ -41,7 +41,7 @@ export interface Node {
   readonly dataDir: string;
 }
 
-/** Three nodes with default timings, each on a host of its own. The first one bootstraps the cluster and leads it. */
+/** Three nodes with default timings, each with its own network and file system. The first one bootstraps the cluster and leads it. */
 export class RtoCluster {
   readonly nodes: Node[] = [];
   readonly disks: StallingDisks;
@@ -69,7 +69,10 @@ export class RtoCluster {
         dataDir: join(home.dir, `n${number}`),
       });
     const first = this.node("n1");
-    if (leaderDiskCanHang) await this.disks.mount(first.dataDir);
+    for (const node of nodes)
+      await (leaderDiskCanHang && node === first
+        ? this.disks.mount(node.dataDir)
+        : this.disks.mountSeparate(node.dataDir));
     const members = nodes.map(({ id, host }) => [
       id,
       { host: host.address, port: SIDECAR_PORT, data_dir: id, postgres: { port: PG_PORT } },
