@@ -155,7 +155,7 @@ process.exitCode = await runCli(
         import("./cli/commands/move.js"),
         import("./migration/index.js"),
       ]);
-      return registerMove({ ...migration, environment: asStarted });
+      return registerMove({ ...migration, environment: asStarted, stderr: process.stderr });
     }),
     part(["pooler"], async () => {
       const [{ registerPooler }, { checkBouncer }, { startAgent }] = await Promise.all([

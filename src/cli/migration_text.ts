@@ -14,11 +14,11 @@ import { renderTable } from "./render.js";
 
 const BAR = 20;
 const DAY_S = 86_400;
-/** Of the log. Postgres applies that much in about a second. */
+/** Of WAL. PostgreSQL applies that much in about a second. */
 const CLOSE_BYTES = 16 * 1024 ** 2;
 
-/** Databases whose changes the side that follows does not take at this moment. */
-export function standing({ databases }: Progress): readonly string[] {
+/** Databases whose changes the subscriber is not applying. */
+export function stalledDatabases({ databases }: Progress): readonly string[] {
   return databases.filter(({ flows, failure }) => !flows || failure !== null).map(({ name }) => name);
 }
 
@@ -32,12 +32,15 @@ const STARTING = "quorate move start is running";
 const behind = ({ databases }: Progress) => Math.max(0, ...databases.map(({ bytes_behind }) => bytes_behind ?? 0));
 
 export const isClose = (progress: Progress): boolean =>
-  standing(progress).length === 0 && behind(progress) < CLOSE_BYTES;
+  stalledDatabases(progress).length === 0 && behind(progress) < CLOSE_BYTES;
 
 export function checkedText({ databases, bytes, findings }: CheckResult): string {
   const stops = findings.filter(({ kind }) => kind === "stop").length;
   const what = `${databases.join(", ")} (${megabytes(bytes)})`;
-  const verdict = stops === 0 ? `nothing stops the move of ${what}` : `${stops} things would stop the move of ${what}`;
+  const verdict =
+    stops === 0
+      ? `nothing stops the migration of ${what}`
+      : `${stops} ${stops === 1 ? "problem" : "problems"} would stop the migration of ${what}`;
   const lines = findings.map(({ kind, database, what: text, next }) => {
     const where = database === null ? "" : `${database}: `;
     return `${kind}: ${where}${text}\n  next: ${next}`;
@@ -45,10 +48,10 @@ export function checkedText({ databases, bytes, findings }: CheckResult): string
   return [verdict, ...lines].join("\n");
 }
 
-export function doneText({ databases, withPasswords }: StartResult): string {
-  const passwords = "the old side does not tell the passwords of its roles: set them on the new side before the switch";
+export function startedText({ databases, withPasswords }: StartResult): string {
+  const passwords = "could not read the passwords of the source's roles: set them on the target before the cutover";
   return [
-    `${databases.join(", ")}: being copied, and then kept up to date. Applications write on as before`,
+    `${databases.join(", ")}: the initial copy has started, and replication follows. Applications keep writing to the source`,
     ...(withPasswords ? [] : [passwords]),
     "next: quorate move status --wait",
   ].join("\n");
@@ -67,10 +70,10 @@ function sum({ databases }: Progress) {
   };
 }
 
-/** Postgres makes a slot for the copy of each table, however small it is. What takes longer is due to its rows. */
+/** The initial copy of each table needs a slot, however small the table is. Time beyond this is due to its rows. */
 const TABLE_MS_MAX = 3_000;
 
-/** By the pace since the command began: of the bytes, or of the tables if many small ones are left. Null: nothing has moved yet. */
+/** From the rate of bytes since the command began, or of tables if many small ones are left. Null: no progress yet. */
 function leftMs(now: Progress, first: Progress, ms: number): number | null {
   const [done, before] = [sum(now), sum(first)];
   const [bytes, tables] = [done.bytes_copied - before.bytes_copied, done.copied - before.copied];
@@ -89,8 +92,8 @@ export function waitLine(now: Progress, first: Progress | null, ms: number): str
   if (now.start_running || now.waits.length > 0)
     return [...(now.start_running ? [STARTING] : []), ...now.waits].join("\n");
   if (failures(now).length > 0) return failures(now).join("\n");
-  if (standing(now).length > 0) return `waits for the worker that takes the changes of ${standing(now).join(", ")}`;
-  if (now.phase !== "copying") return `all tables are copied, and changes are ${megabytes(behind(now))} behind`;
+  if (stalledDatabases(now).length > 0) return `waiting for the apply worker of ${stalledDatabases(now).join(", ")}`;
+  if (now.phase !== "copying") return `all tables are copied; replication lag is ${megabytes(behind(now))}`;
   const done = sum(now);
   const estimate = leftMs(now, first ?? now, ms);
   const left = estimate === null ? "" : `, ${leftText(estimate)} left`;
@@ -98,7 +101,7 @@ export function waitLine(now: Progress, first: Progress | null, ms: number): str
 }
 
 export function progressText(progress: Progress | null, verifiedAt: string | null = null): string {
-  if (progress === null) return "no move is under way";
+  if (progress === null) return "no migration is in progress";
   const rows = progress.databases.map((one) => [
     one.name,
     `${one.copied} of ${one.tables}`,
@@ -107,9 +110,9 @@ export function progressText(progress: Progress | null, verifiedAt: string | nul
     `${one.errors}`,
   ]);
   return [
-    headOf(progress),
+    headlineOf(progress),
     ...(rows.length === 0 ? [] : ["", renderTable(["database", "tables", "copied", "behind", "errors"], rows)]),
-    ...notesOf(progress),
+    ...detailsOf(progress),
     ...(rows.length === 0 || progress.phase === "copying" ? [] : [verifiedLine(verifiedAt)]),
   ].join("\n");
 }
@@ -117,39 +120,42 @@ export function progressText(progress: Progress | null, verifiedAt: string | nul
 const verifiedLine = (at: string | null) =>
   at === null ? "rows not verified: quorate move verify compares them" : `verification last passed at ${at}`;
 
-function headOf(progress: Progress): string {
+function headlineOf(progress: Progress): string {
   const { phase, since, broken, serves, databases } = progress;
-  if (broken !== null && serves === "old") return "the old side serves, and the new one cannot take over";
+  if (broken !== null && serves === "old") return "the source cluster serves, and a cutover is not possible";
   if (progress.start_running) return `the source cluster serves, and ${STARTING}`;
   if (serves === "old" && failures(progress).length > 0)
     return "the source cluster serves, and replication to the target fails";
-  if (phase === "copying") return "the old side serves, and its rows are being copied";
+  if (phase === "copying") return "the source cluster serves, and the initial copy is running";
   if (phase === "following" && databases.some(({ changed }) => changed.length > 0))
-    return "the old side serves, and the new one lacks its last definitions";
-  if (phase === "following" && !isClose(progress)) return "the old side serves, and the new one lacks its last changes";
+    return "the source cluster serves, and the target lacks its latest schema changes";
+  if (phase === "following" && !isClose(progress)) return "the source cluster serves, and the target lags behind";
   if (phase === "following")
-    return "the old side serves, and the new one is close behind: ready for quorate move switch";
-  if (phase === "moved" && broken !== null) return `the new side serves since ${since}`;
+    return "the source cluster serves, and replication lag is low: ready for quorate move switch";
+  if (phase === "moved" && broken !== null) return `the target cluster serves since ${since}`;
   if (phase === "moved")
-    return `the new side serves since ${since}; quorate move back returns, quorate move end forgets the old side`;
+    return `the target cluster serves since ${since}; quorate move back rolls back, quorate move end ends the migration`;
   if (phase === "changing")
-    return "no client can write at this moment: the sides change. If the command has died, the side that served does so again by itself; next, if it does not: repeat the command";
-  return "no side serves: a command was interrupted; next: repeat quorate move switch, or quorate move back";
+    return "a cutover is blocking writes. If its command has died, the block ends at the deadline; next, if it does not: repeat the command";
+  return "no cluster serves: a cutover was interrupted; next: repeat quorate move switch, or quorate move back";
 }
 
-function notesOf(progress: Progress): readonly string[] {
+function detailsOf(progress: Progress): readonly string[] {
   const { databases, broken, serves } = progress;
-  const stands =
-    broken === null && failures(progress).length === 0 && standing(progress).length > 0
+  const stalled =
+    broken === null && failures(progress).length === 0 && stalledDatabases(progress).length > 0
       ? [
-          `no worker takes the changes of ${standing(progress).join(", ")}; next, if that lasts for over 5 s: the log of Postgres on the side that follows says why`,
+          `no apply worker is running for ${stalledDatabases(progress).join(", ")}; next, if that lasts for over 5 s: see the server log of the cluster that does not serve`,
         ]
       : [];
-  const again = serves === "new" ? "quorate move end, since there is no way back" : "quorate move start --anew";
-  const bring =
-    serves === "new" ? "quorate move back says how to return with them" : "quorate move start brings them along";
-  const fresh = databases.flatMap(({ name, changed }) =>
-    changed.length === 0 ? [] : [`${name} has new or changed definitions: ${changed.join(", ")}; next: ${bring}`],
+  const remedy =
+    serves === "new" ? "quorate move end, because rollback is not possible" : "quorate move start --resync";
+  const synchronize =
+    serves === "new"
+      ? "quorate move back explains how to roll back with them"
+      : "quorate move start applies them to the target";
+  const changes = databases.flatMap(({ name, changed }) =>
+    changed.length === 0 ? [] : [`${name} has schema changes: ${changed.join(", ")}; next: ${synchronize}`],
   );
   const lasts = databases.flatMap(({ lasts_s }) => lasts_s ?? []);
   const shortest = Math.min(...lasts);
@@ -157,12 +163,12 @@ function notesOf(progress: Progress): readonly string[] {
     lasts.length === 0
       ? []
       : [
-          `if one side is away, the log for it lasts ${shortest > 2 * DAY_S ? `${Math.floor(shortest / DAY_S)} days` : leftText(shortest * 1000)} at the usual rate`,
+          `at the average write rate, the retained WAL covers a subscriber outage of ${shortest > 2 * DAY_S ? `${Math.floor(shortest / DAY_S)} days` : leftText(shortest * 1000)}`,
         ];
   return [
-    ...(broken === null ? [] : [`broken: ${broken}${broken.includes("; next: ") ? "" : `; next: ${again}`}`]),
-    ...fresh,
-    ...stands,
+    ...(broken === null ? [] : [`broken: ${broken}${broken.includes("; next: ") ? "" : `; next: ${remedy}`}`]),
+    ...changes,
+    ...stalled,
     ...failures(progress),
     ...progress.waits,
     ...days,
@@ -170,7 +176,7 @@ function notesOf(progress: Progress): readonly string[] {
 }
 
 const READ_ONLY_BY_DEFAULT =
-  "the new side refuses writes by default only: stop programs that know its address alone and send `begin read write`, since their rows would stay there";
+  "the target cluster is read-only by default only: stop applications that connect only to it and send `begin read write`, because their rows would not be replicated";
 
 const VERIFICATION: Readonly<Record<CutoverVerification, string>> = {
   equal: "verification passed before the cutover",
@@ -180,30 +186,33 @@ const VERIFICATION: Readonly<Record<CutoverVerification, string>> = {
   disabled: "verification was not run (--no-verify)",
 };
 
-export function turnedText(
+export function cutoverText(
   what: "switch" | "back",
   { pausedMs, noWayBack }: CutoverResult,
   verification: CutoverVerification | null,
 ): string {
-  const side = what === "switch" ? "the new side" : "the old side";
-  const paused = pausedMs === null ? "" : `; no client could write for ${Math.round(pausedMs)} ms`;
+  const serving = what === "switch" ? "the target cluster" : "the source cluster";
+  const paused = pausedMs === null ? "" : `; writes were blocked for ${Math.round(pausedMs)} ms`;
   const back =
-    what === "switch" ? "quorate move back returns, until quorate move end" : "quorate move switch goes there again";
-  const lines = [`${side} serves${paused}`, noWayBack === null ? back : `there is no way back: ${noWayBack}`];
+    what === "switch" ? "quorate move back rolls back, until quorate move end" : "quorate move switch cuts over again";
+  const lines = [
+    `${serving} serves${paused}`,
+    noWayBack === null ? back : `reverse replication is not running: ${noWayBack}`,
+  ];
   if (verification !== null) lines.push(VERIFICATION[verification]);
   return [...lines, ...(what === "back" ? [READ_ONLY_BY_DEFAULT] : [])].join("\n");
 }
 
 export function finishedText(what: "end" | "cancel", { databases, left }: FinishResult): string {
   const names = databases.join(", ");
-  const said =
+  const summary =
     what === "end"
-      ? `the move is over. The old side keeps its last state of ${names}, and takes no writes`
-      : `the move is cancelled, and the old side is as before. The new side keeps a read-only copy of ${names}: drop it there before the next start`;
+      ? `the migration has ended. The source keeps its last state of ${names} and rejects writes`
+      : `the migration is cancelled, and the source is as before. The target keeps a read-only copy of ${names}: drop it there before the next start`;
   const home =
     what === "cancel" && databases.includes("postgres")
       ? ["in its database postgres: alter database postgres reset default_transaction_read_only, and drop the tables"]
       : [];
-  const rest = left === null ? [] : [`the other side keeps what belonged to the move, since ${left}`];
-  return [said, ...home, ...rest].join("\n");
+  const rest = left === null ? [] : [`the other cluster still has the objects of the migration, because ${left}`];
+  return [summary, ...home, ...rest].join("\n");
 }

@@ -1,4 +1,4 @@
-/** What `quorate move` asks and gets. */
+/** The requests and results of `quorate move`. */
 import type { Logins } from "../feed/login.js";
 
 /** The source or the target: a cluster or a single server. Only its primary is used. */
@@ -17,11 +17,11 @@ export const SOURCE = { kind: "source", name: "the source cluster" } as const;
 export const TARGET = { kind: "target", name: "the target cluster" } as const;
 
 export interface Finding {
-  /** *Stop:* the move fails on it. *Note:* it goes on, and something is slower, empty or has to be made again. */
+  /** `stop`: the migration would fail. `note`: it continues, but something is slower, empty or must be recreated. */
   readonly kind: "stop" | "note";
   /** Identifies the cause, for programs and tests. A refusal with the same cause has the same code. */
   readonly code: string;
-  /** Null: it concerns the whole side. */
+  /** Null: it concerns the whole cluster. */
   readonly database: string | null;
   /** The role, table or other object that it concerns, if there is one. */
   readonly object?: string;
@@ -36,9 +36,9 @@ interface Overrides {
 
 export interface CheckRequest extends Overrides {
   readonly source: Endpoint;
-  /** Null: there is no new side yet. */
+  /** Null: there is no target yet. */
   readonly target: Endpoint | null;
-  /** Of the nodes of the new side that have data. */
+  /** Of the target's data nodes. */
   readonly freeSpace: readonly { readonly node: string; readonly freeBytes: number }[];
   readonly binDirs: readonly string[];
   readonly report: (line: string) => void;
@@ -55,32 +55,32 @@ export interface StartRequest extends Overrides {
   readonly target: Endpoint;
   /** Copies everything again. */
   readonly resync: boolean;
-  /** Databases get the encoding and the locale of the new side. It holds until the move ends. */
+  /** Databases get the encoding and the locale of the target. The choice lasts until the migration ends. */
   readonly convert: boolean;
-  /** Where the programs of Postgres may be. */
+  /** Directories to search for PostgreSQL's client programs. */
   readonly binDirs: readonly string[];
-  /** Sees to it that no other node of the new side leads. */
+  /** Keeps the other nodes of the target from becoming leader. */
   readonly keepLeader: () => Promise<void>;
   readonly report: (line: string) => void;
 }
 
 export interface StartResult {
   readonly databases: readonly string[];
-  /** False: the old side tells no passwords of its roles. */
+  /** False: the passwords of the source's roles cannot be read. */
   readonly withPasswords: boolean;
 }
 
 export interface CutoverRequest extends Overrides {
-  /** The side that serves. */
+  /** The cluster that serves. */
   readonly from: Endpoint;
   readonly to: Endpoint;
-  /** How long writes may wait before everything is taken back. */
+  /** How long writes may be blocked before the cutover is cancelled. */
   readonly deadlineMs: number;
-  /** Ends transactions behind a pooler that run for too long, instead of refusing. */
+  /** Terminates long transactions behind a pooler, instead of refusing. */
   readonly force: boolean;
-  /** Goes back although definitions of the new side have changed. */
+  /** Rolls back despite schema changes on the target. */
   readonly ignoreSchemaChanges: boolean;
-  /** Once the other side serves: lets all nodes of the new side lead, or only one if it is to follow. */
+  /** After the cutover: lets all nodes of the target lead, or only one if the target is now the subscriber. */
   readonly settleLeaders: () => Promise<void>;
   /** Runs once the schemas match, while applications still write. If it throws, the cutover does not begin. */
   readonly verify?: () => Promise<void>;
@@ -89,15 +89,15 @@ export interface CutoverRequest extends Overrides {
 }
 
 export interface CutoverResult {
-  /** How long no side took writes; null: an earlier program had decided it, and this one has opened the door. */
+  /** How long writes were blocked. Null: an earlier command decided the cutover, and this one completed it. */
   readonly pausedMs: number | null;
-  /** Why there is no way back; null: there is one. */
+  /** Why reverse replication is not running; null if it is. */
   readonly noWayBack: string | null;
 }
 
 export interface FinishResult {
   readonly databases: readonly string[];
-  /** Why the side that is let go keeps notes and subscriptions of the move; null: it does not. */
+  /** Why the retired cluster still has the state and subscriptions of the migration; null if it does not. */
   readonly left: string | null;
 }
 
@@ -127,24 +127,24 @@ export interface DatabaseProgress {
   /** Of all rows, by the size of the tables. */
   readonly bytes: number;
   readonly bytes_copied: number;
-  /** Of the log, that the other side has not confirmed. Null: it has no place in it. */
+  /** WAL that the subscriber has not confirmed. Null: its slot is lost. */
   readonly bytes_behind: number | null;
-  /** Whether the other side takes changes at this moment. */
+  /** Whether the subscriber is connected to its slot. */
   readonly flows: boolean;
   readonly errors: number;
   readonly failure: WorkerFailure | null;
-  /** Definitions that were made or changed since the move began. */
+  /** Schema objects created or changed since the migration began. */
   readonly changed: readonly string[];
-  /** After so many seconds without the other side its place is lost, at the average rate of the log. Null: it never is. */
+  /** The subscriber outage, in seconds, after which the slot is lost at the average WAL rate. Null: no limit. */
   readonly lasts_s: number | null;
 }
 
 export interface Progress {
-  /** *Changing:* the last rows are on their way. *Undecided:* a command died between the decision and the end. */
+  /** `changing`: a cutover is blocking writes. `undecided`: a cutover died after its decision. */
   readonly phase: "copying" | "following" | "changing" | "undecided" | "moved";
   readonly serves: "old" | "new" | null;
   readonly since: string;
-  /** Why the other side can take over no more. */
+  /** Why a cutover or rollback is no longer possible. */
   readonly broken: string | null;
   readonly databases: readonly DatabaseProgress[];
   /** While it creates the subscriptions, `databases` is empty. */

@@ -37,11 +37,11 @@ test("the estimate goes by the bytes, or by the tables if many small ones are le
   expect(line({ bytes_copied: 99 * MB, copied: 10 })).toMatch(/10 of 40 tables, 30 s left$/);
 });
 
-test("the new side is ready only while changes arrive, and are close", () => {
+test("the target is ready only while changes arrive, and are close", () => {
   const text = (more: Partial<DatabaseProgress>) => progressText(progress("following", more));
   expect(text({})).toContain("ready for quorate move switch");
-  expect(text({ bytes_behind: 500 * MB })).toContain("lacks its last changes");
-  expect(text({ flows: false })).toMatch(/lacks its last changes.*no worker takes the changes of shop/s);
+  expect(text({ bytes_behind: 500 * MB })).toContain("lags behind");
+  expect(text({ flows: false })).toMatch(/lags behind.*no apply worker is running for shop/s);
 });
 
 test("a failing worker is shown with its error and remedy, also while it is connected", () => {

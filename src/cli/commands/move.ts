@@ -26,12 +26,12 @@ import { type CliContext, CommandFailed, type Output, type RegisterCommand } fro
 import { EXIT } from "../exit_codes.js";
 import {
   checkedText,
-  doneText,
+  cutoverText,
   finishedText,
   isClose,
   progressText,
-  standing,
-  turnedText,
+  stalledDatabases,
+  startedText,
   waitLine,
 } from "../migration_text.js";
 import { runVerify, type VerifyParts, withProgress } from "../migration_verify.js";
@@ -44,40 +44,40 @@ import { passwordHere } from "../superuser_password.js";
 
 const EXAMPLES = `
 Examples:
-  export QUORATE_CONFIG=/etc/quorate/new.yaml    the new cluster; it is empty
-  quorate move check postgresql://postgres@10.0.0.1,10.0.0.2/     what would stop the move; changes nothing
-  quorate move start postgresql://postgres@10.0.0.1,10.0.0.2/     copies everything, while applications write
-  quorate move status --wait                     until the new cluster is close behind
-  quorate move verify                            compares all tables by checksum, while applications write
-  quorate move switch                            under a second without writes, then the new cluster serves
-  quorate move back                              returns, with all that was written since
-  quorate move end                               forgets the old side, and the way back
+  export QUORATE_CONFIG=/etc/quorate/new.yaml    the target cluster, which is empty
+  quorate move check postgresql://postgres@10.0.0.1,10.0.0.2/     preflight checks; changes nothing
+  quorate move start postgresql://postgres@10.0.0.1,10.0.0.2/     copies everything while applications write
+  quorate move status --wait                     waits until the copy is complete and replication lag is low
+  quorate move verify                            compares all tables by checksum while applications write
+  quorate move switch                            cutover: writes pause briefly, then the target serves
+  quorate move back                              rollback, with everything written since the cutover
+  quorate move end                               ends the migration and reverse replication
 
-The old side is any Postgres from 15 on: a cluster of Quorate, a single server or a managed one. Its password stands in
-PGPASSWORD or ~/.pgpass. docs/upgrade-postgres.md leads from one major version to the next.
+The source is any PostgreSQL 15 or later: a Quorate cluster, a single server or a managed service. Its password comes from
+PGPASSWORD or ~/.pgpass. docs/upgrade-postgres.md describes a major version upgrade.
 
-Exit codes: 0 done, 1 failed, 3 no sidecar answered, 4 refused: the message says why, and nothing is half done.`;
+Exit codes: 0 done, 1 failed (verify: not passed), 3 no sidecar answered, 4 refused, with nothing left half done.`;
 
 const WAIT_EVERY_MS = 1_000;
-/** Postgres tries a copy that fails again for ever, every 5 s. */
+/** PostgreSQL retries a failing worker every 5 s, for ever. */
 const LASTING_ERRORS = 6;
-/** A worker that cannot connect, or finds no room to run, counts no error. */
+/** A worker that cannot connect, or gets no worker slot, counts no error. */
 const NO_WORKER_MS = 60_000;
 
 /** What main.ts hands in. */
 export interface MoveParts extends VerifyParts {
-  readonly check: (asked: CheckRequest) => Promise<CheckResult>;
-  readonly start: (asked: StartRequest) => Promise<StartResult>;
-  readonly cutover: (asked: CutoverRequest) => Promise<CutoverResult>;
-  readonly finish: (serves: Endpoint, follows: Endpoint | null) => Promise<FinishResult>;
+  readonly check: (request: CheckRequest) => Promise<CheckResult>;
+  readonly start: (request: StartRequest) => Promise<StartResult>;
+  readonly cutover: (request: CutoverRequest) => Promise<CutoverResult>;
+  readonly finish: (serving: Endpoint, subscriber: Endpoint | null) => Promise<FinishResult>;
   readonly progressOf: (from: Endpoint, to: Endpoint) => Promise<Progress | null>;
   readonly verifyBeforeCutover: (request: VerifyRequest) => Promise<CutoverVerification>;
   readonly lastVerified: (target: Endpoint) => Promise<string | null>;
   readonly recordedSourceAddress: (to: Endpoint) => Promise<string | null>;
-  /** Nodes of the new side that a move keeps from leading. */
-  readonly excludedNodes: (side: Endpoint) => Promise<readonly string[]>;
-  readonly recordExcludedNodes: (side: Endpoint, nodes: readonly string[]) => Promise<void>;
-  readonly clearExcludedNodes: (side: Endpoint) => Promise<void>;
+  /** Nodes of the target that may not become leader while it subscribes. */
+  readonly excludedNodes: (target: Endpoint) => Promise<readonly string[]>;
+  readonly recordExcludedNodes: (target: Endpoint, nodes: readonly string[]) => Promise<void>;
+  readonly clearExcludedNodes: (target: Endpoint) => Promise<void>;
   readonly WaitReporter: new (report: (line: string) => void, step: string) => Waits;
   readonly MigrationRefused: new (...reason: never[]) => Error;
   /** The user's own variables: PGPASSWORD and the like. */
@@ -102,13 +102,13 @@ interface MoveOptions extends CommonOptions {
   readonly force?: boolean;
 }
 
-interface Sides {
+interface Endpoints {
   readonly config: ClusterConfig;
   readonly from: Endpoint;
   readonly to: Endpoint;
 }
 
-interface Asked {
+interface Invocation {
   readonly context: CliContext;
   readonly parts: MoveParts;
   readonly options: MoveOptions;
@@ -116,11 +116,11 @@ interface Asked {
   readonly waits: Waits;
 }
 
-type Action = (asked: Asked) => Promise<void>;
+type Action = (invocation: Invocation) => Promise<void>;
 
 /** Whatever the action prints as progress begins a new step. */
-async function reportingWaits(command: string, asked: Omit<Asked, "waits">, action: Action): Promise<void> {
-  const { context, parts } = asked;
+async function reportingWaits(command: string, invocation: Omit<Invocation, "waits">, action: Action): Promise<void> {
+  const { context, parts } = invocation;
   const waits = new parts.WaitReporter((line) => writeLines(context.stderr, line), command);
   const observed = <T extends Output>(output: T): T =>
     Object.assign(Object.create(output), {
@@ -131,7 +131,7 @@ async function reportingWaits(command: string, asked: Omit<Asked, "waits">, acti
     });
   try {
     await action({
-      ...asked,
+      ...invocation,
       waits,
       context: { ...context, stderr: observed(context.stderr) },
       parts: { ...parts, stderr: observed(parts.stderr ?? context.stderr) },
@@ -145,61 +145,72 @@ export function registerMove(parts: MoveParts): RegisterCommand {
   return (program, context) => {
     const move = program
       .command("move")
-      .description("move everything to another cluster, or another major version, while applications write")
+      .description("migrate all databases online to another cluster or major version")
       .addHelpText("after", EXAMPLES);
     const add = (name: string, text: string, action: Action): Command => {
       const command = move.command(name).description(text);
-      command.argument("[old]", "the address of the old side (default: that of move start)");
+      command.argument("[source]", "the address of the source (default: the one given to move start)");
       return addCommonOptions(command, "the node whose certificate to use").action(
         async (address: string | undefined, _: unknown, self: Command) => {
           for (const [name_, value] of Object.entries(parts.environment))
             if (name_.startsWith("PG")) process.env[name_] = value;
           if (address !== undefined)
             warnOfPassword(context, "the address", address, "set PGPASSWORD, or write it into ~/.pgpass (mode 600)");
-          const asked = { context, parts, options: self.opts<MoveOptions>(), address };
-          await reportingWaits(`quorate move ${name}`, asked, action).catch((error: unknown) => {
+          const invocation = { context, parts, options: self.opts<MoveOptions>(), address };
+          await reportingWaits(`quorate move ${name}`, invocation, action).catch((error: unknown) => {
             if (error instanceof parts.MigrationRefused)
               throw new CommandFailed(EXIT.refused, `refused: ${error.message}`);
-            // A TypeError is of this program. Others are what Postgres, its programs or the network say.
+            // A TypeError is a bug. Other errors come from PostgreSQL, its client programs or the network.
             if (!(error instanceof Error) || error instanceof TypeError || error instanceof CommandFailed) throw error;
-            throw new CommandFailed(EXIT.failed, `failed: ${error.message}; next: mend that, and repeat the command`);
+            throw new CommandFailed(
+              EXIT.failed,
+              `failed: ${error.message}; next: fix the cause and repeat the command`,
+            );
           });
         },
       );
     };
-    add("check", "say what would stop the move, and what would not come along", runCheck);
-    add("start", "copy everything, and follow", runStart)
+    add("check", "report what would stop the migration, and what would not be migrated", runCheck);
+    add("start", "copy roles, schemas and rows, and keep replicating", runStart)
       .option("--resync", "drop the copy on the target and copy everything again")
       .addOption(new Option("--anew").implies({ resync: true }).hideHelp())
-      .option("--convert", "give the databases the encoding and the locale of the new cluster");
-    add("status", "show how far it is", runStatus).option("--wait", "until the new side is close behind");
-    add("verify", "compare all tables by checksum at one consistent point", async (asked) =>
-      runVerify(asked.context, asked.parts, await sidesOf(asked), asked.options.output === "json"),
+      .option("--convert", "convert the databases to the encoding and locale of the target");
+    add("status", "show copy progress, replication lag and errors", runStatus).option(
+      "--wait",
+      "wait until the copy is complete and replication lag is low",
     );
-    const turns = [
-      add("switch", "let the new side take over", runTurn("switch")),
-      add("back", "let the old side take over again, with all that was written since", runTurn("back")).option(
+    add("verify", "compare all tables by checksum at one consistent point", async (invocation) =>
+      runVerify(
+        invocation.context,
+        invocation.parts,
+        await endpointsOf(invocation),
+        invocation.options.output === "json",
+      ),
+    );
+    const cutovers = [
+      add("switch", "cut over to the target", runCutover("switch")),
+      add("back", "roll back to the source, with everything written since the cutover", runCutover("back")).option(
         "--leave-definitions",
-        "although definitions have changed on the new side: they do not go back",
+        "roll back despite schema changes on the target, which the source does not get",
       ),
     ];
-    for (const turn of turns)
-      turn
-        .option("--deadline <duration>", "how long writes may wait before everything is taken back", "5s")
+    for (const cutover of cutovers)
+      cutover
+        .option("--deadline <duration>", "cancel the cutover if writes are blocked for longer than this", "5s")
         .option("--no-verify", "do not compare the rows first (default: compare up to 1 GB of tables)")
-        .option("--force", "end transactions behind quorate pooler that run for too long, instead of refusing");
+        .option("--force", "terminate long transactions behind quorate pooler, instead of refusing");
     for (const command of move.commands.filter((each) => ["check", "start", "switch"].includes(each.name())))
       command.option(
         "--accept <finding>",
         "proceed despite a finding that offers this, given as CODE or CODE:OBJECT; repeatable",
         (value: string, before: readonly string[] = []) => [...before, value],
       );
-    add("end", "forget the old side, and the way back", runFinish("end"));
-    add("cancel", "stop the move, and put the old side back as it was", runFinish("cancel"));
+    add("end", "end the migration after the cutover; no rollback is possible afterwards", runFinish("end"));
+    add("cancel", "cancel the migration and restore the settings of the source", runFinish("cancel"));
   };
 }
 
-async function newSide(context: CliContext, options: MoveOptions): Promise<{ config: ClusterConfig; to: Endpoint }> {
+async function targetOf(context: CliContext, options: MoveOptions): Promise<{ config: ClusterConfig; to: Endpoint }> {
   const config = await requireConfig(context, { config: options.config, secrets: "skip" });
   const uri = uriFor(await requireClusterUri(context, config, options.node), {
     database: "postgres",
@@ -209,24 +220,24 @@ async function newSide(context: CliContext, options: MoveOptions): Promise<{ con
   return { config, to: { ...TARGET, uri, logins } };
 }
 
-function oldSide(uri: string): Endpoint {
+function sourceAt(uri: string): Endpoint {
   return { ...SOURCE, uri, logins: null };
 }
 
-async function sidesOf({ context, parts, options, address, waits }: Asked): Promise<Sides> {
-  const { config, to } = await newSide(context, options);
+async function endpointsOf({ context, parts, options, address, waits }: Invocation): Promise<Endpoints> {
+  const { config, to } = await targetOf(context, options);
   const uri = address ?? (await parts.recordedSourceAddress(to));
-  if (uri !== null) waits.watch(oldSide(uri), to);
-  if (uri !== null) return { config, to, from: oldSide(uri) };
+  if (uri !== null) waits.watch(sourceAt(uri), to);
+  if (uri !== null) return { config, to, from: sourceAt(uri) };
   throw new CommandFailed(
     EXIT.refused,
-    "no move concerns this cluster; next: quorate move start ADDRESS, with that of the old side",
+    "no migration is in progress; next: quorate move start ADDRESS, with the address of the source",
   );
 }
 
 const binDirsOf = ({ nodes }: ClusterConfig) => nodes.flatMap(({ postgres }) => postgres.bin_dir ?? []);
 
-async function roomsOf(
+async function freeSpaceOf(
   context: CliContext,
   config: ClusterConfig,
   options: MoveOptions,
@@ -239,24 +250,27 @@ async function roomsOf(
 
 const runCheck: Action = async ({ context, parts, options, address, waits }) => {
   if (address === undefined)
-    throw new CommandFailed(EXIT.usage, "name the old side: quorate move check postgresql://postgres@10.0.0.1/");
-  // People look months before there is a new cluster.
-  const fresh = await newSide(context, options).catch((error: unknown) => {
+    throw new CommandFailed(
+      EXIT.usage,
+      "the address of the source is missing: quorate move check postgresql://postgres@10.0.0.1/",
+    );
+  // The check is useful months before the target exists.
+  const target = await targetOf(context, options).catch((error: unknown) => {
     if (!(error instanceof CommandFailed)) throw error;
-    context.stderr.write(`looks at the old side alone, since the new one does not answer (${error.message})\n`);
+    context.stderr.write(`checking only the source, because the target is unreachable (${error.message})\n`);
     return null;
   });
-  const say = (line: string) => writeLines(context.stderr, line);
-  waits.watch(oldSide(address), ...(fresh === null ? [] : [fresh.to]));
-  const binDirs = fresh === null ? [] : binDirsOf(fresh.config);
-  const rooms = fresh === null ? [] : await roomsOf(context, fresh.config, options);
+  const report = (line: string) => writeLines(context.stderr, line);
+  waits.watch(sourceAt(address), ...(target === null ? [] : [target.to]));
+  const binDirs = target === null ? [] : binDirsOf(target.config);
+  const freeSpace = target === null ? [] : await freeSpaceOf(context, target.config, options);
   const found = await parts.check({
-    source: oldSide(address),
-    target: fresh?.to ?? null,
-    freeSpace: rooms,
+    source: sourceAt(address),
+    target: target?.to ?? null,
+    freeSpace,
     accepted: options.accept ?? [],
     binDirs,
-    report: say,
+    report,
   });
   const ok = !found.findings.some(({ kind }) => kind === "stop");
   context.exitWith(ok ? EXIT.done : EXIT.refused);
@@ -264,50 +278,49 @@ const runCheck: Action = async ({ context, parts, options, address, waits }) => 
   else writeLines(context.stdout, checkedText(found));
 };
 
-const runStart: Action = async (asked) => {
-  const { context, parts, options } = asked;
-  const { config, from, to } = await sidesOf(asked);
-  const say = (line: string) => writeLines(context.stderr, line);
+const runStart: Action = async (invocation) => {
+  const { context, parts, options } = invocation;
+  const { config, from, to } = await endpointsOf(invocation);
+  const report = (line: string) => writeLines(context.stderr, line);
   const cluster = { config, tls: await requireMaterialOf(context, config, options.node) };
-  const keepLeader = () => keepOthers(asked, cluster, to);
-  const [anew, convert] = [options.resync === true, options.convert === true];
+  const keepLeader = () => excludeOtherNodes(invocation, cluster, to);
   const started = await parts.start({
     source: from,
     target: to,
-    resync: anew,
-    convert,
+    resync: options.resync === true,
+    convert: options.convert === true,
     binDirs: binDirsOf(config),
     keepLeader,
     accepted: options.accept ?? [],
-    report: say,
+    report,
   });
   if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_start/1", ok: true, ...started });
-  else writeLines(context.stdout, doneText(started));
+  else writeLines(context.stdout, startedText(started));
 };
 
 const errorsIn = (progress: Progress | null) => progress?.databases.reduce((sum, { errors }) => sum + errors, 0) ?? 0;
 
-const isOnItsWay = (progress: Progress) =>
+const isCatchingUp = (progress: Progress) =>
   progress.phase === "copying" || (progress.serves !== null && !isClose(progress));
 
-const runStatus: Action = async (asked) => {
-  const { context, parts, options } = asked;
-  const { from, to } = await sidesOf(asked);
+const runStatus: Action = async (invocation) => {
+  const { context, parts, options } = invocation;
+  const { from, to } = await endpointsOf(invocation);
   const startedMs = performance.now();
   let first: Progress | null = null;
   let flowedMs = startedMs;
   for (;;) {
     const progress = await parts.progressOf(from, to);
     first ??= progress;
-    const stands = progress !== null && standing(progress).length > 0;
-    if (!stands) flowedMs = performance.now();
+    const stalled = progress !== null && stalledDatabases(progress).length > 0;
+    if (!stalled) flowedMs = performance.now();
     const fails = errorsIn(progress) - errorsIn(first) >= LASTING_ERRORS || performance.now() - flowedMs > NO_WORKER_MS;
-    if (options.wait === true && progress?.broken === null && !fails && isOnItsWay(progress)) {
+    if (options.wait === true && progress?.broken === null && !fails && isCatchingUp(progress)) {
       writeLines(context.stderr, waitLine(progress, first, performance.now() - startedMs));
       await sleep(WAIT_EVERY_MS);
       continue;
     }
-    context.exitWith(progress === null || progress.broken !== null || fails || stands ? EXIT.failed : EXIT.done);
+    context.exitWith(progress === null || progress.broken !== null || fails || stalled ? EXIT.failed : EXIT.done);
     const verifiedAt = progress === null || progress.databases.length === 0 ? null : await parts.lastVerified(to);
     const move = progress === null ? null : { ...progress, verified_at: verifiedAt };
     if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_status/1", move });
@@ -316,29 +329,32 @@ const runStatus: Action = async (asked) => {
   }
 };
 
-/** Only a side that follows may lose rows by a failover of its own. */
-async function keepOthers({ context, parts }: Asked, cluster: Cluster, to: Endpoint): Promise<void> {
+/** A failover of a subscriber could lose replicated rows, so only its current leader may lead. */
+async function excludeOtherNodes({ context, parts }: Invocation, cluster: Cluster, to: Endpoint): Promise<void> {
   const nodes = await successors(cluster);
   await parts.recordExcludedNodes(to, nodes);
   await letLead(context, cluster, nodes, false);
 }
 
-async function letOthers({ context, parts }: Asked, cluster: Cluster, to: Endpoint): Promise<void> {
+async function readmitNodes({ context, parts }: Invocation, cluster: Cluster, to: Endpoint): Promise<void> {
   await letLead(context, cluster, await parts.excludedNodes(to), true);
   await parts.clearExcludedNodes(to);
 }
 
-const runTurn =
+const runCutover =
   (what: "switch" | "back"): Action =>
-  async (asked) => {
-    const { context, parts, options } = asked;
+  async (invocation) => {
+    const { context, parts, options } = invocation;
     const deadlineMs = parseDuration(options.deadline ?? "");
     if (deadlineMs === undefined || deadlineMs < 500)
-      throw new CommandFailed(EXIT.usage, `--deadline ${options.deadline}: write 5s, or another time from 500ms on`);
-    const { config, from, to } = await sidesOf(asked);
-    const say = (line: string) => writeLines(context.stderr, line);
-    const [leaves, enters] = what === "switch" ? [from, to] : [to, from];
-    const wishes = {
+      throw new CommandFailed(
+        EXIT.usage,
+        `--deadline ${options.deadline}: expected a duration of at least 500ms, such as 5s`,
+      );
+    const { config, from, to } = await endpointsOf(invocation);
+    const report = (line: string) => writeLines(context.stderr, line);
+    const [publisher, subscriber] = what === "switch" ? [from, to] : [to, from];
+    const settings = {
       deadlineMs,
       force: options.force === true,
       accepted: options.accept ?? [],
@@ -346,10 +362,10 @@ const runTurn =
     };
     const cluster = { config, tls: await requireMaterialOf(context, config, options.node) };
     const settleLeaders = () =>
-      (what === "back" ? keepOthers : letOthers)(asked, cluster, to).catch((error: unknown) => {
+      (what === "back" ? excludeOtherNodes : readmitNodes)(invocation, cluster, to).catch((error: unknown) => {
         context.exitWith(EXIT.failed);
         const why = error instanceof Error ? error.message : String(error);
-        throw new Error(`the nodes of the new side could not be told which of them may lead: ${why}`);
+        throw new Error(`could not change which nodes of the target cluster may lead: ${why}`);
       });
     const binDirs = binDirsOf(config);
     // Null: this command only completes a cutover that was already decided.
@@ -359,37 +375,41 @@ const runTurn =
         options.verify === false
           ? "disabled"
           : await withProgress(parts.stderr ?? context.stderr, (more) =>
-              parts.verifyBeforeCutover({ from: leaves, to: enters, ...more }),
+              parts.verifyBeforeCutover({ from: publisher, to: subscriber, ...more }),
             );
     };
-    const turned = await parts.cutover({
-      from: leaves,
-      to: enters,
+    const result = await parts.cutover({
+      from: publisher,
+      to: subscriber,
       verify,
       binDirs,
       settleLeaders,
-      report: say,
-      ...wishes,
+      report,
+      ...settings,
     });
     if (options.output === "json")
-      writeJson(context.stdout, { schema: "quorate.move_turn/1", ok: true, ...turned, verification });
-    else writeLines(context.stdout, turnedText(what, turned, verification));
+      writeJson(context.stdout, { schema: "quorate.move_turn/1", ok: true, ...result, verification });
+    else writeLines(context.stdout, cutoverText(what, result, verification));
   };
 
-async function finishBoth(what: "end" | "cancel", asked: Asked, { config, from, to }: Sides): Promise<FinishResult> {
-  const { context, parts, options } = asked;
+async function finishBoth(
+  what: "end" | "cancel",
+  invocation: Invocation,
+  { config, from, to }: Endpoints,
+): Promise<FinishResult> {
+  const { context, parts, options } = invocation;
   const cluster = { config, tls: await requireMaterialOf(context, config, options.node) };
-  const kept = await parts.excludedNodes(to);
+  const excluded = await parts.excludedNodes(to);
   const finished = await (what === "end" ? parts.finish(to, from) : parts.finish(from, to));
-  // A new side that was not let go may still follow.
-  if (what === "end" || finished.left === null) await letLead(context, cluster, kept, true);
+  // A target that could not be cleaned up may still subscribe.
+  if (what === "end" || finished.left === null) await letLead(context, cluster, excluded, true);
   return finished;
 }
 
-/** The slots of the old side keep its log until its disk is full, so it must be possible to clear it without the new one. */
-async function cancel(asked: Asked): Promise<FinishResult> {
-  const { context, parts, options, address } = asked;
-  const silent = await newSide(context, options)
+/** The slots on the source retain WAL until its disk is full, so cancelling must work without the target. */
+async function cancel(invocation: Invocation): Promise<FinishResult> {
+  const { context, parts, options, address } = invocation;
+  const unreachable = await targetOf(context, options)
     .then(({ to }) => parts.excludedNodes(to))
     .then(
       () => null,
@@ -398,21 +418,23 @@ async function cancel(asked: Asked): Promise<FinishResult> {
         throw error;
       },
     );
-  if (silent === null) return finishBoth("cancel", asked, await sidesOf(asked));
-  writeLines(context.stderr, `the new side does not answer (${silent.message})`);
-  if (address !== undefined) asked.waits.watch(oldSide(address));
-  if (address !== undefined) return parts.finish(oldSide(address), null);
+  if (unreachable === null) return finishBoth("cancel", invocation, await endpointsOf(invocation));
+  writeLines(context.stderr, `the target cluster is unreachable (${unreachable.message})`);
+  if (address !== undefined) invocation.waits.watch(sourceAt(address));
+  if (address !== undefined) return parts.finish(sourceAt(address), null);
   throw new CommandFailed(
     EXIT.nobodyAnswered,
-    "only the new side knows the old one; next, to clear the old side alone: quorate move cancel ADDRESS, with its address",
+    "the address of the source is stored on the target; next, to clean up only the source: quorate move cancel ADDRESS",
   );
 }
 
 const runFinish =
   (what: "end" | "cancel"): Action =>
-  async (asked) => {
-    const { context, options } = asked;
-    const finished = await (what === "end" ? finishBoth(what, asked, await sidesOf(asked)) : cancel(asked));
+  async (invocation) => {
+    const { context, options } = invocation;
+    const finished = await (what === "end"
+      ? finishBoth(what, invocation, await endpointsOf(invocation))
+      : cancel(invocation));
     if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_end/1", ok: true, ...finished });
     else writeLines(context.stdout, finishedText(what, finished));
   };

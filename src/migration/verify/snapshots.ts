@@ -14,7 +14,8 @@ import { hangUp } from "../../feed/sessions.js";
 import type { VerifyRequest } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import { PUBLICATION, writeMarker } from "../replication/publication.js";
-import { errorsOf, slotOf } from "../replication/subscription.js";
+import { slotOf } from "../replication/subscription.js";
+import { WorkerFailed, WorkerWatch } from "../replication/worker_failure.js";
 import { connectPrimary, firstValue, hasCode, messageOf, type Protocol, rowsOf } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
 
@@ -29,8 +30,6 @@ const REPORT_AFTER_MS = 2_000;
 const REPORT_EVERY_MS = 5_000;
 const HEARTBEAT_MS = 1_000;
 const POLL_MAX_MS = 50;
-const LASTING_ERRORS = 3;
-const NO_WORKER_MS = 60_000;
 const LOCK_NOT_AVAILABLE = "55P03";
 const DEADLOCK = "40P01";
 const TOO_MANY_SLOTS = "53400";
@@ -122,9 +121,7 @@ class Attempt {
   /** Idle in a transaction, and kept from their timeout by a heartbeat. */
   private idle: readonly Holder[] = [];
   private walsenderPid: string | null = null;
-  private errorsBefore = 0;
   private heartbeatMs = performance.now();
-  private workerSeenMs = performance.now();
 
   constructor(
     private readonly request: VerifyRequest,
@@ -139,7 +136,6 @@ class Attempt {
     this.control = { from: await this.connect("from"), to: await this.connect("to") };
     const { from, to } = this.control;
     await to.query("set idle_session_timeout = '10s'");
-    this.errorsBefore = await errorsOf(to, this.database, false);
     await this.until(
       async () => (await firstValue(to, TAKE_TURN)) === "true",
       async () => "another quorate move verify",
@@ -261,22 +257,19 @@ class Attempt {
 
   private async isBlockedBy({ pid }: Holder): Promise<boolean> {
     const workers = await rowsOf(this.control.to, WORKER, [this.subscription]);
-    if (workers.length > 0) this.workerSeenMs = performance.now();
     return workers.some(({ blockers }) => blockers?.match(/\d+/g)?.includes(pid) === true);
   }
 
   private untilWorker(condition: () => Promise<boolean>): Promise<void> {
     const { database, request } = this;
-    return this.until(condition, async () => {
-      const errors = (await errorsOf(this.control.to, database, false)) - this.errorsBefore;
-      if (errors < LASTING_ERRORS && performance.now() - this.workerSeenMs < NO_WORKER_MS)
-        return `the apply worker on ${request.to.name} to catch up`;
-      throw new MigrationRefused(
-        `could not verify database ${database.name}: the apply worker on ${request.to.name} does not make progress`,
-        "quorate move status shows the cause",
-        "verify_worker_stuck",
-      );
-    });
+    const watch = new WorkerWatch(this.control.to, database, false);
+    const met = async () => {
+      if (await condition()) return true;
+      const failure = await watch.lastingFailure();
+      if (failure !== null) throw new WorkerFailed(database, failure);
+      return false;
+    };
+    return this.until(met, async () => `the apply worker on ${request.to.name} to catch up`);
   }
 
   /** @param what names the cause of a long wait. */
