@@ -4,6 +4,9 @@ import { hangUp } from "../feed/sessions.js";
 import type { Endpoint } from "./api.js";
 import { connectPrimary, messageOf, type Row, rowsOf } from "./session.js";
 
+/** The `application_name` of the sessions by which a verification holds the apply worker on purpose. */
+export const VERIFY_LOCK_HOLDER = "quorate_move_verify";
+
 /**
  * The sessions of a command, of its pg_dump and pg_restore, and of the subscriptions on both ends. Only the leading keywords of a
  * statement are shown, since the rest may hold a password. A prepared transaction blocks as pid 0.
@@ -22,6 +25,7 @@ const WAITS = `
    where (a.application_name ~ '^(quorate_move(_[0-9]+)?|pg_[0-9]+_sync_[0-9_]+)$'
           or a.pid in (select pid from pg_catalog.pg_stat_subscription where subname ~ '^quorate_move_[0-9]+$'))
      and (blocker is not null or a.wait_event = 'SyncRep' and a.query_start < pg_catalog.now() - interval '1 s')
+     and b.application_name is distinct from '${VERIFY_LOCK_HOLDER}'
    order by b.xact_start`;
 
 function waiterOf({ type, statement }: Row): string {

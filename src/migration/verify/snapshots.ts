@@ -18,6 +18,7 @@ import { slotOf } from "../replication/subscription.js";
 import { WorkerFailed, WorkerWatch } from "../replication/worker_failure.js";
 import { connectPrimary, firstValue, hasCode, messageOf, type Protocol, rowsOf } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
+import { VERIFY_LOCK_HOLDER } from "../waits.js";
 
 /** The code of a refusal that says nothing about the rows: a wait or a resource limit prevents the snapshots. */
 export const UNAVAILABLE = "verify_unavailable";
@@ -295,7 +296,9 @@ class Attempt {
 
   private async holder(): Promise<Holder> {
     const client = await this.connect("to");
-    await client.query(`${HOLDER_TIMEOUTS}; set client_min_messages = error`);
+    await client.query(
+      `${HOLDER_TIMEOUTS}; set client_min_messages = error; set application_name = ${VERIFY_LOCK_HOLDER}`,
+    );
     return { client, pid: (await firstValue(client, "select pg_backend_pid()")) ?? "" };
   }
 
