@@ -61,7 +61,7 @@ describe.skipIf(!HAS_DUMP)("a move", () => {
     await (await switchUntil(shared(), "shut")).kill();
     await moving.application.goesOn();
     await (await switchUntil(shared(), "decided")).kill();
-    expect((await moving.run("status")).stdout).toContain("no side serves");
+    expect((await moving.run("status")).stdout).toContain("no cluster serves");
     await switches(moving);
     await saysInStatus(shared(), "can return to the one before. If that one is away, the log for it lasts");
   });
@@ -123,7 +123,9 @@ describe.skipIf(!HAS_DUMP)("a move", () => {
     decided.goOn();
     // The new side has everything, and needs no network to open.
     await application.goesOn();
-    expect(await decided.ended).toMatch(/^0 .*the new side serves; .*\nthere is no way back: .*move switch/s);
+    expect(await decided.ended).toMatch(
+      /^0 .*the target cluster serves; .*\nreverse replication is not running: .*move switch/s,
+    );
     network.cut = false;
     await switches(moving);
   });

@@ -49,10 +49,12 @@ describe.skipIf(!HAS_DUMP)("databases move away from a service that gives no sup
     const noWayBack = "the old side gives no superuser, and so it cannot follow";
     expect(await move("switch")).toEqual({
       code: 0,
-      said: expect.stringContaining(`there is no way back: ${noWayBack}`),
+      said: expect.stringContaining(`reverse replication is not running: ${noWayBack}`),
     });
     await application.goesOn();
-    expect((await move("status")).said).toMatch(/^the new side serves since .*\nbroken: .*; next: quorate move end/);
+    expect((await move("status")).said).toMatch(
+      /^the target cluster serves since .*\nbroken: .*; next: quorate move end/,
+    );
     await expect(old.ask("select 1", "shop", "guest")).rejects.toThrow(/too many connections/);
     const ended = await move("end");
     expect(ended).toEqual({

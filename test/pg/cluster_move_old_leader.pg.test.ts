@@ -65,7 +65,7 @@ describe.skipIf(!HAS_DUMP)("a move whose old side is a cluster", () => {
       return leader;
     };
     const followsNextLeader = async () => {
-      if (!keepsSlots) expect((await run("status")).stdout).toContain("next: quorate move start --anew");
+      if (!keepsSlots) expect((await run("status")).stdout).toContain("next: quorate move start --resync");
       await move("start", ...(keepsSlots ? [] : ["--anew"]));
       await move("status", "--wait");
     };
@@ -115,10 +115,10 @@ describe.skipIf(!HAS_DUMP)("a move whose old side is a cluster", () => {
     decided.goOn();
     await application.goesOn();
     const ended = await decided.ended;
-    expect(ended).toMatch(/^0 .*the new side serves/s);
+    expect(ended).toMatch(/^0 .*the target cluster serves/s);
     await old.untilLed([second]);
     // The next leader there may have come too late for this command.
-    if (ended.includes("there is no way back")) await move("switch");
+    if (ended.includes("reverse replication is not running")) await move("switch");
     await hasAll();
   });
 

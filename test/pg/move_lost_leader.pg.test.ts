@@ -28,7 +28,7 @@ async function giveUp(cluster: TestCluster, id: string): Promise<void> {
 }
 
 async function copiesAgain(moving: Moving): Promise<void> {
-  expect((await moving.run("status")).stdout).toMatch(/several leaders.*next: quorate move start --anew/);
+  expect((await moving.run("status")).stdout).toMatch(/several leaders.*next: quorate move start --resync/);
   await moving.done("start");
   expect((await moving.run("switch")).stderr).toContain("The last rows before that may be missing");
   await moving.done("start", "--anew");

@@ -116,7 +116,7 @@ export async function requireUnbrokenReplication({ to }: CutoverRequest, subscri
   if (change !== null)
     throw new MigrationRefused(
       `${change}. The last rows before the failover may be missing`,
-      "if the target cluster has never served, copy everything again with quorate move start --anew",
+      "if the target cluster has never served, copy everything again with quorate move start --resync",
       "subscriber_failover",
     );
 }

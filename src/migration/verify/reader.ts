@@ -46,6 +46,8 @@ export class Reader {
     await client.query("set idle_in_transaction_session_timeout = '10min'; set client_min_messages = error");
     const encoding = (await firstValue(client, "show server_encoding")) ?? "";
     if ((await firstValue(client, "show is_superuser")) !== "on") return new Reader(client, encoding, null);
+    // From PostgreSQL 17 on, this also keeps ENABLE ALWAYS event triggers from firing for the temporary objects.
+    await client.query("select set_config(name, 'off', false) from pg_settings where name = 'event_triggers'");
     const owners = await rowsOf(client, OWNERS);
     for (const { oid, name } of owners)
       await client.query(`
