@@ -1,4 +1,5 @@
 /** Compares the rows of the source and the target while applications write. */
+
 import { DatabaseError } from "pg";
 import type {
   CutoverVerification,
@@ -12,7 +13,9 @@ import type {
 } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import { NO_LEADER } from "../replication/leader_tracking.js";
+import { leadershipOf } from "../replication/leadership.js";
 import { databasesToMigrate } from "../replication/publication.js";
+import { recordPublisher } from "../replication/publisher_failover.js";
 import { hasSlot, tablesStillCopying } from "../replication/subscription.js";
 import { hasCode, withSession } from "../session.js";
 import { requireSameMigration } from "../source_address.js";
@@ -130,6 +133,7 @@ async function compareDatabases(
     request.progress?.({ table, bytes: Math.min(bytes, total), total });
   };
   for (const database of databases) {
+    const leadership = await leadershipOf(from);
     const copyId = await copyIdOf(target, database.name);
     const at = await withSession(from, database.name, (publisher) =>
       withSession(to, database.name, async (subscriber) => {
@@ -141,6 +145,8 @@ async function compareDatabases(
       }),
     );
     const outcome = outcomeOf(found, database.name);
+    // Equal rows show that an earlier failover of the publisher lost nothing.
+    if (outcome === "equal") await recordPublisher(to, database, leadership);
     if (outcome !== "incomplete")
       await recordVerification(target, database.name, outcome === "equal" ? { copyId, at } : null);
   }
