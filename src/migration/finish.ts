@@ -1,10 +1,13 @@
-/** Forgets a move: the side that serves is as if there had been none. */
+/** Ends or cancels a migration, and removes its objects from both clusters. */
 
+import type { Client } from "pg";
 import type { Endpoint, FinishResult } from "./api.js";
 import { step } from "./cutover/write_block.js";
 import { MigrationRefused } from "./error.js";
+import { APPLY_ROLE, dropRole, REPLICATION_ROLE } from "./replication/migration_roles.js";
+import { removePasswordFile } from "./replication/password_file.js";
 import { unpublish } from "./replication/publication.js";
-import { dropCopySlots, dropCopySlotsOf, dropRoles, dropSlot, unsubscribe } from "./replication/subscription.js";
+import { dropCopySlots, dropCopySlotsOf, dropSlot, unsubscribe } from "./replication/subscription.js";
 import { dropScratchDatabase } from "./schema/apply_changes.js";
 import { isSuperuser, messageOf, STATE_DATABASE, withSession } from "./session.js";
 import { requireSameMigration } from "./source_address.js";
@@ -12,72 +15,80 @@ import { dropState, type MigrationState, readState, recordRetired } from "./stat
 
 const namesOf = ({ databases }: MigrationState) => databases.map(({ name }) => name);
 
-/** @param follows it is let go, and may be gone. Null: it is known not to answer. */
-export async function finish(serves: Endpoint, follows: Endpoint | null): Promise<FinishResult> {
-  const note = await readState(serves);
-  if (note === null) return finishRest(serves, follows);
-  await mustServe(serves, note);
-  const left = follows === null ? "it does not answer" : await letGo(follows, serves).catch(reasonOf);
-  await withSession(serves, STATE_DATABASE, async (notes) => {
-    for (const database of note.databases) {
-      await dropSlot(notes, database);
-      if (serves.kind === "source") await dropCopySlotsOf(notes, note.other, database);
-      await withSession(serves, database.name, async (client) => {
-        // It has one if the other side has dropped the database.
+/** @param subscriber may be lost. Null if it is known to be unreachable. */
+export async function finish(serving: Endpoint, subscriber: Endpoint | null): Promise<FinishResult> {
+  const state = await readState(serving);
+  if (state === null) return finishSubscriber(serving, subscriber);
+  await forbidCutovers(serving, state);
+  const left = subscriber === null ? "it is unreachable" : await release(subscriber, serving).catch(reasonOf);
+  await withSession(serving, STATE_DATABASE, async (control) => {
+    for (const database of state.databases) {
+      await dropSlot(control, database);
+      if (serving.kind === "source") await dropCopySlotsOf(control, state.other, database);
+      await withSession(serving, database.name, async (client) => {
+        // It remains if the other cluster has dropped the database.
         await unsubscribe(client, database);
-        await unpublish(notes, client, database);
+        await unpublish(control, client, database);
       });
     }
-    await dropRoles(serves, notes);
+    await removeLogins(serving, control);
   });
-  await dropState(serves);
-  return { databases: namesOf(note), left };
+  await dropState(serving);
+  return { databases: namesOf(state), left };
+}
+
+async function removeLogins(endpoint: Endpoint, state: Client): Promise<void> {
+  await dropRole(endpoint, state, REPLICATION_ROLE);
+  await dropRole(endpoint, state, APPLY_ROLE);
+  await removePasswordFile(state);
 }
 
 const reasonOf = (error: unknown) => (error instanceof MigrationRefused ? error.reason : messageOf(error));
 
-/** An earlier command may not have reached the side that follows. */
-async function finishRest(serves: Endpoint, follows: Endpoint | null): Promise<FinishResult> {
-  const note = follows === null ? null : await readState(follows);
-  if (follows === null || note === null)
-    throw new MigrationRefused(`no move concerns ${serves.name}`, "nothing is left to do there");
-  return { databases: namesOf(note), left: await letGo(follows, serves) };
+/** An earlier command may not have reached the subscriber. */
+async function finishSubscriber(serving: Endpoint, subscriber: Endpoint | null): Promise<FinishResult> {
+  const state = subscriber === null ? null : await readState(subscriber);
+  if (subscriber === null || state === null)
+    throw new MigrationRefused(`${serving.name} is not part of a migration`, "no action is needed", "no_migration");
+  return { databases: namesOf(state), left: await release(subscriber, serving) };
 }
 
-/** From now on no command can change the sides. */
-async function mustServe(side: Endpoint, { access: door }: MigrationState): Promise<void> {
-  const { turn, attempt } = door;
-  if (door.state === "follows") throw new MigrationRefused(`${side.name} does not serve`, "see quorate move status");
-  await withSession(side, STATE_DATABASE, async (client) => {
-    if (door.state === "shut") await step(client, "takeBack", { turn, attempt: attempt ?? "" });
+/** From now on no cutover can start. */
+async function forbidCutovers(endpoint: Endpoint, { access }: MigrationState): Promise<void> {
+  const { turn, attempt } = access;
+  if (access.state === "follows")
+    throw new MigrationRefused(`${endpoint.name} does not serve`, "see quorate move status", "not_serving");
+  await withSession(endpoint, STATE_DATABASE, async (client) => {
+    if (access.state === "shut") await step(client, "takeBack", { turn, attempt: attempt ?? "" });
     // An earlier command may have died after this step.
-    if (door.state === "ended" || (await step(client, "end", { turn, attempt: "end" }))) return;
-    throw new MigrationRefused("another command changes the sides at the same time", "see quorate move status");
+    if (access.state === "ended" || (await step(client, "end", { turn, attempt: "end" }))) return;
+    throw new MigrationRefused("another cutover is running", "see quorate move status", "concurrent_cutover");
   });
 }
 
-/** @returns what stays there, and why; null: nothing. */
-async function letGo(side: Endpoint, serves: Endpoint): Promise<string | null> {
-  const note = await readState(side);
-  if (note === null) return null;
-  await requireSameMigration(side, note, serves);
-  if (note.access.state !== "follows") throw new MigrationRefused(`${side.name} serves`, "see quorate move status");
-  if (note.access.turn > 0 && !(await isSuperuser(side))) {
-    await recordRetired(side);
-    return "it lets superusers alone into its databases, and gives none";
+/** @returns why objects of the migration remain on that cluster; null if none do. */
+async function release(endpoint: Endpoint, serving: Endpoint): Promise<string | null> {
+  const state = await readState(endpoint);
+  if (state === null) return null;
+  await requireSameMigration(endpoint, state, serving);
+  if (state.access.state !== "follows")
+    throw new MigrationRefused(`${endpoint.name} serves`, "see quorate move status", "already_serving");
+  if (state.access.turn > 0 && !(await isSuperuser(endpoint))) {
+    await recordRetired(endpoint);
+    return "its databases admit only superusers, and the role of the migration is not one";
   }
-  await withSession(side, STATE_DATABASE, async (notes) => {
-    for (const database of note.databases)
-      await withSession(side, database.name, async (client) => {
+  await withSession(endpoint, STATE_DATABASE, async (control) => {
+    for (const database of state.databases)
+      await withSession(endpoint, database.name, async (client) => {
         await unsubscribe(client, database);
         await dropSlot(client, database);
-        await unpublish(notes, client, database);
-        if (side.kind === "source") return;
-        await dropScratchDatabase(notes, database);
-        await withSession(serves, "template1", (from) => dropCopySlots({ from, to: notes }, database));
+        await unpublish(control, client, database);
+        if (endpoint.kind === "source") return;
+        await dropScratchDatabase(control, database);
+        await withSession(serving, "template1", (from) => dropCopySlots({ from, to: control }, database));
       });
-    await dropRoles(side, notes);
+    await removeLogins(endpoint, control);
   });
-  await (side.kind === "target" ? dropState(side) : recordRetired(side));
+  await (endpoint.kind === "target" ? dropState(endpoint) : recordRetired(endpoint));
   return null;
 }

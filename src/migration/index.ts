@@ -5,9 +5,9 @@ import { MigrationRefused } from "./error.js";
 import { finish } from "./finish.js";
 import { check } from "./preflight/check.js";
 import { clearExcludedNodes, excludedNodes, recordExcludedNodes } from "./replication/leader_tracking.js";
-import { recordedSourceAddress } from "./source_address.js";
 import { start } from "./start.js";
 import { progressOf } from "./status.js";
+import { guardedSourceAddress } from "./upgrade.js";
 import { lastVerified } from "./verify/history.js";
 import { verify, verifyBeforeCutover } from "./verify/verify.js";
 import { WaitReporter } from "./waits.js";
@@ -21,7 +21,7 @@ export const migration = {
   verify,
   verifyBeforeCutover,
   lastVerified,
-  recordedSourceAddress,
+  recordedSourceAddress: guardedSourceAddress,
   excludedNodes,
   recordExcludedNodes,
   clearExcludedNodes,

@@ -152,6 +152,10 @@ export async function isSuperuser(endpoint: Endpoint): Promise<boolean> {
   return (await withSession(endpoint, STATE_DATABASE, (client) => firstValue(client, sql))) === "true";
 }
 
+export async function majorOf(client: Client): Promise<number> {
+  return Math.floor(Number(await firstValue(client, "show server_version_num")) / 10_000);
+}
+
 /** Whether the error has this SQLSTATE. */
 export function hasCode(error: unknown, code: string): boolean {
   return error instanceof Error && "code" in error && error.code === code;

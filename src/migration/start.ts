@@ -21,6 +21,7 @@ import {
   setPublished,
   setReplicaIdentities,
 } from "./replication/publication.js";
+import { preparePublisher } from "./replication/publisher.js";
 import { recordPublisher, requireNoPublisherFailover } from "./replication/publisher_failover.js";
 import {
   dropCopySlots,
@@ -28,7 +29,6 @@ import {
   hasLostCopySlot,
   majorOf,
   type Publisher,
-  publisherOf,
   slotOf,
   subscribe,
   unsubscribe,
@@ -53,6 +53,7 @@ import {
   recordDatabase,
   stateIn,
 } from "./state.js";
+import { upgradeMigration } from "./upgrade.js";
 
 interface Work extends StartRequest {
   readonly copying: SchemaCopy;
@@ -88,6 +89,7 @@ export async function start(asked: StartRequest): Promise<StartResult> {
   const toCopy = databases.filter((name) => asked.resync || !copies.has(name));
   if (!asked.resync) await requireNoPublisherFailover(from, to);
   await requireReadyToStart({ ...asked, databases }, toCopy);
+  await upgradeMigration(asked.source, asked.target, asked);
   await createState(from, "open", system);
   await createState(to, "follows", await systemIdentifierOf(from));
   // From here on quorate move cancel finds what there is to undo.
@@ -97,7 +99,7 @@ export async function start(asked: StartRequest): Promise<StartResult> {
       await announceStart(onTarget);
       await asked.keepLeader();
       const leader = await beginSubscribing(to, asked.resync || copies.size === 0);
-      const work = await workOf(asked, { from: onSource, to: onTarget }, copies.size > 0);
+      const work = await workOf(asked, { from: onSource, to: onTarget }, databases, copies.size > 0);
       say("copying roles");
       const withPasswords = await copyRoles(work.copying, onTarget);
       await bring(work, moving, there);
@@ -123,7 +125,12 @@ function mustBeBeforeSwitch(before: MigrationState | null, there: MigrationState
     );
 }
 
-async function workOf(asked: StartRequest, notes: Work["notes"], hasCopies: boolean): Promise<Work> {
+async function workOf(
+  asked: StartRequest,
+  notes: Work["notes"],
+  databases: readonly string[],
+  hasCopies: boolean,
+): Promise<Work> {
   const converted = (await firstValue(notes.to, "select converts::text from quorate_move.door")) === "true";
   if (asked.convert && !converted) {
     if (hasCopies && !asked.resync)
@@ -135,7 +142,7 @@ async function workOf(asked: StartRequest, notes: Work["notes"], hasCopies: bool
   }
   const [copying, publisher] = [
     await schemaCopyOf({ from: asked.source, to: asked.target, binDirs: asked.binDirs }, notes),
-    await publisherOf(asked.source, notes.from),
+    await preparePublisher({ ...asked, publisher: asked.source, subscriber: asked.target, databases }),
   ];
   return { ...asked, convert: asked.convert || converted, notes, copying, publisher };
 }
@@ -202,7 +209,7 @@ async function copyDefinitions(work: Work, database: MigratedDatabase, from: Cli
     await installTruncateFunctions(to);
     await recordFingerprints(notes.to, database, await fingerprintsOf(to));
     work.report(`${database.name}: creating the subscription and its replication slot`);
-    await subscribe(to, database, { subscriber: work.target, publisher, after: null });
+    await subscribe(to, database, { publisher, after: null });
     // Shapes come in their order only once their own table is copied, which could wait behind the largest ones.
     await requireCatchUp({ database, from, to, say: (line) => work.report(`${database.name}: ${line}`) });
   });

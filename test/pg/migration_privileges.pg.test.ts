@@ -1,6 +1,22 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
+import { finish } from "../../src/migration/finish.js";
 import { firstValue, withApplicationSession, withSession } from "../../src/migration/session.js";
+import { recordedSourceAddress } from "../../src/migration/source_address.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
+import {
+  arrives,
+  expectNoSecrets,
+  expectNothingLeft,
+  OBSERVED,
+  PASSWORD,
+  passwordsIn,
+  requirePasswords,
+  rolesThatRan,
+  SUBSCRIPTION,
+  startsApplyingAsOwner,
+  withPasswords,
+} from "./cluster/migration_privileges.js";
+import { HAS_DUMP } from "./cluster/moving.js";
 
 test("sessions take only the intended settings from the database and its roles", async () => {
   const pair = await MigrationPair.begin();
@@ -20,4 +36,129 @@ test("sessions take only the intended settings from the database and its roles",
   expect(await withApplicationSession(pair.from, "shop", "guest", (client) => firstValue(client, sql))).toBe(
     "Asia/Tokyo|SQL, DMY|0|0|replica|none",
   );
+});
+
+describe.skipIf(!HAS_DUMP)("a migration", () => {
+  test("exposes no password, inherits no timeout and fires no event trigger, in either direction", async () => {
+    const pair = await MigrationPair.begin();
+    const { source, target } = pair;
+    await pair.run(
+      `create table orders (id int primary key, at timestamptz, day date);
+       create function day_of(timestamptz) returns date immutable return $1::date;
+       alter table orders drop day, add day date generated always as (day_of(at)) stored;
+       create table large as select generate_series(1, 200000) as id; alter table large add primary key (id);
+       insert into orders values (1, '2026-01-31 23:00+00');
+       create table ddl_log (id serial primary key, tag text);
+       create function log_ddl() returns event_trigger language plpgsql
+         as $$ begin insert into public.ddl_log (tag) values (tg_tag); end $$;
+       create event trigger log_ddl on ddl_command_end execute function log_ddl()`,
+      `alter database shop set timezone = 'Asia/Tokyo'; alter database shop set statement_timeout = '10ms';
+       alter role postgres in database shop set statement_timeout = 0`,
+    );
+    await source.ask("revoke connect on database shop from public");
+    // The password file must take precedence over the environment of the server.
+    await target.kill();
+    await target.run({ ...process.env, PGPASSWORD: "unrelated" });
+    const { from, to } = await withPasswords(pair);
+
+    await pair.follow({ source: from, target: to });
+    expect(await source.ask("select string_agg(distinct usename, ' ') from pg_stat_replication")).toBe("quorate_move");
+    expect(await target.ask("select sum(sync_error_count) from pg_stat_subscription_stats")).toBe("0");
+    expect(await recordedSourceAddress(to)).toBe(from.uri);
+    const afterPasswordChange = { ...to, uri: to.uri.replace(":target@", ":changed@") };
+    expect(await recordedSourceAddress(afterPasswordChange)).toBe(source.uri.replace("postgres@", "operator@"));
+    const forward = await passwordsIn(target);
+    expect(forward).toEqual([expect.stringMatching(/^[0-9a-f]{48}$/)]);
+
+    expect((await pair.switch({ from, to })).noWayBack).toBeNull();
+    await target.ask("insert into orders values (2, '2026-01-31 23:00+00')", "shop");
+    await arrives(source, "select string_agg(day::text, ' ') from orders", "2026-02-01 2026-02-01");
+    expect(await source.ask(SUBSCRIPTION)).toBe("quorate_move_apply false");
+    await expectNoSecrets(pair, [PASSWORD, ...forward, ...(await passwordsIn(source))]);
+
+    await finish(to, from);
+    await expectNothingLeft(pair);
+    for (const server of [source, target]) expect(await server.ask("select count(*) from ddl_log", "shop")).toBe("0");
+  });
+
+  test("uses the operator's login, with a warning, only while pg_hba.conf rejects its own role", async () => {
+    const pair = await MigrationPair.begin();
+    const { source, target } = pair;
+    await pair.run("create table orders (id int primary key); insert into orders values (1)");
+    const { from, to } = await withPasswords(pair);
+    const walsenders = "select string_agg(distinct usename, ' ') from pg_stat_replication";
+
+    const file = `${await target.ask("show data_directory")}/quorate_move.pgpass.new`;
+    await target.ask(`copy (select where false) to program 'mkdir ${file}'`);
+    await expect(pair.start({ source: from, target: to })).rejects.toMatchObject({ code: "password_file_failed" });
+    await target.ask(`copy (select where false) to program 'rmdir ${file}'`);
+
+    await requirePasswords(source, "quorate_move");
+    await pair.follow({ source: from, target: to });
+    expect(await source.ask(walsenders)).toBe("operator");
+    expect(await source.ask("select to_regrole('quorate_move')")).toBeNull();
+    expect(pair.reported.filter((line) => line.includes("quorate_move.pgpass"))).toHaveLength(1);
+    await expectNoSecrets(pair, [PASSWORD]);
+
+    await requirePasswords(source);
+    await pair.start({ source: from, target: to });
+    await arrives(source, walsenders, "quorate_move");
+    expect(await passwordsIn(target)).toEqual([expect.stringMatching(/^[0-9a-f]{48}$/)]);
+    await finish(from, to);
+    await expectNothingLeft(pair);
+  });
+
+  test("runs a table owner's code as that owner, for rows and for schema changes", async () => {
+    const pair = await MigrationPair.begin();
+    const { source, target } = pair;
+    await pair.run(OBSERVED);
+    await pair.follow();
+    const asGuest = (sql: string) => source.ask(sql, "shop", "guest");
+    await asGuest("insert into orders values (1)");
+    await arrives(target, "select count(*) from orders", "1");
+    // The target converts the column in place, which validates its constraint again.
+    await asGuest("alter table labels alter name type varchar(20)");
+    await arrives(
+      target,
+      "select atttypmod from pg_attribute where attrelid = 'labels'::regclass and attnum = 2",
+      "24",
+    );
+    await asGuest("alter table orders add amount observed; insert into orders values (2)");
+    await arrives(
+      target,
+      "select count(*) from pg_attribute where attrelid = 'orders'::regclass and attname = 'amount'",
+      "1",
+    );
+    expect(await rolesThatRan(target, "label")).toEqual(["guest"]);
+    await pair.follow();
+    expect((await pair.switch()).noWayBack).toBeNull();
+    await target.ask("insert into orders values (3)", "shop", "guest");
+    await arrives(source, "select count(*) from orders", "3");
+
+    for (const server of [source, target]) {
+      const applier = (await startsApplyingAsOwner(server)) ? [] : ["quorate_move_apply"];
+      expect((await rolesThatRan(server, "\\w+")).filter((role) => role !== "guest")).toEqual(applier);
+    }
+  });
+
+  test("names the tables that their owner cannot write, and trusts owners only if told to", async () => {
+    const pair = await MigrationPair.begin();
+    const { source, target } = pair;
+    await pair.run(
+      `create table tenants (id int primary key); create table audit (id int primary key); insert into tenants values (1);
+       alter table tenants owner to guest, enable row level security, force row level security;
+       alter table audit owner to guest; revoke update, delete on audit from guest`,
+    );
+    const asOwner = await startsApplyingAsOwner(target);
+    const codes = (await pair.check()).findings.map(({ kind, code }) => `${kind} ${code}`);
+    expect(codes.filter((code) => code === "stop owner_cannot_apply")).toHaveLength(asOwner ? 2 : 0);
+    expect(codes.includes("note applies_as_superuser")).toBe(!(await startsApplyingAsOwner(source)));
+    if (asOwner) await expect(pair.start()).rejects.toMatchObject({ code: "owner_cannot_apply" });
+
+    await pair.follow({ accepted: ["owner_cannot_apply"] });
+    expect(await target.ask(SUBSCRIPTION)).toBe(`quorate_move_apply ${asOwner}`);
+    expect((await pair.switch()).noWayBack).toBeNull();
+    await target.ask("insert into tenants values (2)", "shop");
+    await arrives(source, "select count(*) from tenants", "2");
+  });
 });

@@ -7,8 +7,7 @@ import type { MoveNotes } from "../../src/core/messages/move_notes.js";
 import type { Endpoint } from "../../src/migration/api.js";
 import { SOURCE, TARGET } from "../../src/migration/api.js";
 import { MigrationRefused } from "../../src/migration/error.js";
-import { publisherOf, subscribe } from "../../src/migration/replication/subscription.js";
-import { withSession } from "../../src/migration/session.js";
+import { createApplyRole, createReplicationRole } from "../../src/migration/replication/migration_roles.js";
 import { recordSourceAddress } from "../../src/migration/source_address.js";
 import { createState, readState } from "../../src/migration/state.js";
 import { repairReplicationRole, repairSidecarRole } from "../../src/postgres/roles/repairs.js";
@@ -231,16 +230,11 @@ describe.each(testBinaries)("objects of other roles on Postgres $version", (bina
     it("receives no privilege from quorate move", async () => {
       await admin("create role quorate_move; create role quorate_move_apply");
       const target: Endpoint = { ...side(SUPERUSER), ...TARGET };
-      const source = { uri: target.uri, major: binaries.major };
-      await withSession(target, "postgres", async (client) => {
-        await expect(publisherOf(target, client)).rejects.toThrow(MigrationRefused);
-        const subscribing = subscribe(
-          client,
-          { name: "postgres", id: "1" },
-          { subscriber: target, publisher: source, after: "0/1" },
-        );
-        await expect(subscribing).rejects.toThrow(MigrationRefused);
-      });
+      await admin("create database quorate_move");
+      const taken = { code: "role_name_taken" };
+      await expect(createReplicationRole(target, "secret", [])).rejects.toMatchObject(taken);
+      await expect(createApplyRole(target)).rejects.toMatchObject(taken);
+      await admin("drop database quorate_move with (force)");
       const privileged =
         "select rolname from pg_roles where rolname ~ '^quorate_move' and (rolsuper or rolreplication)";
       expect(await admin(privileged)).toEqual([]);

@@ -16,6 +16,7 @@ import { catalogVersion } from "../schema/fingerprints.js";
 import { connectPrimary, messageOf, STATE_DATABASE, withSession } from "../session.js";
 import { requireSameMigration } from "../source_address.js";
 import { awaitQuorum, durably, type MigrationState, readState, stateIn } from "../state.js";
+import { upgradeMigration } from "../upgrade.js";
 import { requireAllDatabases, requireNoPreparedTransactions, requireSameSchema } from "./completeness.js";
 import { resumeClients } from "./pause_clients.js";
 import { concurrentCutover, type PreparedCutover, prepareCutover, requireUnbrokenReplication } from "./prepare.js";
@@ -42,6 +43,7 @@ export async function cutover(request: CutoverRequest): Promise<CutoverResult> {
     );
   if (from.access.state === "shut") await cancelAbandonedAttempt(request.from, from);
   await requireUnbrokenReplication(request, to);
+  await upgradeMigration(request.from, request.to, request);
   const prepared = await prepareCutover(request, from);
   try {
     const pausedMs = await transferWrites(prepared);

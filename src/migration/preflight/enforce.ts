@@ -3,6 +3,7 @@ import type { Endpoint } from "../api.js";
 import { withSession } from "../session.js";
 import { problemsIn } from "./findings.js";
 import { loginProblems } from "./logins.js";
+import { privilegeProblems } from "./privileges.js";
 import { findingOf, type Problem, refuseStops } from "./problem.js";
 import { sourceProblems, targetProblems } from "./servers.js";
 
@@ -22,7 +23,11 @@ export async function findProblems(
   if (target !== null) found.push(...(await targetProblems(target, databases.length)));
   for (const name of databases)
     found.push(...(await withSession(source, name, (client) => problemsIn(client, name, wanted))));
-  return [...found, ...(await loginProblems(source, target, databases))].filter(wanted);
+  return [
+    ...found,
+    ...(await loginProblems(source, target, databases)),
+    ...(await privilegeProblems(source, target, databases)),
+  ].filter(wanted);
 }
 
 /** @param toCopy the databases that get their first copy. */

@@ -5,7 +5,7 @@
  */
 import type { Client } from "pg";
 import { createOwnSchema, OTHERS_ONLY_READ, SHAPES } from "../replication/publication.js";
-import { rowsOf } from "../session.js";
+import { firstValue, rowsOf } from "../session.js";
 import { olderValue, PLAIN_SESSION, SHAPES_TABLE } from "./ddl_capture.js";
 
 /** The shape that each copy has. *Aligned:* all its other definitions are those of the old side too. */
@@ -25,7 +25,30 @@ const BOTH = `${columnsIn("was", "a")} full join ${columnsIn("now", "b")} using 
 const STAND_IN = "quorate_move: stands in until the next start";
 
 const routine = (head: string, variables: string, body: string) =>
-  `create function quorate_move.${head} language plpgsql ${PLAIN_SESSION} as $body$ declare ${variables} begin ${body} end $body$`;
+  `create or replace function quorate_move.${head} language plpgsql ${PLAIN_SESSION} as $body$ declare ${variables} begin ${body} end $body$`;
+
+/** Runs with the privileges of its caller. @returns the number of rows. */
+const RUN = routine(
+  "run(statement text) returns bigint",
+  "found_rows bigint;",
+  "execute statement; get diagnostics found_rows = row_count; return found_rows;",
+);
+
+/**
+ * For every statement that may evaluate a user's expression: a domain constraint, a cast, a check constraint, or an index predicate
+ * that the planner folds. The worker is a superuser, and code can undo SET ROLE. REFRESH MATERIALIZED VIEW switches to the view's
+ * owner in a security-restricted operation, which also reverts settings and forbids work that is deferred to the commit.
+ */
+const AS_OWNER = routine(
+  "as_owner(copy regclass, statement text) returns bigint",
+  "name text := 'quorate_move.as_owner_' || pg_backend_pid(); found_rows bigint;",
+  `execute format('create materialized view %1$s as select quorate_move.run(%2$L) with no data;
+     alter materialized view %1$s owner to %3$s; refresh materialized view %1$s',
+     name, statement, (select relowner::regrole from pg_class where oid = copy));
+   execute format('table %s', name) into found_rows;
+   execute format('drop materialized view %s', name);
+   return found_rows;`,
+);
 
 /**
  * Postgres drops no table that waits for its first copy, and the one command that takes a table out of a subscription cannot run in
@@ -33,13 +56,14 @@ const routine = (head: string, variables: string, body: string) =>
  */
 const REMOVE = routine(
   "remove(copy regclass) returns void",
-  "child record; filled boolean;",
+  "child record; row_security_forced boolean := (select relforcerowsecurity from pg_class where oid = copy);",
   `if copy is null then return; end if;
    if exists (select from pg_class where oid = copy and relkind = 'r')
       and not exists (select from pg_subscription_rel where srrelid = copy)
       and not exists (select from quorate_move.held where to_regclass(${nameIn("shape")}) = copy) then
-     execute format('select true from only %s limit 1', copy) into filled;
-     if filled then raise 'the new side has rows of its own in %, and the old side has taken that name: save and drop them', copy; end if;
+     if pg_relation_size(copy) > 0 and (row_security_forced or quorate_move.as_owner(copy, format('select from only %s limit 1', copy)) > 0) then
+       raise 'the target cluster has rows of its own in %, and the source cluster now uses that name: save the rows and drop the table', copy;
+     end if;
    end if;
    for child in select relnamespace::regnamespace::text as schema, quote_ident(relname) as name
                   from pg_inherits join pg_class on oid = inhrelid where inhparent = copy and relkind in ('r', 'p') loop
@@ -94,7 +118,7 @@ const RENAME = routine(
  */
 const RESHAPE = routine(
   "reshape(copy regclass, was jsonb, now jsonb) returns void",
-  "rule jsonb; change text;",
+  "rule jsonb; change record;",
   `for rule in select value from jsonb_each(was->'rules') where value is distinct from now->'rules'->key loop
      if rule->>0 = 'index' then execute format('drop index if exists %s.%I cascade', was->>'schema', rule->>1);
      else execute format('alter table %s drop constraint if exists %I cascade', copy, rule->>1);
@@ -102,7 +126,7 @@ const RESHAPE = routine(
    end loop;
    perform quorate_move.rename('table', was, now);
    for change in
-     select step.sql from ${BOTH}, lateral (values
+     select step.sql, step.rank in (3, 4) as evaluates from ${BOTH}, lateral (values
        (1, b.name is null, 'drop column if exists ' || quote_ident(a.name) || ' cascade'),
        (2, not b.inherited and a.name <> b.name, 'rename column ' || quote_ident(a.name) || ' to ' || quote_ident(b.name)),
        (3, not b.inherited and a.type_id <> b.type_id, 'alter column ' || quote_ident(b.name) || ' type ' || b.type),
@@ -110,7 +134,9 @@ const RESHAPE = routine(
        (5, a.required and not b.required, 'alter column ' || quote_ident(b.name) || ' drop not null')) as step(rank, due, sql)
       where step.due order by step.rank, n
    loop
-     execute format('alter table %s %s', copy, change);
+     if change.evaluates then perform quorate_move.as_owner(copy, format('alter table %s %s', copy, change.sql));
+     else execute format('alter table %s %s', copy, change.sql);
+     end if;
    end loop;
    if exists (select from ${BOTH} left join pg_attribute m on m.attrelid = copy and m.attname = b.name
                where b.name is not null and (m.attname is null
@@ -189,14 +215,26 @@ const HEAR = [
   `alter table ${SHAPES} enable replica trigger hear`,
 ];
 
+const ROUTINES = [
+  ...[RUN, AS_OWNER, REMOVE, STAND, KEEPS_ROWS, RENAME, RESHAPE, FOLLOW_TABLE, FOLLOW_ENUM, FOLLOW],
+  // Default privileges may withhold it.
+  "grant execute on function quorate_move.run to public",
+];
+
+/** Replaces routines that were installed without `as_owner`. */
+export async function upgradeDdlApply(client: Client): Promise<void> {
+  const outdated =
+    "select 1 where to_regproc('quorate_move.follow') is not null and to_regproc('quorate_move.as_owner') is null";
+  if ((await firstValue(client, outdated)) !== null) await client.query(ROUTINES.join(";"));
+}
+
 const TOLD = `pg_catalog.jsonb_populate_recordset(null::${SHAPES}, $1) as told`;
 
 /** @param shapes of the old side, from before its definitions were dumped. */
 export async function installDdlApply(client: Client, shapes: string): Promise<void> {
   await client.query("drop schema if exists quorate_move cascade");
   await createOwnSchema(client);
-  const routines = [REMOVE, STAND, KEEPS_ROWS, RENAME, RESHAPE, FOLLOW_TABLE, FOLLOW_ENUM, FOLLOW];
-  await client.query([SHAPES_TABLE, HELD, ...routines, ...HEAR, OTHERS_ONLY_READ].join(";"));
+  await client.query([SHAPES_TABLE, HELD, ...ROUTINES, ...HEAR, OTHERS_ONLY_READ].join(";"));
   await recordSynchronized(client, shapes);
 }
 

@@ -40,12 +40,18 @@ export function releasedPrograms(known: boolean, versions: readonly Released[] =
   };
 }
 
-/** Builds a version below `folder`, with the packages of this checkout. @returns its main.js. */
-export async function buildReleased(folder: string, version: Released): Promise<string> {
-  const place = join(folder, version);
+/** Extracts a commit below `folder`, with the packages of this checkout. @returns its directory. */
+export async function extractCommit(folder: string, commit: string): Promise<string> {
+  const place = join(folder, commit);
   await mkdir(place);
-  await run("sh", ["-c", 'git -C "$1" archive "$2" | tar -x -C "$3"', "sh", ROOT, version, place]);
+  await run("sh", ["-c", 'git -C "$1" archive "$2" | tar -x -C "$3"', "sh", ROOT, commit, place]);
   await symlink(join(ROOT, "node_modules"), join(place, "node_modules"));
+  return place;
+}
+
+/** Builds a version below `folder`. @returns its main.js. */
+export async function buildReleased(folder: string, version: Released): Promise<string> {
+  const place = await extractCommit(folder, version);
   // Its types were checked when it was released, and what it generates from the .proto files is in its history.
   await run(join(ROOT, "node_modules/.bin/tsc"), ["-p", "tsconfig.build.json", "--noCheck"], { cwd: place });
   return join(place, "dist", "main.js");

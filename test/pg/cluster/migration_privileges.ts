@@ -1,0 +1,99 @@
+/** Observes the passwords and privileges of a migration between two single servers. */
+import { escapeLiteral } from "pg";
+import { expect } from "vitest";
+import { HOST } from "../../../src/demo/plan.js";
+import { HEAL_MS } from "./cluster.js";
+import type { MigrationPair } from "./migration_pair.js";
+import type { OldSide } from "./old_side.js";
+import { waitFor } from "./waiting.js";
+
+/** Its first part needs no escaping anywhere. */
+export const PASSWORD = "operator-secret";
+const FULL_PASSWORD = `${PASSWORD}:'\\ @ü`;
+
+/** The owner of the subscription, and whether it has `run_as_owner`. */
+export const SUBSCRIPTION = `
+  select subowner::regrole || ' ' || coalesce(to_jsonb(s) ->> 'subrunasowner', 'false') from pg_subscription s`;
+
+/** Objects of `guest` that write the role they run as to the server log. */
+export const OBSERVED = `
+  grant create on schema public to guest; set role guest;
+  create function observe(place text, value anyelement) returns boolean immutable language plpgsql set search_path = pg_catalog
+    as $$ begin raise log '% ran as %', place, current_user; return true; end $$;
+  create domain observed as int check (observe('domain', value));
+  create table orders (id int primary key check (observe('row', id)));
+  create table labels (id int primary key, name varchar(10));
+  create unique index on labels (name) where observe('label', 0)`;
+
+export async function rolesThatRan(server: OldSide, place: string): Promise<readonly string[]> {
+  const lines = (await server.log()).matchAll(new RegExp(`LOG: {2}${place} ran as (\\w+)`, "g"));
+  return [...new Set([...lines].map(([, role = ""]) => role))].sort();
+}
+
+export async function startsApplyingAsOwner(server: OldSide): Promise<boolean> {
+  return Number(await server.ask("show server_version_num")) >= 160_000;
+}
+
+export async function arrives(server: OldSide, sql: string, value: string): Promise<void> {
+  await waitFor(`${sql} to return ${value}`, HEAL_MS, async () => (await server.ask(sql, "shop")) === value);
+}
+
+/** Every role but `postgres` needs its password from now on. */
+export async function requirePasswords(server: OldSide, rejected?: string): Promise<void> {
+  const rules = [
+    ...(rejected === undefined ? [] : [[rejected, "reject"]]),
+    ["postgres", "trust"],
+    ["all", "scram-sha-256"],
+  ];
+  const lines = rules.map(([role, method]) => `('host all ${role} ${HOST}/32 ${method}')`);
+  await server.ask(`copy (values ${lines.join()}) to ${escapeLiteral((await server.ask("show hba_file")) ?? "")}`);
+  await reload(server);
+}
+
+async function reload(server: OldSide): Promise<void> {
+  const loaded = () => server.ask("select pg_conf_load_time()::text");
+  const before = await loaded();
+  await server.ask("select pg_reload_conf()");
+  await waitFor("the configuration to be reloaded", HEAL_MS, async () => (await loaded()) !== before);
+}
+
+/** Endpoints with passwords, on servers that log every statement. */
+export async function withPasswords({ source, target, from, to }: MigrationPair) {
+  await source.ask(`create role operator login superuser password ${escapeLiteral(FULL_PASSWORD)}`);
+  for (const server of [source, target]) {
+    await server.ask("alter system set log_statement = 'all'");
+    await requirePasswords(server);
+  }
+  return {
+    from: { ...from, uri: source.uri.replace("postgres@", `operator:${encodeURIComponent(FULL_PASSWORD)}@`) },
+    to: { ...to, uri: target.uri.replace("postgres@", "postgres:target@") },
+  };
+}
+
+export async function passwordsIn(server: OldSide): Promise<readonly string[]> {
+  const file = await server.ask("select pg_read_file('quorate_move.pgpass')");
+  return [...(file ?? "").matchAll(/^\*:\*:\*:\w+:(.*)$/gm)].map(([, password = ""]) => password);
+}
+
+/** Every table of the state database, and the subscriptions. */
+const READABLE = `
+  set role pg_read_all_data;
+  select concat(schema_to_xml('quorate_move', true, false, ''), array(select subconninfo from pg_subscription))`;
+
+export async function expectNoSecrets(
+  { source, target }: MigrationPair,
+  secrets: readonly string[],
+  logged = true,
+): Promise<void> {
+  for (const server of [source, target]) {
+    const text = `${await server.ask(READABLE, "quorate_move")}${logged ? await server.log() : ""}`;
+    expect(secrets.filter((secret) => text.includes(secret))).toEqual([]);
+  }
+}
+
+export async function expectNothingLeft({ source, target }: MigrationPair): Promise<void> {
+  const left = `
+    select concat(array(select rolname from pg_roles where rolname ~ '^quorate_move'),
+                  array(select name from pg_ls_dir('.') as name where name ~ '^quorate_move'))`;
+  for (const server of [source, target]) expect(await server.ask(left)).toBe("{}{}");
+}

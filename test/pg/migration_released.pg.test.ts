@@ -1,0 +1,102 @@
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import type { Endpoint } from "../../src/migration/api.js";
+import { finish } from "../../src/migration/finish.js";
+import { migration } from "../../src/migration/index.js";
+import { tempDir } from "../temp_dir.js";
+import { clusterBinaries } from "./cluster/binaries.js";
+import { HEAL_MS } from "./cluster/cluster.js";
+import { MigrationPair } from "./cluster/migration_pair.js";
+import {
+  arrives,
+  expectNoSecrets,
+  expectNothingLeft,
+  OBSERVED,
+  PASSWORD,
+  rolesThatRan,
+  SUBSCRIPTION,
+  startsApplyingAsOwner,
+  withPasswords,
+} from "./cluster/migration_privileges.js";
+import { HAS_DUMP } from "./cluster/moving.js";
+import { extractCommit, hasReleased } from "./cluster/released.js";
+import { waitFor } from "./cluster/waiting.js";
+
+/** The first release with `quorate move`. */
+const RELEASE = "ae7a391f";
+
+type Command = (request: object) => Promise<unknown>;
+
+/** Starts a migration with the source code of that release. @returns its cutover. */
+async function startReleased(pair: MigrationPair, endpoints: { readonly from: Endpoint; readonly to: Endpoint }) {
+  const directory = await extractCommit(await tempDir(), RELEASE);
+  const { start }: { start: Command } = await import(join(directory, "src/move/start.ts"));
+  const { turn }: { turn: Command } = await import(join(directory, "src/move/turn.ts"));
+  const nothing = async () => undefined;
+  const request = {
+    from: { ...endpoints.from, name: "the old side" },
+    to: { ...endpoints.to, name: "the new side" },
+    binDirs: [(await clusterBinaries()).binDir],
+    say: nothing,
+  };
+  await start({ ...request, anew: false, convert: false, keepLeader: nothing });
+  await waitFor("all tables to be copied", HEAL_MS, async () => (await pair.progress())?.phase === "following");
+  return () => turn({ ...request, deadlineMs: HEAL_MS, force: false, leaveDefinitions: false, settleLeaders: nothing });
+}
+
+describe.skipIf(!HAS_DUMP || !(await hasReleased()))(`a migration started by ${RELEASE}`, () => {
+  test("is corrected, follows schema changes, cuts over, rolls back and ends", async () => {
+    const pair = await MigrationPair.begin();
+    const { source, target } = pair;
+    await pair.run(
+      OBSERVED,
+      "create table keyless (n int); insert into orders values (1); insert into keyless values (1)",
+    );
+    const { from, to } = await withPasswords(pair);
+    await startReleased(pair, { from, to });
+    expect(await target.ask("select subconninfo from pg_subscription")).toContain(PASSWORD);
+
+    expect(await migration.recordedSourceAddress(to)).toBe(from.uri);
+    await expectNoSecrets(pair, [PASSWORD], false);
+    await pair.run("insert into keyless values (0)");
+    await arrives(target, "select count(*) from keyless", "2");
+
+    await pair.follow({ source: from, target: to });
+    expect(await migration.recordedSourceAddress(to)).toBe(from.uri);
+    expect(await target.ask(SUBSCRIPTION)).toBe("quorate_move_apply false");
+    await pair.run("alter table labels alter name type varchar(20)", "create table later as select 1 as n");
+    await pair.run("insert into orders values (2)");
+    await arrives(target, "select count(*) from orders", "2");
+    expect(await rolesThatRan(target, "label")).toContain("guest");
+    await pair.follow({ source: from, target: to });
+
+    expect((await pair.switch({ from, to })).noWayBack).toBeNull();
+    await target.ask("insert into orders values (3); update keyless set n = 2", "shop");
+    expect((await pair.switch({ from: to, to: from })).noWayBack).toBeNull();
+    await pair.run("insert into orders values (4)");
+    await pair.switch({ from, to });
+    expect((await finish(to, from)).left).toBeNull();
+    expect(await target.ask("select count(*) from orders", "shop")).toBe("4");
+    expect(await pair.rowsOf(target)).toEqual(await pair.rowsOf(source));
+    await expectNothingLeft(pair);
+  });
+
+  test("rolls back after that release's cutover, with a table that forces row security on its owner", async () => {
+    const pair = await MigrationPair.begin();
+    const { source, target } = pair;
+    await pair.run(OBSERVED, "alter table orders enable row level security, force row level security");
+    const { from, to } = await withPasswords(pair);
+    const cutover = await startReleased(pair, { from, to });
+    expect(await cutover()).toMatchObject({ noWayBack: null });
+    await target.ask("insert into orders values (1)", "shop");
+
+    expect((await pair.switch({ from: to, to: from })).noWayBack).toBeNull();
+    await pair.run("insert into orders values (2)");
+    await arrives(target, "select count(*) from orders", "2");
+    expect(await target.ask(SUBSCRIPTION)).toBe(`quorate_move_apply ${await startsApplyingAsOwner(target)}`);
+    await expectNoSecrets(pair, [PASSWORD], false);
+    expect((await finish(from, to)).left).toBeNull();
+    expect(await source.ask("select count(*) from orders", "shop")).toBe("2");
+    await expectNothingLeft(pair);
+  });
+});
