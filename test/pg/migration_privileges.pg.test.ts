@@ -43,17 +43,16 @@ describe.skipIf(!HAS_DUMP)("a migration", () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;
     await pair.run(
-      `create table orders (id int primary key, at timestamptz, day date);
-       create function day_of(timestamptz) returns date immutable return $1::date;
-       alter table orders drop day, add day date generated always as (day_of(at)) stored;
+      "alter database shop set timezone = 'Asia/Tokyo'",
+      `create function day_of(timestamptz) returns date immutable return $1::date;
+       create table orders (id int primary key, at timestamptz, day date generated always as (day_of(at)) stored);
        create table large as select generate_series(1, 200000) as id; alter table large add primary key (id);
        insert into orders values (1, '2026-01-31 23:00+00');
        create table ddl_log (id serial primary key, tag text);
        create function log_ddl() returns event_trigger language plpgsql
          as $$ begin insert into public.ddl_log (tag) values (tg_tag); end $$;
        create event trigger log_ddl on ddl_command_end execute function log_ddl()`,
-      `alter database shop set timezone = 'Asia/Tokyo'; alter database shop set statement_timeout = '10ms';
-       alter role postgres in database shop set statement_timeout = 0`,
+      "alter database shop set statement_timeout = '10ms'; alter role postgres in database shop set statement_timeout = 0",
     );
     await source.ask("revoke connect on database shop from public");
     // The password file must take precedence over the environment of the server.
@@ -72,7 +71,9 @@ describe.skipIf(!HAS_DUMP)("a migration", () => {
 
     expect((await pair.switch({ from, to })).noWayBack).toBeNull();
     await target.ask("insert into orders values (2, '2026-01-31 23:00+00')", "shop");
-    await arrives(source, "select string_agg(day::text, ' ') from orders", "2026-02-01 2026-02-01");
+    await arrives(source, "select count(*) from orders", "2");
+    for (const server of [source, target])
+      expect(await server.ask("select string_agg(day::text, ' ') from orders", "shop")).toBe("2026-02-01 2026-02-01");
     expect(await source.ask(SUBSCRIPTION)).toBe("quorate_move_apply false");
     await expectNoSecrets(pair, [PASSWORD, ...forward, ...(await passwordsIn(source))]);
 

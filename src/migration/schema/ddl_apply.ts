@@ -1,6 +1,6 @@
 /**
- * The new side gives its tables the shapes that the old side tells, inside the worker that applies the rows. It keeps the rows of a
- * table only through changes that are known to leave them right. After any other change an empty *stand-in* takes the place of
+ * The target applies the table shapes that the source captures, inside the worker that applies the rows. It keeps the rows of a
+ * table only through changes that are known to preserve them. After any other change an empty *stand-in* takes the place of
  * the table: rows for it are skipped, all others go on, and the next `quorate move start` copies it again.
  */
 import type { Client } from "pg";
@@ -8,7 +8,7 @@ import { createOwnSchema, OTHERS_ONLY_READ, SHAPES } from "../replication/public
 import { firstValue, rowsOf } from "../session.js";
 import { olderValue, PLAIN_SESSION, SHAPES_TABLE } from "./ddl_capture.js";
 
-/** The shape that each copy has. *Aligned:* all its other definitions are those of the old side too. */
+/** The shape that each copy has. *Aligned:* the rest of its schema matches the source too. */
 const HELD = `
   create table quorate_move.held (id oid primary key, version int not null, shape jsonb not null, aligned boolean not null)`;
 
@@ -51,7 +51,7 @@ const AS_OWNER = routine(
 );
 
 /**
- * Postgres drops no table that waits for its first copy, and the one command that takes a table out of a subscription cannot run in
+ * PostgreSQL drops no table that waits for its initial copy, and the one command that takes a table out of a subscription cannot run in
  * a transaction. The slot of that copy stays until `dropCopySlots`.
  */
 const REMOVE = routine(
@@ -74,8 +74,8 @@ const REMOVE = routine(
    execute format('drop %s %s cascade', (pg_identify_object('pg_class'::regclass, copy, 0)).type, copy);`,
 );
 
-/** Postgres asks for the columns of a row before it sees that the table is none of the subscription. */
-const STAND = routine(
+/** PostgreSQL asks for the columns of a row before it sees that the table is none of the subscription. */
+const CREATE_STAND_IN = routine(
   "stand_in(shape jsonb, names text[]) returns void",
   `copy regclass := to_regclass(${nameIn("shape")});`,
   `names := names || ${namesOf("copy")} || array['${STAND_IN}'];
@@ -113,7 +113,7 @@ const RENAME = routine(
 );
 
 /**
- * Only what rows need: a rule that is new waits for the next start. So does the default of a new column, since rows that are older
+ * Only what rows need: a new constraint or index waits for the next start. So does the default of a new column, since rows that are older
  * than the column may still arrive. A parent has changed the columns of its children.
  */
 const RESHAPE = routine(
@@ -141,10 +141,10 @@ const RESHAPE = routine(
    if exists (select from ${BOTH} left join pg_attribute m on m.attrelid = copy and m.attname = b.name
                where b.name is not null and (m.attname is null
                   or a.name is null and now->>'file' <> '0' and ${olderValue("m")} is distinct from b.older))
-   then raise 'its columns differ from those of the old side'; end if;`,
+   then raise 'its columns differ from those on the source cluster'; end if;`,
 );
 
-/** A table that catches up after its first copy gets its rows from another worker, in an order of their own. */
+/** A table that catches up after its initial copy gets its rows from another worker, in an order of their own. */
 const FOLLOW_TABLE = routine(
   "follow_table(was jsonb, now jsonb, stepwise boolean, in_order boolean) returns void",
   `copy regclass := to_regclass(${nameIn("was")}); names text[] := ${namesIn("was")} || ${namesIn("now")};`,
@@ -154,7 +154,7 @@ const FOLLOW_TABLE = routine(
        perform quorate_move.reshape(copy, was, now);
        if quorate_move.keeps_rows(was, now, stepwise, false)
           or not exists (select from pg_subscription_rel where srrelid = copy and srsubstate not in ('i', 'd', 'r')) then return; end if;
-       raise 'it has changed during its first copy';
+       raise 'it changed during its initial copy';
      exception when others then
        raise warning 'quorate move start will copy % again: %', copy, sqlerrm;
      end;
@@ -168,7 +168,7 @@ const FOLLOW_TABLE = routine(
 const labelsIn = (shape: string, as: string) =>
   `rows from (jsonb_to_recordset(${shape}->'labels') as (id oid, label text)) with ordinality as ${as}(id, label, place)`;
 
-/** An enum that differs afterwards is made again by the next start, and so are the tables that use it. */
+/** An enum that differs afterwards is recreated by the next start, and so are the tables that use it. */
 const FOLLOW_ENUM = routine(
   "follow_enum(was jsonb, now jsonb, in_order boolean) returns void",
   "one record;",
@@ -189,7 +189,7 @@ const FOLLOW_ENUM = routine(
    for one in select label, lead(label) over (order by place) as next from ${labelsIn("now", "b")} order by place desc loop
      execute format('alter type %s add value if not exists %L%s', ${nameIn("now")}, one.label, ' before ' || quote_literal(one.next));
    end loop;
-   exception when others then raise warning 'quorate move start will make % again: %', ${nameIn("coalesce(now, was)")}, sqlerrm;`,
+   exception when others then raise warning 'quorate move start will recreate %: %', ${nameIn("coalesce(now, was)")}, sqlerrm;`,
 );
 
 /** No rows arrive for a table that is not held yet. */
@@ -209,14 +209,14 @@ const FOLLOW = routine(
        on conflict (id) do update set version = excluded.version, shape = excluded.shape, aligned = false;`,
 );
 
-const HEAR = [
+const APPLY_TRIGGER = [
   routine("hear() returns trigger", "", "perform quorate_move.follow(new); return null;"),
   `create trigger hear after insert or update on ${SHAPES} for each row execute function quorate_move.hear()`,
   `alter table ${SHAPES} enable replica trigger hear`,
 ];
 
 const ROUTINES = [
-  ...[RUN, AS_OWNER, REMOVE, STAND, KEEPS_ROWS, RENAME, RESHAPE, FOLLOW_TABLE, FOLLOW_ENUM, FOLLOW],
+  ...[RUN, AS_OWNER, REMOVE, CREATE_STAND_IN, KEEPS_ROWS, RENAME, RESHAPE, FOLLOW_TABLE, FOLLOW_ENUM, FOLLOW],
   // Default privileges may withhold it.
   "grant execute on function quorate_move.run to public",
 ];
@@ -228,44 +228,44 @@ export async function upgradeDdlApply(client: Client): Promise<void> {
   if ((await firstValue(client, outdated)) !== null) await client.query(ROUTINES.join(";"));
 }
 
-const TOLD = `pg_catalog.jsonb_populate_recordset(null::${SHAPES}, $1) as told`;
+const CAPTURED = `pg_catalog.jsonb_populate_recordset(null::${SHAPES}, $1) as told`;
 
-/** @param shapes of the old side, from before its definitions were dumped. */
+/** @param shapes of the source, captured before its schema was dumped. */
 export async function installDdlApply(client: Client, shapes: string): Promise<void> {
   await client.query("drop schema if exists quorate_move cascade");
   await createOwnSchema(client);
-  await client.query([SHAPES_TABLE, HELD, ...ROUTINES, ...HEAR, OTHERS_ONLY_READ].join(";"));
+  await client.query([SHAPES_TABLE, HELD, ...ROUTINES, ...APPLY_TRIGGER, OTHERS_ONLY_READ].join(";"));
   await recordSynchronized(client, shapes);
 }
 
 export async function recordSynchronized(client: Client, shapes: string): Promise<void> {
   await client.query(
-    `insert into quorate_move.held select id, version, shape, true from ${TOLD} where shape is not null
+    `insert into quorate_move.held select id, version, shape, true from ${CAPTURED} where shape is not null
          on conflict (id) do update set aligned = held.version = excluded.version`,
     [shapes],
   );
 }
 
-/** Takes shapes that wait behind a row which needs them. A start that was interrupted may have left a table missing. */
+/** Applies shapes that are queued behind a row which needs them. A start that was interrupted may have left a table missing. */
 export async function applyTableShapes(client: Client, shapes: string): Promise<void> {
-  await client.query(`select quorate_move.follow(told) from ${TOLD}`, [shapes]);
+  await client.query(`select quorate_move.follow(told) from ${CAPTURED}`, [shapes]);
   await client.query(`
     select quorate_move.stand_in(shape, ${namesIn("shape")}) from quorate_move.held
      where not ${namesIn("shape")} <@ ${namesOf(`to_regclass(${nameIn("shape")})`)}`);
 }
 
-/** Nothing says that the rows of these are right: tables that are not held, and those whose changes the old side has not published. */
+/** Drops tables whose rows may be wrong: those without a recorded shape, and those whose changes the source has not published. */
 export async function removeUnproven(client: Client, shapes: string, unpublished: readonly string[]): Promise<void> {
   await client.query(
     `select quorate_move.remove(oid) from pg_catalog.pg_class where relkind in ('r', 'p') and oid in (
-       select to_regclass(${nameIn("shape")}) from ${TOLD} where shape ? 'columns' and id not in (select id from quorate_move.held)
+       select to_regclass(${nameIn("shape")}) from ${CAPTURED} where shape ? 'columns' and id not in (select id from quorate_move.held)
        union select to_regclass(name) from unnest($2::text[]) as name) order by relkind desc`,
     [shapes, unpublished],
   );
 }
 
 /**
- * A worker that catches up after a first copy reads the changes of all tables, and needs the names that they had then. So it fails
+ * A worker that catches up after a initial copy reads the changes of all tables, and needs the names that they had then. So it fails
  * for ever once the other worker has dropped or renamed one. @returns whether there was such a copy.
  */
 export async function abandonTableSyncs(client: Client): Promise<boolean> {
@@ -276,7 +276,7 @@ export async function abandonTableSyncs(client: Client): Promise<boolean> {
   return rowCount !== 0;
 }
 
-/** The next start copies these tables again. @param changed what was done to the new side alone, as `fingerprints.ts` names it. */
+/** The next start copies these tables again. @param changed objects that changed on the target only, as `fingerprints.ts` names it. */
 export async function markForResync(client: Client, changed: readonly string[]): Promise<void> {
   await client.query(
     `update quorate_move.held set version = 0, aligned = false, shape = shape || '{"frame": "unknown"}'

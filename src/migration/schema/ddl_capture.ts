@@ -1,18 +1,18 @@
 /**
- * The old side tells the shapes of its tables and enums: what the new side must know to take a row. Postgres finds the table and
- * the columns of a row by their names, so a new shape has to arrive at its place between the rows. An event trigger writes it into
+ * The source captures the shapes of its tables and enums: what the target needs to apply a row. PostgreSQL finds the table and
+ * the columns of a row by their names, so a new shape has to arrive in order with the rows. An event trigger writes it into
  * a published table, in the transaction that makes it. docs/postgres.md#definitions-during-a-move
  */
 import type { Client } from "pg";
 import { EVENT_TRIGGERS, OTHERS_ONLY_READ, OWN_TABLES, SHAPES } from "../replication/publication.js";
 import { firstValue, hasCode } from "../session.js";
 
-/** Both sides have it. *Stepwise:* one command has made this version of the one before. A null shape is of what was dropped. */
+/** On both clusters. *Stepwise:* a single command led from the previous version to this one. A dropped object has a null shape. */
 export const SHAPES_TABLE = `
   create table if not exists ${SHAPES} (
     id oid primary key, version int not null, stepwise boolean not null, depth int not null, shape jsonb)`;
 
-/** Both sides write a value in the same way, whatever the session has set. */
+/** Both clusters print a value in the same way, whatever the session has set. */
 export const PLAIN_SESSION = `
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' set datestyle = 'ISO' set intervalstyle = 'postgres'
   set extra_float_digits = 3 set bytea_output = 'hex' set quote_all_identifiers = off set client_min_messages = warning`;
@@ -34,7 +34,7 @@ const COLUMNS = `
 
 const KEY = "(i.indisreplident or i.indisprimary and t.relreplident = 'd')";
 
-/** What may refuse a row. A foreign key looks at no replicated one, and refuses a TRUNCATE. */
+/** What may reject a row. A foreign key checks no replicated row, but can reject a TRUNCATE. */
 const RULES = `
   select jsonb_object_agg(id, rule) from (
     select c.oid, jsonb_build_array('constraint', c.conname) from pg_constraint c
@@ -66,7 +66,7 @@ const USES = `
       join pg_depend d on d.classid = caller.catalog and d.objid = caller.id and d.refclassid = 'pg_proc'::regclass
       join pg_proc p on p.oid = d.refobjid) as each(id, print)`;
 
-/** The frame says how a row is found, and where it may be. A table that is renamed gets a new row type, so a new stamp. */
+/** The frame describes how a row is found, and where it may be. A table that is renamed gets a new row type, so a new stamp. */
 const TABLES = `
   select t.oid as id, jsonb_build_object(
            'schema', t.relnamespace::regnamespace, 'name', quote_ident(t.relname), 'file', t.relfilenode, 'width', t.relnatts,
@@ -94,8 +94,8 @@ const EVERYTHING = `array(
   select oid from pg_catalog.pg_class where relkind in ('r', 'p') and oid >= 16384
   union select oid from pg_catalog.pg_type where typtype = 'e' union select id from ${SHAPES})`;
 
-/** Enums come before tables, and parents before their children. A look from outside yields to a command that was faster. */
-const TELL = `
+/** Enums come before tables, and parents before their children. A capture by `quorate move` yields to a concurrent DDL command. */
+const CAPTURE = `
   create or replace function quorate_move.tell(touched oid[], by_command boolean) returns void language sql ${PLAIN_SESSION} set jit = off as $body$
     insert into ${SHAPES} as s
     select f.id, coalesce(told.version, 0) + 1, by_command, case when now.shape ? 'labels' then -1 else f.depth end as depth, now.shape
@@ -108,7 +108,7 @@ const TELL = `
      where by_command or s.version < excluded.version
   $body$`;
 
-/** It runs in the sessions of applications, and reads catalogs alone. Temporary tables cost one look. */
+/** Runs in the sessions of applications as the role of the migration, so it reads only catalogs and evaluates no expression of a user. */
 const WATCH = `
   create or replace function quorate_move.watch() returns event_trigger security definer language plpgsql ${PLAIN_SESSION} as $body$
   declare
@@ -132,9 +132,9 @@ const WATCH = `
 
 const NOT_ALLOWED = "42501";
 
-/** Without a superuser there is mostly no event trigger, and shapes are told only by `tellShapes`. */
+/** Without a superuser there is usually no event trigger, and only `captureTableShapes` captures shapes. */
 export async function installDdlCapture(client: Client): Promise<void> {
-  await client.query([SHAPES_TABLE, FAMILY, TELL, WATCH, OTHERS_ONLY_READ].join(";"));
+  await client.query([SHAPES_TABLE, FAMILY, CAPTURE, WATCH, OTHERS_ONLY_READ].join(";"));
   const triggers = Object.entries(EVENT_TRIGGERS).map(
     ([event, name]) => `
       drop event trigger if exists ${name};
@@ -146,9 +146,9 @@ export async function installDdlCapture(client: Client): Promise<void> {
   });
 }
 
-/** Tells what no event trigger has told. @returns all shapes, as JSON for `shapes_held.ts`. */
+/** Captures what no event trigger has captured. @returns all shapes, as JSON for `ddl_apply.ts`. */
 export async function captureTableShapes(client: Client): Promise<string> {
-  // Shorter than `deadlock_timeout`: this session fails, and never the migration of an application.
+  // Shorter than `deadlock_timeout`: this session fails, and never an application's DDL.
   await client.query(`set local lock_timeout = '500ms'; select quorate_move.tell(${EVERYTHING}, false)`);
   return (await firstValue(client, `select pg_catalog.jsonb_agg(s order by depth, id) from ${SHAPES} s`)) ?? "[]";
 }
