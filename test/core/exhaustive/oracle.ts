@@ -3,7 +3,7 @@ import { isEnough } from "../policy_oracle.js";
 import { bitsOf } from "./every_cohort.js";
 
 /**
- * The definitions of docs/protocol.md#sufficient-recruitments, word by word and without regard to speed. Sets of nodes
+ * The definitions of docs/protocol.md#sufficient-recruitments, word by word, with each result cached. Sets of nodes
  * are bits. The oracle shares only the type of a ruleset with the core.
  */
 export class Oracle {
@@ -19,22 +19,22 @@ export class Oracle {
   }
 
   /** A quorum: a set of members that contains this eligible leader and satisfies the policy for it. */
-  isQuorum(leader: number, set: number): boolean {
+  readonly isQuorum = cached((leader, set) => {
     if (!this.eligible.includes(leader) || !has(set, leader)) return false;
     const { policy, cohort } = this.ruleset;
     const held = cohort.filter((m) => has(set, Number(m.id.slice(1))));
     const own = held.find((m) => m.id === `n${leader}`);
     return own !== undefined && isEnough(policy, own, held, cohort);
-  }
+  });
 
   /**
    * Does this set hold a copy, for this leader? For one that is no eligible member, if it contains a quorum of some
    * eligible member; the leader's own copy does not count.
    */
-  holds(leader: number, set: number): boolean {
+  readonly holds = cached((leader, set) => {
     if (this.eligible.includes(leader)) return subsets(set).some((part) => this.isQuorum(leader, part));
     return subsets(set & ~(1 << leader)).some((part) => this.eligible.some((m) => this.isQuorum(m, part)));
-  }
+  });
 
   /** Revocation: no eligible leader outside R could form a quorum from nodes outside R. */
   revokes(recruited: number): boolean {
@@ -50,6 +50,15 @@ export class Oracle {
   suffices(recruited: number, candidate: number): boolean {
     return this.revokes(recruited) && this.carries(recruited, candidate);
   }
+}
+
+function cached(compute: (leader: number, set: number) => boolean): typeof compute {
+  const results: boolean[][] = [];
+  return (leader, set) => {
+    results[leader] ??= [];
+    results[leader][set] ??= compute(leader, set);
+    return results[leader][set];
+  };
 }
 
 /** What Postgres releases a commit on under `ANY need (followers)`. */
