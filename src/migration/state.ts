@@ -104,6 +104,24 @@ const USER_TABLES = `
   select c.oid::pg_catalog.regclass::text from pg_catalog.pg_class c join pg_catalog.pg_namespace n on n.oid = relnamespace
    where c.oid >= 16384 and relkind = 'r' and relpersistence <> 't' and nspname not in ('quorate_move', 'information_schema')`;
 
+async function requireNoUserTables(endpoint: Endpoint, client: Client): Promise<void> {
+  const table = await firstValue(client, USER_TABLES);
+  if (table !== null)
+    throw new MigrationRefused(
+      `${endpoint.name} has a database ${STATE_DATABASE} with the table ${table}, and the migration needs that name`,
+      `alter database ${STATE_DATABASE} rename to another name`,
+      "state_database_in_use",
+    );
+}
+
+/** What `createState` would refuse on a cluster without a migration. */
+export async function requireUnusedStateDatabase(endpoint: Endpoint): Promise<void> {
+  const exists = await withSession(endpoint, "template1", (client) =>
+    firstValue(client, "select 1 from pg_catalog.pg_database where datname = $1", [STATE_DATABASE]),
+  );
+  if (exists !== null) await withSession(endpoint, STATE_DATABASE, (client) => requireNoUserTables(endpoint, client));
+}
+
 /** Creates the state database. Only the first call sets the state. */
 export async function createState(endpoint: Endpoint, state: "open" | "follows", other: string): Promise<void> {
   await withSession(endpoint, "template1", async (client) => {
@@ -114,13 +132,7 @@ export async function createState(endpoint: Endpoint, state: "open" | "follows",
   });
   await withSession(endpoint, STATE_DATABASE, async (client) => {
     if ((await stateIn(client)) !== null) return;
-    const table = await firstValue(client, USER_TABLES);
-    if (table !== null)
-      throw new MigrationRefused(
-        `${endpoint.name} has a database ${STATE_DATABASE} with the table ${table}, and the migration needs that name`,
-        `alter database ${STATE_DATABASE} rename to another name`,
-        "state_database_in_use",
-      );
+    await requireNoUserTables(endpoint, client);
     const insert = `insert into quorate_move.door (state, turn, other) values ('${state}', 0, ${escapeLiteral(other)})`;
     await inTransaction(client, async () => {
       for (const text of ["drop schema if exists quorate_move cascade", ...SCHEMA, insert]) await client.query(text);

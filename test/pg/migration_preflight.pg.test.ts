@@ -3,9 +3,11 @@ import { describe, expect, test } from "vitest";
 import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
 import { HOST } from "../../src/demo/plan.js";
 import type { CheckRequest } from "../../src/migration/api.js";
+import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
 import type { OldSide } from "./cluster/old_side.js";
+import { waitForValue } from "./cluster/waiting.js";
 
 /** The superuser and the migration's own roles keep their access. */
 async function setRules(server: OldSide, ...rules: readonly string[]): Promise<void> {
@@ -88,5 +90,52 @@ describe.skipIf(!HAS_DUMP)("migration preflight", () => {
         CONNECT_PATIENTLY_MS,
       ),
     );
+  });
+
+  test("check runs no owner's code as a superuser, and rehearses the cutover of a running migration", async () => {
+    const pair = await MigrationPair.begin();
+    await pair.run(
+      `create function probe() returns boolean immutable language plpgsql set search_path = pg_catalog as $$ begin
+         if (select rolsuper from pg_roles where rolname = current_user) then raise log 'ran as %', 'superuser'; end if;
+         return true; end $$`,
+      "create domain probed as int check (probe())",
+      "create table keyless (a probed, b varchar[], c int4range, d xid, check (probe())); create index on keyless (a) where probe()",
+      "create type wrapped as (inside json[]); create table opaque (a wrapped)",
+      "alter function probe owner to guest; alter domain probed owner to guest; alter table keyless owner to guest",
+      "create table orders (id int primary key); insert into orders values (1)",
+      "create materialized view inverse as select 1 / id as value from orders",
+      "create function audit() returns event_trigger language plpgsql as 'begin end'",
+      "create event trigger audit on ddl_command_end execute function audit(); alter event trigger audit enable always",
+    );
+    const logs = async () => (await pair.source.log()).slice(before) + (await pair.target.log());
+    const before = (await pair.source.log()).length;
+    expect(await stops(pair)).toEqual(["incomparable_column:public.opaque", "replica_event_trigger:audit"]);
+    expect(await logs()).not.toContain("ran as superuser");
+    await expect(pair.start()).rejects.toMatchObject({ code: "incomparable_column" });
+    await pair.run("drop event trigger audit");
+    await pair.follow({ accepted: ["incomparable_column"] });
+    expect(await stops(pair)).toEqual([]);
+
+    const obstacles = [
+      ["insert into orders values (0)", "delete from orders where id = 0"],
+      ["create table late (id int primary key)", "drop table late"],
+      ["create database late", "drop database late"],
+      [
+        "create subscription feed connection 'dbname=other' publication feed with (connect = false, slot_name = none)",
+        "drop subscription feed",
+      ],
+    ] as const;
+    for (const [cause, remedy] of obstacles) {
+      await pair.run(cause);
+      const stop = await waitForValue(`a finding for: ${cause}`, HEAL_MS, async () => (await stops(pair))[0]);
+      await expect(pair.switch(), cause).rejects.toMatchObject({ code: stop.split(":")[0] });
+      await pair.run(remedy);
+    }
+
+    await pair.target.reject("quorate_move", true);
+    await pair.source.ask("select pg_create_physical_replication_slot('standby')");
+    const { findings } = await pair.check();
+    expect(findings.filter(({ kind }) => kind === "stop")).toEqual([]);
+    expect(findings.map(({ code }) => code)).toEqual(expect.arrayContaining(["source_failover", "target_unreachable"]));
   });
 });

@@ -50,7 +50,7 @@ export async function schemaDifferences(notes: Notes, ends: Ends, serves: Endpoi
 export async function requireSameSchema(
   notes: Notes,
   ends: Ends,
-  { from: side, ignoreSchemaChanges: leaveDefinitions }: CutoverRequest,
+  { from: side, ignoreSchemaChanges: leaveDefinitions }: Pick<CutoverRequest, "from" | "to" | "ignoreSchemaChanges">,
 ): Promise<void> {
   const { database, from, to } = ends;
   const { name } = database;

@@ -106,7 +106,10 @@ export async function prepareCutover(request: CutoverRequest, serving: Migration
 }
 
 /** @param subscriber the migration state of `to`. */
-export async function requireUnbrokenReplication({ to }: CutoverRequest, subscriber: MigrationState): Promise<void> {
+export async function requireUnbrokenReplication(
+  { to }: Pick<CutoverRequest, "from" | "to">,
+  subscriber: MigrationState,
+): Promise<void> {
   const { leader, access } = subscriber;
   if (leader === null)
     throw new MigrationRefused(`${to.name} is not subscribed yet`, howToFinish(to, access), "not_subscribed_yet");

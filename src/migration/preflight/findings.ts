@@ -36,6 +36,12 @@ const INCOMPARABLE = `
      select from pg_catalog.pg_opclass join pg_catalog.pg_am m on m.oid = opcmethod and amname in ('btree', 'hash')
       where opcdefault and (opcintype = t.oid or exists (
         select from pg_catalog.pg_cast where castsource = t.oid and casttarget = opcintype and castmethod = 'b' and castcontext = 'i')))`;
+/** Functions whose body is text, and is resolved by the caller's search_path. */
+const PATH_DEPENDENT = `
+  select p.oid, pronamespace from pg_catalog.pg_proc p join pg_catalog.pg_language l on l.oid = prolang and lanname not in ('c', 'internal')
+   where p.oid >= 16384 and prosqlbody is null and not coalesce(proconfig::text ~ 'search_path', false)`;
+const SET_SEARCH_PATH =
+  "pg_catalog.format('alter function %s set search_path = %s, pg_temp', p.oid::pg_catalog.regprocedure, p.pronamespace::pg_catalog.regnamespace)";
 const LARGE_OBJECTS_MAX = 100 * 1024 ** 2;
 
 const QUESTIONS: readonly Question[] = [
@@ -46,6 +52,15 @@ const QUESTIONS: readonly Question[] = [
     code: "reserved_schema",
     sql: `select pg_catalog.format('%s is in schema quorate, which is reserved and is not migrated', name) as what,
                  'alter schema quorate rename to another name' as next from (${NAMESAKES}) as t`,
+  },
+  {
+    kind: "stop",
+    code: "schema_name_taken",
+    blocks: "copy",
+    sql: `select pg_catalog.format('schema quorate_move belongs to %I, and the migration needs that name', rolname) as what,
+                 'run the migration as that role, or alter schema quorate_move rename to another name' as next
+            from pg_catalog.pg_namespace join pg_catalog.pg_roles r on r.oid = nspowner
+           where nspname = 'quorate_move' and not rolsuper and rolname <> current_user`,
   },
   {
     kind: "stop",
@@ -135,12 +150,10 @@ const QUESTIONS: readonly Question[] = [
     acceptable: true,
     sql: `select distinct pg_catalog.format('%s uses the function %s, which may depend on search_path. Replication workers run with an empty search_path',
                    pg_catalog.pg_describe_object(d.classid, d.objid, d.objsubid), p.oid::pg_catalog.regprocedure) as what,
-                 pg_catalog.format('alter function %s set search_path = %s, pg_temp', p.oid::pg_catalog.regprocedure, p.pronamespace::pg_catalog.regnamespace) as next
+                 ${SET_SEARCH_PATH} as next
             from pg_catalog.pg_depend d
-            join pg_catalog.pg_proc p on d.refclassid = 'pg_catalog.pg_proc'::pg_catalog.regclass and d.refobjid = p.oid
-            join pg_catalog.pg_language l on l.oid = p.prolang and l.lanname not in ('c', 'internal')
-           where p.oid >= 16384 and p.prosqlbody is null and not coalesce(p.proconfig::text ~ 'search_path', false)
-             and (d.classid = 'pg_catalog.pg_class'::pg_catalog.regclass and exists (select from (${OWN_TABLES}) as t where t.oid = d.objid and t.relkind = 'i')
+            join (${PATH_DEPENDENT}) as p on d.refclassid = 'pg_catalog.pg_proc'::pg_catalog.regclass and d.refobjid = p.oid
+           where (d.classid = 'pg_catalog.pg_class'::pg_catalog.regclass and exists (select from (${OWN_TABLES}) as t where t.oid = d.objid and t.relkind = 'i')
                or d.classid = 'pg_catalog.pg_constraint'::pg_catalog.regclass
                or d.classid = 'pg_catalog.pg_attrdef'::pg_catalog.regclass and d.objid in (
                  select e.oid from pg_catalog.pg_attrdef e join pg_catalog.pg_attribute on attrelid = adrelid and attnum = adnum where attgenerated <> ''))`,
@@ -171,6 +184,16 @@ const QUESTIONS: readonly Question[] = [
                  'just before the cutover, disable it, set slot_name = none and drop it; afterwards create it on the target with the same slot and copy_data = false' as next
             from pg_catalog.pg_subscription
            where subdbid = (select oid from pg_catalog.pg_database where datname = pg_catalog.current_database()) and subname !~ '^quorate_move_'`,
+  },
+  {
+    kind: "note",
+    code: "materialized_view_search_path",
+    sql: `select distinct t.name as object,
+                 pg_catalog.format('materialized view %s uses the function %s, which may depend on search_path. PostgreSQL 17 and later refresh it with only pg_catalog in the path, and the cutover is refused if that fails',
+                   t.name, p.oid::pg_catalog.regprocedure) as what, ${SET_SEARCH_PATH} as next
+            from (${OWN_TABLES}) as t join pg_catalog.pg_rewrite r on r.ev_class = t.oid and t.relkind = 'm' and t.relispopulated
+            join pg_catalog.pg_depend d on d.classid = r.tableoid and d.objid = r.oid
+            join (${PATH_DEPENDENT}) as p on d.refclassid = 'pg_catalog.pg_proc'::pg_catalog.regclass and d.refobjid = p.oid`,
   },
   {
     kind: "note",

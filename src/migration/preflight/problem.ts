@@ -39,11 +39,13 @@ export function refuseStops(findings: readonly Finding[]): void {
   throw new MigrationRefused(reasons.join("\n"), [...new Set(stops.map(({ next }) => next))].join("\n"), stops[0].code);
 }
 
-/** Runs a read-only step of another command, and returns its refusal as a finding. */
-export async function rehearse(database: string | null, step: () => Promise<unknown>): Promise<readonly Problem[]> {
+/** Returns the findings of a step, or its refusal as a finding. */
+export async function rehearse(
+  database: string | null,
+  step: () => Promise<readonly Problem[]> | Promise<void>,
+): Promise<readonly Problem[]> {
   try {
-    await step();
-    return [];
+    return (await step()) ?? [];
   } catch (error) {
     if (!(error instanceof MigrationRefused)) throw error;
     return [{ kind: "stop", code: error.code, database, what: error.reason, next: error.next }];

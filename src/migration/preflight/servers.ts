@@ -1,6 +1,7 @@
 /** Checks the settings of both servers, and the privileges of the role that migrates. */
 import type { Client } from "pg";
 import type { Endpoint } from "../api.js";
+import { hasSidecar } from "../replication/leadership.js";
 import { firstValue, replicationLoginError, rowsOf, STATE_DATABASE, withSession } from "../session.js";
 import type { Problem } from "./problem.js";
 
@@ -16,7 +17,8 @@ const ROLE = `select rolsuper::text as is_superuser, (rolsuper or rolcreatedb)::
 const STANDBYS = `
   select greatest((select count(*) from pg_catalog.pg_stat_activity a join pg_catalog.pg_stat_replication using (pid) where a.datid is null),
                   (select count(*) from pg_catalog.pg_replication_slots where slot_type = 'physical' and not temporary))::text`;
-const IS_QUORATE = "select pg_catalog.to_regclass('quorate.leadership_history')::text";
+/** The first version whose standbys can keep a logical slot. */
+const FAILOVER_SLOTS_FROM = 170_000;
 
 /** Empty: this version has no such setting. */
 async function setting(client: Client, name: string): Promise<string> {
@@ -42,7 +44,7 @@ export async function sourceProblems(source: Endpoint, databases: readonly strin
       ...(await skippedDatabases(client, databases)),
     ])),
     ...(await replicationLogin(source)),
-    ...(await unmanagedStandbys(source)),
+    ...(await standbysOf(source)),
   ];
 }
 
@@ -118,15 +120,16 @@ async function replicationLogin(source: Endpoint): Promise<readonly Problem[]> {
   return [{ ...stop("no_replication_login", `could not open a replication connection: ${error}`, next), ...CAPACITY }];
 }
 
-/** A Quorate leader sends a subscriber only what its quorum has, and its followers keep the slots. */
-async function unmanagedStandbys(source: Endpoint): Promise<readonly Problem[]> {
+/** A Quorate leader sends a subscriber only what its quorum has, and from PostgreSQL 17 on its followers keep the slots. */
+async function standbysOf(source: Endpoint): Promise<readonly Problem[]> {
   const standbys = Number(await withSession(source, "template1", (client) => firstValue(client, STANDBYS)));
   if (standbys === 0) return [];
-  if ((await withSession(source, "postgres", (client) => firstValue(client, IS_QUORATE))) !== null) return [];
+  const version = await withSession(source, "template1", (client) => setting(client, "server_version_num"));
+  if (Number(version) >= FAILOVER_SLOTS_FROM && (await hasSidecar(source))) return [];
   return [
     note(
       "source_failover",
-      `the source has standbys (${standbys}) and is not a Quorate cluster: a failover loses the replication position, and the cutover is then refused until all data is copied again`,
+      `the source has standbys (${standbys}) whose promotion would lose the replication position: the cutover is then refused, and the data may have to be copied again`,
       "avoid a failover or switchover of the source until the cutover, for example with patronictl pause",
     ),
   ];
