@@ -1,5 +1,8 @@
 import { describe, expect, type TestContext, test } from "vitest";
-import { SMALL } from "../../src/demo/plan.js";
+import { EXIT } from "../../src/cli/exit_codes.js";
+import { HOST, SMALL } from "../../src/demo/plan.js";
+import { SOURCE, TARGET } from "../../src/migration/api.js";
+import { migration } from "../../src/migration/index.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { switchUntil } from "./cluster/held_switch.js";
@@ -15,22 +18,39 @@ async function following(context: TestContext) {
   return { cluster, moving: await Moving.following(cluster) };
 }
 
-/** The others may not lead before that. It refuses while they may still hear the node. */
+/** The other nodes may not lead before that. The command refuses while the node may still be reachable. */
 async function giveUp(cluster: TestCluster, id: string): Promise<void> {
-  let said = "";
+  let output = "";
   const isDone = async () => {
     const { code, stderr } = await quorate(["give-up", id, "--yes", "-c", cluster.home.config], HEAL_MS);
-    said = stderr;
+    output = stderr;
     return code === 0;
   };
-  await waitFor(() => `${id} to be given up: ${said}`, HEAL_MS, isDone);
+  await waitFor(() => `${id} to be given up: ${output}`, HEAL_MS, isDone);
   await cluster.untilLed([id]);
 }
 
-async function copiesAgain(moving: Moving): Promise<void> {
-  expect((await moving.run("status")).stdout).toMatch(/several leaders.*next: quorate move start --resync/);
+function endpointsOf(cluster: TestCluster, moving: Moving) {
+  const hosts = cluster.plan.nodes.map(({ pgPort }) => `${HOST}:${pgPort}`);
+  return {
+    from: { ...SOURCE, uri: moving.uri, logins: null },
+    to: { ...TARGET, uri: `postgresql://postgres@${hosts.join()}/`, logins: null },
+  };
+}
+
+async function copiesAgain(cluster: TestCluster, moving: Moving): Promise<void> {
+  const status = await moving.run("status", "-o", "json");
+  expect([status.code, JSON.parse(status.stdout).move.broken]).toEqual([EXIT.failed, expect.any(String)]);
   await moving.done("start");
-  expect((await moving.run("switch")).stderr).toContain("The last rows before that may be missing");
+  const nothing = async () => undefined;
+  const options = { deadlineMs: HEAL_MS, force: false, ignoreSchemaChanges: false, binDirs: [] };
+  const cutover = migration.cutover({
+    ...endpointsOf(cluster, moving),
+    ...options,
+    settleLeaders: nothing,
+    report: nothing,
+  });
+  await expect(cutover).rejects.toMatchObject({ code: "subscriber_failover" });
   await moving.done("start", "--anew");
   await moving.done("status", "--wait");
 }
@@ -41,25 +61,25 @@ async function switches(moving: Moving): Promise<void> {
   await moving.hasAll();
 }
 
-describe.skipIf(!HAS_DUMP)("a move whose new side loses its leader for good", () => {
-  test("before the switch copies again", async (context) => {
+describe.skipIf(!HAS_DUMP)("a migration whose target permanently loses its leader", () => {
+  test("before the cutover copies again", async (context) => {
     const { cluster, moving } = await following(context);
     const leader = await cluster.leader();
     await cluster.killNode(leader);
     await moving.application.goesOn();
     await giveUp(cluster, leader);
-    await copiesAgain(moving);
+    await copiesAgain(cluster, moving);
     await switches(moving);
   });
 
-  test("while the old side is shut is taken back, and copies again", async (context) => {
+  test("while writes are blocked cancels the cutover, and copies again", async (context) => {
     const { cluster, moving } = await following(context);
     const { leader, ended } = await switchUntil(cluster, "shut");
     await cluster.killNode(leader);
-    expect(await ended).toMatch(/^4 .*The cutover was cancelled/s);
+    expect(await ended).toMatch(/^4 /);
     await moving.application.goesOn();
     await giveUp(cluster, leader);
-    await copiesAgain(moving);
+    await copiesAgain(cluster, moving);
     await switches(moving);
   });
 
@@ -67,22 +87,24 @@ describe.skipIf(!HAS_DUMP)("a move whose new side loses its leader for good", ()
     const { cluster, moving } = await following(context);
     const { leader, ended } = await switchUntil(cluster, "decided");
     await cluster.killNode(leader);
-    expect(await ended).toMatch(/^[14] .*repeat the command/s);
+    expect(await ended).toMatch(/^[14] /);
     await giveUp(cluster, leader);
     await switches(moving);
   });
 
-  test("can be cancelled on the old side alone", async (context) => {
+  test("can be cancelled on the source alone", async (context) => {
     const { cluster, moving } = await following(context);
     const leader = await cluster.leader();
     await cluster.killNode(leader);
-    expect((await moving.run("cancel")).stderr).toContain("quorate move cancel ADDRESS");
+    expect((await moving.run("cancel")).code).toBe(EXIT.nobodyAnswered);
     await moving.done("cancel", moving.uri);
     const rest = "select (select count(*) from pg_replication_slots) + (select count(*) from pg_publication)";
     expect(await moving.old.ask(rest, "shop")).toBe("0");
+    expect(await moving.old.ask("select to_regrole('quorate_move')")).toBeNull();
     cluster.start(leader);
     await cluster.healed();
-    expect((await moving.run("status")).stderr).toContain("quorate move cancel clears the new side too");
+    const { from, to } = endpointsOf(cluster, moving);
+    await expect(migration.progressOf(from, to)).rejects.toMatchObject({ code: "cancel_incomplete" });
     await moving.done("cancel");
     expect(await moving.askNew("select count(*) from pg_subscription")).toBe("0");
     await cluster.killNode(leader);
