@@ -6,7 +6,7 @@
  * reverts changed settings. So the DDL runs in the query of a view that exists for one transaction.
  */
 import { randomBytes } from "node:crypto";
-import { type Client, escapeIdentifier, escapeLiteral } from "pg";
+import { type Client, DatabaseError, escapeIdentifier, escapeLiteral } from "pg";
 import { firstValue, hasCode, rowsOf } from "../session.js";
 import { mask, matchSql, NAME } from "./sql_lexer.js";
 
@@ -55,7 +55,7 @@ export async function runAsOwner(
     await client.query(`select ${escapeLiteral(escapeIdentifier(owner))}::pg_catalog.regrole; ${sql}`);
     return;
   }
-  const scratch = `quorate_move_ddl_${randomBytes(8).toString("hex")}`;
+  const scratch = scratchName();
   try {
     await client.query(restrictedOperation(scratch, escapeIdentifier(role), sql));
   } catch (error) {
@@ -82,6 +82,28 @@ export async function runAsOwner(
     await client.query(statements.join(";\n"));
   }
 }
+
+/**
+ * Runs several statements in one operation, which costs more than most statements do.
+ * @returns false, having changed nothing, if they have to go through `runAsOwner` one by one.
+ */
+export async function tryBatchAsOwner(client: Client, owner: string, statements: readonly string[]): Promise<boolean> {
+  if ((await firstValue(client, EXECUTING_ROLE, [owner, []])) === null) return false;
+  return client.query(restrictedOperation(scratchName(), escapeIdentifier(owner), statements.join("\n"))).then(
+    () => true,
+    (error: unknown) => {
+      if (isRejection(error)) return false;
+      throw error;
+    },
+  );
+}
+
+/** Whether the server rejected a statement. Class 57 is a cancelled statement or a terminated session. */
+export function isRejection(error: unknown): error is DatabaseError {
+  return error instanceof DatabaseError && error.code?.startsWith("57") !== true;
+}
+
+const scratchName = () => `quorate_move_ddl_${randomBytes(8).toString("hex")}`;
 
 function restrictedOperation(schema: string, role: string, sql: string): string {
   return `

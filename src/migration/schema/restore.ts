@@ -1,7 +1,7 @@
 /** Restores the entries of a dump, as pg_restore does, except that no expression of an ordinary role is evaluated as a superuser. */
-import { type Client, DatabaseError, escapeIdentifier, escapeLiteral } from "pg";
+import { type Client, escapeIdentifier, escapeLiteral } from "pg";
 import { MigrationRefused } from "../error.js";
-import { runAsOwner } from "./as_owner.js";
+import { isRejection, runAsOwner, tryBatchAsOwner } from "./as_owner.js";
 import { type Entry, ownerStatement, qualifiedName } from "./dump_entries.js";
 import { mask, NAME } from "./sql_lexer.js";
 
@@ -71,8 +71,29 @@ export async function replaceEntry(client: Client, entry: Entry): Promise<void> 
 }
 
 /** Continues after a rejected entry. @returns the errors. */
-export function restoreEntries(client: Client, entries: readonly Entry[]): Promise<readonly SqlError[]> {
-  return errorsOf(entries, (entry) => restoreEntry(client, entry));
+export async function restoreEntries(client: Client, entries: readonly Entry[]): Promise<readonly SqlError[]> {
+  const errors: SqlError[] = [];
+  for (const batch of batchesOf(entries)) {
+    const statements = batch.map(({ sql }) => sql);
+    if (batch.length > 1 && (await tryBatchAsOwner(client, batch[0].owner, statements))) continue;
+    errors.push(...(await errorsOf(batch, (entry) => restoreEntry(client, entry))));
+  }
+  return errors;
+}
+
+/** A batch holds its locks until it commits. */
+const BATCH_SIZE = 20;
+
+/** Groups consecutive constraints and partitions of one owner, of which a schema may have thousands. */
+function batchesOf(entries: readonly Entry[]): readonly (readonly [Entry, ...Entry[]])[] {
+  const batches: [Entry, ...Entry[]][] = [];
+  for (const entry of entries) {
+    const last = batches.at(-1);
+    const isAlike = EVALUATING_TYPES.includes(entry.type) && last?.[0].type === entry.type;
+    if (isAlike && last[0].owner === entry.owner && last.length < BATCH_SIZE) last.push(entry);
+    else batches.push([entry]);
+  }
+  return batches;
 }
 
 /** Runs each item in turn. @returns the SQL errors. @throws any other error, such as a lost connection. */
@@ -80,8 +101,7 @@ export async function errorsOf<T>(items: readonly T[], run: (item: T) => Promise
   const errors: SqlError[] = [];
   for (const item of items)
     await run(item).catch((error: unknown) => {
-      // Class 57 is a cancelled statement or a terminated session.
-      if (!(error instanceof DatabaseError) || error.code?.startsWith("57")) throw error;
+      if (!isRejection(error)) throw error;
       errors.push({ code: error.code ?? "", text: error.message });
     });
   return errors;
