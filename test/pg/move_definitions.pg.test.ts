@@ -30,7 +30,8 @@ async function migrate(pair: MigrationPair, migrations: Migrations): Promise<voi
 async function endsEqual(pair: MigrationPair): Promise<void> {
   await pair.switch();
   // A superuser cleans up the source, so that it can be compared.
-  await finish(pair.to, { ...pair.from, uri: pair.source.uri });
+  await pair.source.ask("reassign owned by boss to postgres", "quorate_move");
+  expect(await finish(pair.to, { ...pair.from, uri: pair.source.uri })).toMatchObject({ left: null });
   expect(await pair.rowsOf(pair.target)).toEqual(await pair.rowsOf(pair.source));
   const definitions = pair.definitionsOf(pair.target);
   const unnamed = (script: string) => script.replaceAll(/CONSTRAINT \S+ NOT NULL/g, "NOT NULL");
@@ -86,7 +87,7 @@ describe.skipIf(!HAS_DUMP)("schema changes during a migration", () => {
     await target.ask("create role gate");
     await pair.run(
       BEGINNING,
-      `create function passes() returns boolean language plpgsql as $$ begin
+      `create function passes() returns boolean language plpgsql set search_path = '' as $$ begin
          while exists (select from pg_roles where rolname = 'gate') loop perform pg_sleep(0.05); end loop; return true; end $$`,
       "create table large (n int primary key check (passes())); insert into large values (1)",
     );
