@@ -2,15 +2,43 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { connect, hangUp } from "../../src/demo/client.js";
 import { HOST } from "../../src/demo/plan.js";
 import type { WorkerFailure } from "../../src/migration/api.js";
+import { migration } from "../../src/migration/index.js";
 import { WaitReporter } from "../../src/migration/waits.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
 import type { OldSide } from "./cluster/old_side.js";
+import { waitFor } from "./cluster/waiting.js";
+
+/** Partitioned and unlogged tables are not published, and reference tables that are. */
+const SCHEMA = `
+  create table shops (id int primary key);
+  create table batches (id int primary key, shop int references shops);
+  create table lines (batch int references batches, day int primary key) partition by range (day);
+  create table lines_a partition of lines for values from (0) to (10);
+  create table lines_b partition of lines default partition by range (day);
+  create table lines_b1 partition of lines_b default;
+  create table remarks (day int primary key references lines);
+  create table taxes (day int primary key references lines) partition by hash (day);
+  create table taxes_a partition of taxes for values with (modulus 1, remainder 0);
+  create table users (id int primary key);
+  create table admins (primary key (id)) inherits (users);
+  create unlogged table sessions (who int references users);
+  create table rounds (n int primary key)`;
+
+const reload = (n: number) => `
+  truncate shops, users cascade;
+  insert into shops values (${n}); insert into batches values (${n}, ${n}); insert into lines values (${n}, 1), (${n}, 20);
+  truncate lines_a cascade;
+  insert into remarks values (20); insert into taxes values (20); insert into admins values (${n});
+  insert into rounds values (${n})`;
 
 /** As an administrator repairs the cluster that does not serve. */
 const repair = (server: OldSide, sql: string) =>
   server.ask(`begin read write; set local session_replication_role = replica; ${sql}; commit`, "shop");
+
+const until = (server: OldSide, sql: string) =>
+  waitFor(sql, HEAL_MS, async () => (await server.ask(sql, "shop")) === "true");
 
 async function failureOf(pair: MigrationPair, expected: Partial<WorkerFailure>): Promise<void> {
   const failure = async () => (await pair.progress())?.databases[0]?.failure;
@@ -18,6 +46,51 @@ async function failureOf(pair: MigrationPair, expected: Partial<WorkerFailure>):
 }
 
 describe.skipIf(!HAS_DUMP)("the subscription workers of a migration", () => {
+  test("replicate TRUNCATE CASCADE in both directions, and foreign keys stay enforced", async () => {
+    const pair = await MigrationPair.begin();
+    const { source, target } = pair;
+    await pair.run(SCHEMA, reload(1));
+    const schema = pair.definitionsOf(source);
+    await pair.follow();
+    const truncates = async (publisher: OldSide, subscriber: OldSide, n: number) => {
+      await publisher.ask(reload(n), "shop");
+      await publisher.ask(`set session_replication_role = replica; ${reload(n + 1)}`, "shop");
+      await until(subscriber, `select exists (select from rounds where n = ${n + 1})`);
+      expect(await pair.rowsOf(subscriber)).toEqual(await pair.rowsOf(publisher));
+      expect((await pair.progress())?.databases).toMatchObject([{ errors: 0, failure: null, changed: [] }]);
+    };
+    const enforcesKeys = async (server: OldSide) => {
+      for (const sql of [
+        "delete from shops",
+        "delete from batches",
+        "delete from lines",
+        "insert into lines values (0, 2)",
+      ])
+        await expect(server.ask(sql, "shop")).rejects.toMatchObject({ code: "23503" });
+    };
+    await truncates(source, target, 2);
+    await pair.switch();
+    await enforcesKeys(target);
+    await truncates(target, source, 4);
+    await pair.back();
+    await enforcesKeys(source);
+
+    // As in a migration that was started without the triggers.
+    await pair.run(
+      "alter table lines disable trigger quorate_move_truncate",
+      "alter table taxes disable trigger quorate_move_truncate",
+    );
+    await pair.run("truncate batches cascade");
+    await failureOf(pair, { worker: "apply", cause: "truncate" });
+    await pair.start();
+    await truncates(source, target, 6);
+    await pair.switch();
+    await enforcesKeys(target);
+    await pair.back();
+    await migration.finish(pair.from, pair.to);
+    expect(pair.definitionsOf(source)).toEqual(schema);
+  });
+
   test("that fail are reported with their error by status, start, switch and back", async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;

@@ -8,7 +8,7 @@ import { hasUserObjects } from "../schema/postgres_database.js";
 import { firstValue, type Row, rowsOf, STATE_DATABASE, withSession } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
 import { alterTable } from "./alter_table.js";
-import { dropTruncateTriggers } from "./truncate.js";
+import { announceTruncates, dropTruncateTriggers } from "./truncate.js";
 
 export const PUBLICATION = "quorate_move";
 /** A marker that is visible on the subscriber proves that all earlier commits have arrived. Negative ones announce a TRUNCATE. */
@@ -159,6 +159,7 @@ export async function setPublished(client: Client, tables: readonly string[]): P
   const all = [MARKERS, ...(capturesDdl ? [SHAPES] : []), ...tables].map((name) => `only ${name}`).join(", ");
   const exists = await firstValue(client, "select 1 from pg_catalog.pg_publication where pubname = $1", [PUBLICATION]);
   const command = exists === null ? `create publication ${PUBLICATION} for` : `alter publication ${PUBLICATION} set`;
+  await announceTruncates(client);
   await alterTable(client, `${command} table ${all}`);
 }
 

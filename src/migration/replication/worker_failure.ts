@@ -103,7 +103,7 @@ function failedCopy(attempts: readonly Attempt[], { pending, running }: State): 
 
 const REPAIR = "quorate move start";
 const RECOPY = "quorate move start --resync";
-const WRITABLE = "as a superuser, after set default_transaction_read_only = off";
+const WRITABLE = "as a superuser, after set default_transaction_read_only = off and set session_replication_role = replica";
 
 /** By the text of the error: the log has no SQLSTATE by default. Each has its remedy for the target, then for the source. */
 const CAUSES: readonly (readonly [WorkerFailure["cause"], RegExp, string, string?])[] = [

@@ -81,6 +81,15 @@ export async function dump({ directory, program, args, from }: DumpRequest): Pro
 
 function environment({ password }: Login): NodeJS.ProcessEnv {
   const { PATH, HOME, LANG } = process.env;
-  const all = { PATH, HOME, LANG, PGOPTIONS: PROGRAM_OPTIONS, LC_MESSAGES: "C", PGCLIENTENCODING: "UTF8" };
+  // `WaitReporter` finds the sessions of a migration by their application name.
+  const all = {
+    PATH,
+    HOME,
+    LANG,
+    PGAPPNAME: "quorate_move",
+    PGOPTIONS: PROGRAM_OPTIONS,
+    LC_MESSAGES: "C",
+    PGCLIENTENCODING: "UTF8",
+  };
   return password === null ? all : { ...all, PGPASSWORD: password };
 }

@@ -4,8 +4,9 @@ import { intoDatabase } from "../../feed/sessions.js";
 import type { Endpoint } from "../api.js";
 import { EVENT_TRIGGERS } from "../replication/publication.js";
 import { majorOf } from "../replication/subscription.js";
+import { TRUNCATE_TRIGGER } from "../replication/truncate.js";
 import { passwordOf, rowsOf, STATE_DATABASE, withSession } from "../session.js";
-import { readArchive } from "./archive.js";
+import { type ArchiveEntry, readArchive } from "./archive.js";
 import { dump, findPrograms, type Login } from "./client_programs.js";
 import { type Dump, dumpOf, type Entry, ownerStatement } from "./dump_entries.js";
 import { errorsOf, requireNoErrors, restoreEntries, type SqlError } from "./restore.js";
@@ -55,7 +56,9 @@ export async function dumpSchema(
   const from = { ...login, uri: intoDatabase(login.uri, database) };
   const archive = readArchive(await dump({ directory, program: "pg_dump", args: [...SCHEMA_ONLY, ...more], from }));
   const own: readonly string[] = Object.values(EVENT_TRIGGERS);
-  return dumpOf(archive.filter(({ type, name }) => type !== "EVENT TRIGGER" || !own.includes(name)));
+  const isOwn = ({ type, name }: ArchiveEntry) =>
+    type === "TRIGGER" ? name.endsWith(` ${TRUNCATE_TRIGGER}`) : type === "EVENT TRIGGER" && own.includes(name);
+  return dumpOf(archive.filter((entry) => !isOwn(entry)));
 }
 
 /** Quorate creates these roles in each cluster, with passwords of its own. A user's role may begin with the same letters. */
