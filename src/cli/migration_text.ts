@@ -175,9 +175,6 @@ function detailsOf(progress: Progress): readonly string[] {
   ];
 }
 
-const READ_ONLY_BY_DEFAULT =
-  "the target cluster is read-only by default only: stop applications that connect only to it and send `begin read write`, because their rows would not be replicated";
-
 const VERIFICATION: Readonly<Record<CutoverVerification, string>> = {
   equal: "verification passed before the cutover",
   incomplete: "verification found no difference before the cutover, but did not compare all tables",
@@ -200,7 +197,7 @@ export function cutoverText(
     noWayBack === null ? back : `reverse replication is not running: ${noWayBack}`,
   ];
   if (verification !== null) lines.push(VERIFICATION[verification]);
-  return [...lines, ...(what === "back" ? [READ_ONLY_BY_DEFAULT] : [])].join("\n");
+  return lines.join("\n");
 }
 
 export function finishedText(what: "end" | "cancel", { databases, left }: FinishResult): string {

@@ -3,6 +3,7 @@
 import type { Client } from "pg";
 import type { Endpoint, FinishResult } from "./api.js";
 import { step } from "./cutover/write_block.js";
+import { dropWriteTriggers } from "./cutover/write_triggers.js";
 import { MigrationRefused } from "./error.js";
 import { APPLY_ROLE, dropRole, REPLICATION_ROLE } from "./replication/migration_roles.js";
 import { removePasswordFile } from "./replication/password_file.js";
@@ -28,6 +29,7 @@ export async function finish(serving: Endpoint, subscriber: Endpoint | null): Pr
       await withSession(serving, database.name, async (client) => {
         // It remains if the other cluster has dropped the database.
         await unsubscribe(client, database);
+        await dropWriteTriggers(client, { retryMs: 0, report: () => undefined });
         await unpublish(control, client, database);
       });
     }
@@ -82,6 +84,7 @@ async function release(endpoint: Endpoint, serving: Endpoint): Promise<string | 
       await withSession(endpoint, database.name, async (client) => {
         await unsubscribe(client, database);
         await dropSlot(client, database);
+        await dropWriteTriggers(client, { retryMs: 0, report: () => undefined });
         await unpublish(control, client, database);
         if (endpoint.kind === "source") return;
         await dropScratchDatabase(control, database);

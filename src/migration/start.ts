@@ -7,6 +7,8 @@ import { type Client, escapeIdentifier } from "pg";
 import type { Endpoint, StartRequest, StartResult, WorkerFailure } from "./api.js";
 import { schemaDifferences } from "./cutover/completeness.js";
 import { terminateSessions } from "./cutover/terminate_sessions.js";
+import { copyUnreplicated } from "./cutover/unreplicated.js";
+import { blockWrites } from "./cutover/write_triggers.js";
 import { MigrationRefused } from "./error.js";
 import { announceStart, takeMigrationLock, withdrawStart } from "./lock.js";
 import { requireReadyToStart } from "./preflight/enforce.js";
@@ -185,7 +187,20 @@ async function bring(work: Work, moving: readonly MigratedDatabase[], there: Mig
   for (const database of moving) {
     if (!fresh.includes(database)) await resume(work, database);
     await copyDatabaseSettings(work.copying, notes.to, database);
+    await completeCopy(work, database);
   }
+}
+
+/** Also gives a migration that was started without write block triggers its triggers. */
+async function completeCopy({ source, target, notes, report }: Work, database: MigratedDatabase): Promise<void> {
+  const say = (line: string) => report(`${database.name}: ${line}`);
+  await withSession(source, database.name, (from) =>
+    withSession(target, database.name, async (to) => {
+      await excludeCutover(notes, to);
+      await blockWrites(to, say);
+      await copyUnreplicated(notes, { database, from, to }, say);
+    }),
+  );
 }
 
 async function copyDefinitions(work: Work, database: MigratedDatabase, from: Client): Promise<void> {
@@ -206,6 +221,7 @@ async function copyDefinitions(work: Work, database: MigratedDatabase, from: Cli
   await createDatabase(work.copying, database.name, work.convert);
   await withSession(work.target, database.name, async (to) => {
     await installDdlApply(to, shapes);
+    await blockWrites(to, work.report);
     await installTruncateFunctions(to);
     await recordFingerprints(notes.to, database, await fingerprintsOf(to));
     work.report(`${database.name}: creating the subscription and its replication slot`);

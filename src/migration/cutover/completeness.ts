@@ -1,4 +1,4 @@
-/** What applications have made since the move began, and what a switch would leave behind. */
+/** Refuses a cutover that would leave behind something that applications have created since the migration began. */
 import type { Client } from "pg";
 import type { CutoverRequest, Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
@@ -12,22 +12,23 @@ import { firstValue, rowsOf } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
 import { hiddenSequences } from "./unreplicated.js";
 
-/** Applications may make databases at any time. */
+/** Applications may create databases at any time. */
 export async function requireAllDatabases(from: Endpoint, databases: readonly MigratedDatabase[]): Promise<void> {
   const known = databases.map(({ name }) => name);
   const others = (await databasesToMigrate(from, known)).map(({ name }) => name);
   if (others.length === 0) return;
   throw new MigrationRefused(
-    `${from.name} has databases that were made since the move began: ${others.join(", ")}`,
+    `${from.name} has databases that were created since the migration began: ${others.join(", ")}`,
     from.kind === "source"
-      ? "quorate move start brings them along"
-      : "bring them to the old side by pg_dump, and drop them on the new one",
+      ? "quorate move start copies them"
+      : "copy them to the source cluster with pg_dump, and drop them on the target",
+    "new_databases",
   );
 }
 
 type Ends = Pick<Pair, "database" | "from" | "to">;
 
-/** Tables of the side that serves whose rows the other one does not take. */
+/** Tables of the serving cluster that are not replicated. */
 async function unsubscribed({ from, to }: Ends): Promise<readonly string[]> {
   const sql = `select name from unnest($1::text[]) as name
     where not exists (select from pg_catalog.pg_subscription_rel where srrelid = pg_catalog.to_regclass(name))`;
@@ -35,48 +36,55 @@ async function unsubscribed({ from, to }: Ends): Promise<readonly string[]> {
   return [...new Set([...(await unpublished(from)), ...lacking])];
 }
 
-/** Of the side that serves, and of the other one. */
-type Notes = Pick<Pair, "from" | "to">;
+/** Sessions in the state databases of the serving and the subscribing cluster. */
+type StateSessions = Pick<Pair, "from" | "to">;
 
-/** All definitions in which the two sides may differ. */
-export async function schemaDifferences(notes: Notes, ends: Ends, serves: Endpoint): Promise<readonly string[]> {
+/** All objects in which the two schemas may differ. */
+export async function schemaDifferences(
+  state: StateSessions,
+  ends: Ends,
+  serves: Endpoint,
+): Promise<readonly string[]> {
   const tables = (await unsubscribed(ends)).map((name) => `table ${name}`);
-  const changed = [...tables, ...(await changedIn(notes.from, ends.from, ends.database))];
+  const changed = [...tables, ...(await changedIn(state.from, ends.from, ends.database))];
   if (serves.kind === "source")
-    changed.push(...(await unsynchronizedTables(ends.to)), ...(await changedIn(notes.to, ends.to, ends.database)));
+    changed.push(...(await unsynchronizedTables(ends.to)), ...(await changedIn(state.to, ends.to, ends.database)));
   return [...new Set(changed)];
 }
 
 export async function requireSameSchema(
-  notes: Notes,
+  state: StateSessions,
   ends: Ends,
-  { from: side, ignoreSchemaChanges: leaveDefinitions }: Pick<CutoverRequest, "from" | "to" | "ignoreSchemaChanges">,
+  { from: serving, ignoreSchemaChanges }: Pick<CutoverRequest, "from" | "to" | "ignoreSchemaChanges">,
 ): Promise<void> {
   const { database, from, to } = ends;
   const { name } = database;
   const missing = await unsubscribed(ends);
   if (missing.length > 0)
     throw new MigrationRefused(
-      `${name} has tables that the other side does not get: ${missing.join(", ")}`,
-      side.kind === "source"
-        ? "quorate move start brings them along"
-        : `as a superuser on the old side: set default_transaction_read_only = off, and make them there. On the new side: alter publication ${PUBLICATION} add table ${missing.join(", ")}. On the old side: alter subscription ${slotOf(database)} refresh publication`,
+      `${name} has tables that are not replicated: ${missing.join(", ")}`,
+      serving.kind === "source"
+        ? "quorate move start copies them"
+        : `as a superuser on the source: set default_transaction_read_only = off, and create them. On the target: alter publication ${PUBLICATION} add table ${missing.join(", ")}. On the source: alter subscription ${slotOf(database)} refresh publication`,
+      "new_tables",
     );
   const hidden = await hiddenSequences(from);
   if (hidden.length > 0)
     throw new MigrationRefused(
-      `the role that moves ${name} may not read its sequences ${hidden.join(", ")}`,
-      `on ${side.name}: grant select on all sequences in schema ... to that role`,
+      `the migration's role may not read these sequences of ${name}: ${hidden.join(", ")}`,
+      `on ${serving.name}: grant select on all sequences in schema ... to that role`,
+      "sequences_unreadable",
     );
-  const isBack = side.kind === "target";
-  const changed = await schemaDifferences(notes, ends, side);
-  if (isBack && leaveDefinitions) await markForResync(from, changed);
+  const isRollback = serving.kind === "target";
+  const changed = await schemaDifferences(state, ends, serving);
+  if (isRollback && ignoreSchemaChanges) await markForResync(from, changed);
   else if (changed.length > 0)
     throw new MigrationRefused(
-      `definitions of ${name} have changed: ${changed.join(", ")}`,
-      isBack
-        ? "make the changes that you need on the old side too (as a superuser: set default_transaction_read_only = off), then quorate move back --leave-definitions, which gives up the others with what they hold"
-        : "quorate move start brings the changes along",
+      `the schema of ${name} has changed: ${changed.join(", ")}`,
+      isRollback
+        ? "make the changes that you need on the source too (as a superuser: set default_transaction_read_only = off), then quorate move back --leave-definitions, which discards the other changes and their data"
+        : "quorate move start applies the changes",
+      "schema_changed",
     );
   const copying = await tablesStillCopying(to);
   if (copying > 0) await requireWorkingSubscription({ database, to });
@@ -84,6 +92,7 @@ export async function requireSameSchema(
     throw new MigrationRefused(
       `${copying} tables of ${name} are still being copied`,
       "wait: quorate move status --wait",
+      "still_copying",
     );
   await requireNoPreparedTransactions(database, from);
 }
@@ -96,5 +105,6 @@ export async function requireNoPreparedTransactions({ name }: MigratedDatabase, 
     throw new MigrationRefused(
       `${open} prepared transactions of ${name} are open`,
       "commit prepared, or rollback prepared",
+      "prepared_transactions",
     );
 }

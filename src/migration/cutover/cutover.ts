@@ -7,7 +7,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { hangUp } from "../../feed/sessions.js";
 import type { CutoverRequest, CutoverResult, Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
-import { dropUnusedSlots } from "../lock.js";
 import { howToFinish } from "../replication/leader_tracking.js";
 import { passMarkers } from "../replication/markers.js";
 import { recreateLostSlots, startReverseReplication } from "../replication/reverse.js";
@@ -15,16 +14,25 @@ import { slotOf } from "../replication/subscription.js";
 import { catalogVersion } from "../schema/fingerprints.js";
 import { connectPrimary, messageOf, STATE_DATABASE, withSession } from "../session.js";
 import { requireSameMigration } from "../source_address.js";
-import { awaitQuorum, durably, type MigrationState, readState, stateIn } from "../state.js";
+import { awaitQuorum, durably, type MigratedDatabase, type MigrationState, readState, stateIn } from "../state.js";
 import { upgradeMigration } from "../upgrade.js";
 import { requireAllDatabases, requireNoPreparedTransactions, requireSameSchema } from "./completeness.js";
+import { copyLargeObjects } from "./large_objects.js";
 import { resumeClients } from "./pause_clients.js";
-import { concurrentCutover, type PreparedCutover, prepareCutover, requireUnbrokenReplication } from "./prepare.js";
+import {
+  concurrentCutover,
+  type PreparedCutover,
+  prepareCutover,
+  requireUnbrokenReplication,
+  servesAt,
+  undoPreparation,
+} from "./prepare.js";
 import { terminateSessions } from "./terminate_sessions.js";
 import { OPEN_LIMIT_MS, tryCleanup, withTimeLimit } from "./time_limit.js";
-import { copyLargeObjects, copySequences } from "./unreplicated.js";
+import { copySequences } from "./unreplicated.js";
 import { blockWritesFor, step } from "./write_block.js";
 import { turnToEnter } from "./write_block_rules.js";
+import { createWriteTriggers, dropWriteTriggersAfterCutover } from "./write_triggers.js";
 
 const RECONNECT_LIMIT_MS = 60_000;
 const RECONNECT_INTERVAL_MS = 500;
@@ -47,7 +55,7 @@ export async function cutover(request: CutoverRequest): Promise<CutoverResult> {
   const prepared = await prepareCutover(request, from);
   try {
     const pausedMs = await transferWrites(prepared);
-    return { pausedMs, noWayBack: await startReverseReplication(request, from.databases, from.access.turn + 1) };
+    return { pausedMs, noWayBack: await afterOpening(request, from.databases, from.access.turn + 1) };
   } finally {
     for (const client of prepared.sessions) hangUp(client);
   }
@@ -79,7 +87,21 @@ async function resumeCutover(
   );
   // The pause request of the interrupted command would keep the pooler clients of a standalone server waiting.
   await tryCleanup(withSession(request.from, STATE_DATABASE, (client) => resumeClients(client, null)));
-  return { pausedMs: null, noWayBack: await startReverseReplication(request, from.databases, from.access.turn) };
+  return { pausedMs: null, noWayBack: await afterOpening(request, from.databases, from.access.turn) };
+}
+
+/** Applications write to the other cluster by now, so no failure here fails the cutover. @returns why no rollback is possible. */
+async function afterOpening(request: CutoverRequest, databases: readonly MigratedDatabase[], turn: number) {
+  const { to, report } = request;
+  const noRollback = await startReverseReplication(request, databases, turn);
+  try {
+    for (const { name } of databases)
+      if (await servesAt(to, turn))
+        await withSession(to, name, (client) => dropWriteTriggersAfterCutover(client, report));
+  } catch (error) {
+    report(`inactive triggers remain on ${to.name} until quorate move end: ${messageOf(error)}`);
+  }
+  return noRollback;
 }
 
 async function requireState(endpoint: Endpoint): Promise<MigrationState> {
@@ -130,7 +152,7 @@ const RECORD_SERVING_LSN = `
 
 /** Waits until a quorum of the other cluster has everything that the blocked cluster committed. */
 async function drain(prepared: PreparedCutover, untilMs: number): Promise<void> {
-  const { pairs, state, ownPids } = prepared;
+  const { pairs, state, ownPids, report } = prepared;
   const databases = pairs.map(({ database }) => database);
   await terminateSessions(
     state.from,
@@ -156,7 +178,13 @@ async function drain(prepared: PreparedCutover, untilMs: number): Promise<void> 
       const { from, to, trace } = pair;
       if ((await catalogVersion(from)) !== trace) await requireSameSchema(state, pair, prepared);
       await copySequences(from, to);
-      await copyLargeObjects(from, to);
+      await copyLargeObjects(pair, pair.largeObjects, report);
+      // The sessions that held the locks are gone, except for an autovacuum that prevents wraparound.
+      const locked = pair.lacksTriggers ? await createWriteTriggers(from, { retryMs: 0, report }) : [];
+      if (locked.length > 0)
+        report(
+          `warning: these tables of ${pair.database.name} are locked, and will be read-only only by default: ${locked.join(", ")}`,
+        );
     }),
   );
   // Apply workers do not wait for a quorum. This commit does, for itself and for everything before it.
@@ -179,7 +207,7 @@ async function retryUntilReachable<T>(work: () => Promise<T>, onFirstFailure: ()
 
 /** Returns if the cutover was decided despite the error. @throws the error, with the resulting state of the migration. */
 async function cancelUnlessDecided(prepared: PreparedCutover, error: unknown): Promise<void> {
-  const { from, to, state, pairs, sessions, attempt, report } = prepared;
+  const { from, state, pairs, sessions, attempt, report } = prepared;
   const cancel = () =>
     withSession(from, STATE_DATABASE, async (client) => {
       await step(client, "takeBack", attempt);
@@ -201,7 +229,7 @@ async function cancelUnlessDecided(prepared: PreparedCutover, error: unknown): P
   if (access?.state === "follows") return;
   for (const client of sessions) hangUp(client);
   const databases = pairs.map(({ database }) => database);
-  await tryCleanup(dropUnusedSlots(to, attempt.turn, databases));
+  await undoPreparation(prepared, attempt.turn, databases);
   const { reason, next, code } =
     error instanceof MigrationRefused
       ? error

@@ -10,27 +10,45 @@ import { requireReadyForCutover } from "../preflight/enforce.js";
 import { howToFinish, leaderChangeSince, NO_LEADER } from "../replication/leader_tracking.js";
 import { awaitLowLag, type Pair } from "../replication/markers.js";
 import { publish } from "../replication/publication.js";
+import { requireNoPublisherFailover } from "../replication/publisher_failover.js";
 import { dropSlot, makeSlot } from "../replication/subscription.js";
 import { installTruncateFunctions } from "../replication/truncate.js";
 import { schemaCopyOf } from "../schema/copy.js";
 import { catalogVersion } from "../schema/fingerprints.js";
 import { copyDatabaseSettings, copyRoles } from "../schema/roles.js";
-import { connectPrimary, firstValue, STATE_DATABASE } from "../session.js";
-import { copyAccessSettings, type MigrationState, recordDatabase, stateIn } from "../state.js";
+import { connectPrimary, firstValue, STATE_DATABASE, withSession } from "../session.js";
+import {
+  copyAccessSettings,
+  type MigratedDatabase,
+  type MigrationState,
+  readState,
+  recordDatabase,
+  stateIn,
+} from "../state.js";
 import { requireAllDatabases, requireSameSchema } from "./completeness.js";
+import { copyLargeObjects, type LargeObjectPosition } from "./large_objects.js";
 import { pauseClients } from "./pause_clients.js";
 import { OPEN_LIMIT_MS, tryCleanup, withTimeLimit } from "./time_limit.js";
 import {
   analyze,
-  copyLargeObjects,
   copyReplicaIdentities,
   copySequences,
-  refreshMaterializedViews,
+  materializedViews,
+  refreshMaterializedView,
 } from "./unreplicated.js";
 import type { Attempt } from "./write_block_rules.js";
+import { createWriteTriggers, dropWriteTriggers } from "./write_triggers.js";
+
+const TRIGGER_RETRY_MS = 1_000;
+
+export interface PreparedPair extends Pair {
+  readonly largeObjects: LargeObjectPosition;
+  /** Some table of the serving cluster was locked, and has no write block trigger yet. */
+  readonly lacksTriggers: boolean;
+}
 
 export interface PreparedCutover extends CutoverRequest {
-  readonly pairs: readonly Pair[];
+  readonly pairs: readonly PreparedPair[];
   /** Sessions in the state databases. */
   readonly state: { readonly from: Client; readonly to: Client };
   readonly attempt: Attempt;
@@ -53,8 +71,6 @@ export async function prepareCutover(request: CutoverRequest, serving: Migration
   const open = async (endpoint: Endpoint, database: string) => {
     const client = await connectPrimary(endpoint, database);
     sessions.push(client);
-    // Event triggers of an application would write rows that the serving cluster does not have.
-    if (endpoint === to) await client.query("set session_replication_role = replica");
     if (endpoint === from) ownPids.push((await firstValue(client, "select pg_catalog.pg_backend_pid()::text")) ?? "");
     return client;
   };
@@ -87,7 +103,8 @@ export async function prepareCutover(request: CutoverRequest, serving: Migration
     // A schema change that was still in transit may have invalidated a table.
     for (const pair of pairs) await requireSameSchema(state, pair, request);
     await request.verify?.();
-    for (const pair of pairs) await prepareDatabase(request, state, pair);
+    const prepared: PreparedPair[] = [];
+    for (const pair of pairs) prepared.push(await prepareDatabase(request, state, pair));
     for (const database of databases) await recordDatabase(state.from, database);
     if (to.kind === "target") await copyRolesAndSettings(request, state, pairs);
     await awaitLowLag(pairs, request);
@@ -97,17 +114,37 @@ export async function prepareCutover(request: CutoverRequest, serving: Migration
       deadlineMs + OPEN_LIMIT_MS,
       `${from.name} did not confirm that pooler clients are paused`,
     );
-    return { ...request, pairs, state, sessions, ownPids, attempt: { turn: access.turn, attempt } };
+    return { ...request, pairs: prepared, state, sessions, ownPids, attempt: { turn: access.turn, attempt } };
   } catch (error) {
     for (const client of sessions) hangUp(client);
-    await tryCleanup(dropUnusedSlots(to, access.turn, databases));
+    await undoPreparation(request, access.turn, databases);
     throw error;
   }
 }
 
+/** What remains has no effect on applications. The next cutover or the end of the migration removes it. */
+export async function undoPreparation(
+  { from, to, report }: CutoverRequest,
+  turn: number,
+  databases: readonly MigratedDatabase[],
+): Promise<void> {
+  const dropTriggers = async () => {
+    for (const { name } of databases)
+      if (await servesAt(from, turn))
+        await withSession(from, name, (client) => dropWriteTriggers(client, { retryMs: 0, report }));
+  };
+  await Promise.all([tryCleanup(dropUnusedSlots(to, turn, databases)), tryCleanup(dropTriggers())]);
+}
+
+/** False: another command has started a cutover since. */
+export async function servesAt(endpoint: Endpoint, turn: number): Promise<boolean> {
+  const access = (await readState(endpoint))?.access;
+  return access?.state === "open" && access.turn === turn;
+}
+
 /** @param subscriber the migration state of `to`. */
 export async function requireUnbrokenReplication(
-  { to }: Pick<CutoverRequest, "from" | "to">,
+  { from, to }: Pick<CutoverRequest, "from" | "to">,
   subscriber: MigrationState,
 ): Promise<void> {
   const { leader, access } = subscriber;
@@ -122,20 +159,32 @@ export async function requireUnbrokenReplication(
       "if the target cluster has never served, copy everything again with quorate move start --resync",
       "subscriber_failover",
     );
+  await requireNoPublisherFailover(from, to);
 }
 
-async function prepareDatabase(request: CutoverRequest, state: PreparedCutover["state"], pair: Pair): Promise<void> {
+async function prepareDatabase(
+  request: CutoverRequest,
+  state: PreparedCutover["state"],
+  pair: Pair,
+): Promise<PreparedPair> {
   const { database, from, to } = pair;
   const report = (line: string) => request.report(`${database.name}: ${line}`);
   report("refreshing materialized views and statistics");
-  await refreshMaterializedViews(from, to);
+  // Every time: the result of an earlier attempt may be days old.
+  for (const view of await materializedViews(from, "populated")) await refreshMaterializedView(request.to, to, view);
   await analyze(to);
   await publish(state.to, to, database);
   report(`creating the slot for reverse replication, which waits for open transactions on ${request.to.name}`);
   await dropSlot(to, database);
   await makeSlot(to, database);
   await copySequences(from, to);
-  await copyLargeObjects(from, to);
+  const firstPass = await copyLargeObjects(pair, null, report);
+  const locked = await createWriteTriggers(from, { retryMs: TRIGGER_RETRY_MS, report });
+  // The triggers have changed the catalogs, and the write pause should not have to compare the schemas again.
+  const trace = await catalogVersion(from);
+  await requireSameSchema(state, pair, request);
+  const largeObjects = await copyLargeObjects(pair, firstPass, report);
+  return { ...pair, trace, largeObjects, lacksTriggers: locked.length > 0 };
 }
 
 /** Changes of passwords and grants leave no trace in any database, so they are copied as late as possible. */

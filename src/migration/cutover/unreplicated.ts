@@ -1,9 +1,13 @@
-/** What logical replication does not bring along: sequences, large objects, and the rows of materialized views. */
+/** What logical replication does not carry: sequences, the rows of materialized views, and statistics. See also large_objects.ts. */
+
 import type { Client } from "pg";
+import type { Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import type { Pair } from "../replication/markers.js";
 import { changedReplicaIdentities, OWN_TABLES } from "../replication/publication.js";
-import { firstValue, messageOf, rowsOf } from "../session.js";
+import { firstValue, messageOf, rowsOf, withApplicationSession } from "../session.js";
+import { copyAccessSettings } from "../state.js";
+import { copyLargeObjects } from "./large_objects.js";
 
 /** Names are quoted throughout: versions differ in the words that they reserve. */
 const SEQUENCES = `
@@ -13,14 +17,14 @@ const SEQUENCES = `
    where case when relkind = 'S' and relpersistence <> 't' then pg_catalog.has_sequence_privilege(c.oid, 'select') end
      and pg_catalog.has_schema_privilege(n.oid, 'usage') and nspname not in ('quorate', 'quorate_move')`;
 
-/** To a role that may not read a sequence it looks as if it had never been used. */
+/** A sequence that a role may not read appears unused to that role. */
 export async function hiddenSequences(client: Client): Promise<readonly string[]> {
   const sql = `select name from (${OWN_TABLES}) as t
     where case when relkind = 'S' then not pg_catalog.has_sequence_privilege(oid, 'select') end`;
   return (await rowsOf(client, sql)).map(({ name }) => name ?? "");
 }
 
-/** A sequence that was restarted has given no value since, and only it knows its next one. */
+/** For a sequence that has not been used since a restart, only the sequence itself shows the next value. */
 async function sequencesOf(client: Client) {
   const all = await rowsOf(client, SEQUENCES);
   const unused = all.filter(({ value }) => value === null);
@@ -32,13 +36,13 @@ async function sequencesOf(client: Client) {
   ];
 }
 
-/** Sets only those that differ: writes wait meanwhile. */
+/** Sets only those that differ, since it runs during the write pause. */
 export async function copySequences(from: Client, to: Client): Promise<void> {
   const [theirs, own] = await Promise.all([sequencesOf(from), sequencesOf(to)]);
   const known = new Set(own.map((each) => JSON.stringify(each)));
   const newer = theirs.filter((each) => !known.has(JSON.stringify(each)));
   if (newer.length === 0) return;
-  // One that is missing there is among the definitions that were left behind on purpose.
+  // A missing sequence is a schema change that the user chose to ignore.
   await to.query(
     `select count(pg_catalog.setval(pg_catalog.to_regclass(name), value, called))
        from pg_catalog.json_to_recordset($1) as s(name text, value bigint, called boolean)`,
@@ -46,60 +50,48 @@ export async function copySequences(from: Client, to: Client): Promise<void> {
   );
 }
 
-const OBJECTS = `
-  select m.oid::text as oid, pg_catalog.md5(pg_catalog.lo_get(m.oid)) as hash,
-         format('alter large object %s owner to %s;', m.oid, m.lomowner::regrole) || array_to_string(array(
-           select format('grant %s on large object %s to %s%s;', privilege_type, m.oid, coalesce(nullif(grantee, 0)::regrole::text, 'public'),
-                    case when is_grantable then ' with grant option' end)
-             from aclexplode(m.lomacl) where grantee <> m.lomowner order by 1), '') as access
-    from pg_catalog.pg_largeobject_metadata m`;
-
-export async function copyLargeObjects(from: Client, to: Client): Promise<void> {
-  const [theirs, own] = await Promise.all([rowsOf(from, OBJECTS), rowsOf(to, OBJECTS)]);
-  const but = (these: typeof own, those: typeof own) => {
-    const known = new Set(those.map((each) => JSON.stringify(each)));
-    return these.filter((each) => !known.has(JSON.stringify(each)));
-  };
-  for (const { oid } of but(own, theirs)) await to.query("select pg_catalog.lo_unlink($1::oid)", [oid]);
-  for (const { oid, access } of but(theirs, own)) {
-    const read = "select encode(lo_get(oid), 'hex') from pg_catalog.pg_largeobject_metadata where oid = $1";
-    const bytes = await firstValue(from, read, [oid]);
-    // An application has removed it meanwhile.
-    if (bytes === null) continue;
-    await to.query("select pg_catalog.lo_from_bytea($1::oid, pg_catalog.decode($2, 'hex'))", [oid, bytes]);
-    await to.query(access ?? "");
-  }
-}
-
-/** Some read others, also through plain views, and come after these. */
-const FILLED_VIEWS = `
+/** A view that reads others, directly or through plain views, comes after them. */
+const MATERIALIZED_VIEWS = `
   with recursive reads(top, id, depth) as (
-    select oid, oid, 0 from (${OWN_TABLES}) as t where relkind = 'm' and relispopulated
+    select oid, oid, 0 from (${OWN_TABLES}) as t where relkind = 'm' and (relispopulated or $1)
     union
     select top, d.refobjid, depth + 1 from reads join pg_catalog.pg_rewrite r on r.ev_class = id and r.ev_type = '1'
       join pg_catalog.pg_depend d on d.classid = r.tableoid and d.objid = r.oid and d.refclassid = 'pg_class'::regclass and d.refobjid <> id
      where depth < 100)
   select top::regclass::text as name from reads group by top order by max(depth)`;
 
-/** Each time: what an earlier try has filled may be days old. */
-export async function refreshMaterializedViews(from: Client, to: Client): Promise<void> {
-  for (const { name } of await rowsOf(from, FILLED_VIEWS))
-    if ((await firstValue(to, "select pg_catalog.to_regclass($1)::text", [name])) !== null)
-      await to.query(`refresh materialized view ${name}`).catch((error: unknown) => {
-        throw new MigrationRefused(
-          `the materialized view ${name} cannot be filled on the side that follows: ${messageOf(error)}`,
-          "mend its query on the side that serves, or empty it there (refresh materialized view ... with no data)",
-        );
-      });
+export async function materializedViews(client: Client, which: "populated" | "all"): Promise<readonly string[]> {
+  return (await rowsOf(client, MATERIALIZED_VIEWS, [which === "all"])).map(({ name }) => name ?? "");
 }
 
-/** The copies were made with the replica identities of the move, and get their own back at its end too. */
+/**
+ * Uses the settings that the view's owner has in that database, since the result may depend on the time zone or the search path.
+ * PostgreSQL runs the query as the owner, in a security-restricted operation. A view that does not exist is skipped.
+ * @param client a session of the migration in that database.
+ */
+export async function refreshMaterializedView(endpoint: Endpoint, client: Client, name: string): Promise<void> {
+  const sql =
+    "select pg_catalog.pg_get_userbyid(relowner) from pg_catalog.pg_class where oid = pg_catalog.to_regclass($1)";
+  const owner = await firstValue(client, sql, [name]);
+  if (owner === null) return;
+  await withApplicationSession(endpoint, client.database ?? "", owner, (session) =>
+    session.query(`refresh materialized view ${name}`).catch((error: unknown) => {
+      throw new MigrationRefused(
+        `could not refresh materialized view ${name} on ${endpoint.name}: ${messageOf(error)}`,
+        "on the serving cluster, fix its query or run REFRESH MATERIALIZED VIEW ... WITH NO DATA",
+        "view_refresh_failed",
+      );
+    }),
+  );
+}
+
+/** The tables were copied with the replica identities that the migration set, so the target has to restore them at the end too. */
 export async function copyReplicaIdentities(
-  notes: Pick<Pair, "from" | "to">,
-  { database, from, to }: Pair,
+  state: Pick<Pair, "from" | "to">,
+  { database, from, to }: Omit<Pair, "trace">,
 ): Promise<void> {
-  for (const { name, before } of await changedReplicaIdentities(notes.from, from, database))
-    await notes.to.query("insert into quorate_move.identities values ($1, $2, $3) on conflict do nothing", [
+  for (const { name, before } of await changedReplicaIdentities(state.from, from, database))
+    await state.to.query("insert into quorate_move.identities values ($1, $2, $3) on conflict do nothing", [
       database.name,
       await firstValue(to, "select $1::regclass::oid", [name]),
       before,
@@ -112,4 +104,16 @@ export async function analyze(client: Client): Promise<void> {
     select s.relid::pg_catalog.regclass::text as name from pg_catalog.pg_stat_user_tables s
      where s.last_analyze is null and s.last_autoanalyze is null and s.schemaname <> 'quorate_move'`;
   for (const { name } of await rowsOf(client, bare)) await client.query(`analyze ${name}`);
+}
+
+/** What a cutover would copy last, so that the target has a recent version of it even if the source is lost. */
+export async function copyUnreplicated(
+  state: Pick<Pair, "from" | "to">,
+  pair: Omit<Pair, "trace">,
+  report: (line: string) => void,
+): Promise<void> {
+  await copySequences(pair.from, pair.to);
+  await copyLargeObjects(pair, null, report);
+  await copyReplicaIdentities(state, pair);
+  await copyAccessSettings(state, pair.database);
 }

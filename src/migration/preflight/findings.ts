@@ -171,9 +171,18 @@ const QUESTIONS: readonly Question[] = [
     code: "large_objects_size",
     blocks: "cutover",
     acceptable: true,
-    sql: `select 'large objects of ' || pg_catalog.pg_size_pretty(pg_catalog.sum(pg_catalog.octet_length(data))) || ' are copied while writes wait' as what,
+    sql: `select 'large objects of ' || pg_catalog.pg_size_pretty(pg_catalog.sum(pg_catalog.octet_length(data))) || ' are scanned for changes during the write pause' as what,
                  'keep them in a bytea column, or migrate this database by pg_dump' as next
             from pg_catalog.pg_largeobject having pg_catalog.sum(pg_catalog.octet_length(data)) > ${LARGE_OBJECTS_MAX}`,
+  },
+  {
+    kind: "note",
+    code: "large_objects",
+    sql: `select pg_catalog.count(*) || ' large objects are not replicated: move start and move switch copy them, and the write pause copies '
+                   || case when pg_catalog.has_table_privilege('pg_catalog.pg_largeobject', 'select') then 'those that changed last'
+                           else 'those that changed last, for which a role that is no superuser has to read all of them' end as what,
+                 'cut over when few large objects are written' as next
+            from pg_catalog.pg_largeobject_metadata having pg_catalog.count(*) > 0`,
   },
   {
     kind: "stop",

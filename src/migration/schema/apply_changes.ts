@@ -2,6 +2,7 @@
 
 import { type Client, escapeLiteral } from "pg";
 import type { Endpoint } from "../api.js";
+import { blockWrites } from "../cutover/write_triggers.js";
 import { MigrationRefused } from "../error.js";
 import { catchesUp, requireCatchUp } from "../replication/catch_up.js";
 import { publishedTables, setPublished, setReplicaIdentities, unpublished } from "../replication/publication.js";
@@ -61,6 +62,8 @@ export async function applySchemaChanges(work: SchemaChanges): Promise<void> {
     ({ type, title }) => type === "FK CONSTRAINT" || title.startsWith("comment CONSTRAINT "),
   );
   await recordSynchronized(to, shapes);
+  // Before the initial copies lock the new tables.
+  await blockWrites(to, say);
   await setPublished(from, tables);
   await to.query(`alter subscription ${slotOf(database)} refresh publication`);
   if (keys.length > 0) {

@@ -1,4 +1,5 @@
 /** Copies databases and their schemas to the target cluster. */
+
 import { type Client, escapeIdentifier } from "pg";
 import { intoDatabase } from "../../feed/sessions.js";
 import type { Endpoint } from "../api.js";
@@ -9,6 +10,7 @@ import { passwordOf, rowsOf, STATE_DATABASE, withSession } from "../session.js";
 import { type ArchiveEntry, readArchive } from "./archive.js";
 import { dump, findPrograms, type Login } from "./client_programs.js";
 import { type Dump, dumpOf, type Entry, ownerStatement } from "./dump_entries.js";
+import { WRITE_TRIGGER } from "./fingerprints.js";
 import { errorsOf, requireNoErrors, restoreEntries, type SqlError } from "./restore.js";
 import { matchSql, NAME, rewrite, statementsOf } from "./sql_lexer.js";
 
@@ -55,9 +57,11 @@ export async function dumpSchema(
 ): Promise<Dump> {
   const from = { ...login, uri: intoDatabase(login.uri, database) };
   const archive = readArchive(await dump({ directory, program: "pg_dump", args: [...SCHEMA_ONLY, ...more], from }));
-  const own: readonly string[] = Object.values(EVENT_TRIGGERS);
+  const own: readonly string[] = [...Object.values(EVENT_TRIGGERS), WRITE_TRIGGER];
   const isOwn = ({ type, name }: ArchiveEntry) =>
-    type === "TRIGGER" ? name.endsWith(` ${TRUNCATE_TRIGGER}`) : type === "EVENT TRIGGER" && own.includes(name);
+    type === "TRIGGER"
+      ? [TRUNCATE_TRIGGER, WRITE_TRIGGER].some((trigger) => name.endsWith(` ${trigger}`))
+      : type === "EVENT TRIGGER" && own.includes(name);
   return dumpOf(archive.filter((entry) => !isOwn(entry)));
 }
 

@@ -1,8 +1,12 @@
 /** Detects which objects of a database have changed. Every catalog counts, including those of later versions, unless excluded here. */
+
 import type { Client } from "pg";
 import { TRUNCATE_TRIGGER } from "../replication/truncate.js";
 import { firstValue, rowsOf } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
+
+/** The name of the table triggers and the event trigger of cutover/write_triggers.ts, which are no part of the user's schema. */
+export const WRITE_TRIGGER = "quorate_move_write_block";
 
 /** Excludes large objects, statistics, what is derived from other catalogs, and logical replication, which is not migrated. */
 const CATALOGS = `
@@ -71,7 +75,7 @@ export type Fingerprints = ReadonlyMap<string, string>;
 export async function fingerprintsOf(client: Client): Promise<Fingerprints> {
   const parts = (await rowsOf(client, CATALOGS)).map(({ name, numbered }) => {
     const object = PART_OF.get(name ?? "") ?? (numbered === "true" ? "tableoid::regclass, oid" : PUBLIC);
-    const filter = name === "pg_trigger" ? `where tgname <> '${TRUNCATE_TRIGGER}'` : "";
+    const filter = name === "pg_trigger" ? `where tgname not in ('${TRUNCATE_TRIGGER}', '${WRITE_TRIGGER}')` : "";
     return `select ${object}, (${CONTENT.get(name ?? "") ?? "c"})::text from pg_catalog.${name} c ${filter}`;
   });
   const rows = await rowsOf(
@@ -82,7 +86,7 @@ export async function fingerprintsOf(client: Client): Promise<Fingerprints> {
                       where id >= 16384 or (catalog, id) = (${PUBLIC}) union all ${ROLES}) as part
               group by catalog, id) as object,
             pg_catalog.pg_identify_object(catalog, id, 0)
-      where identity is not null
+      where identity is not null and (type, identity) <> ('event trigger', '${WRITE_TRIGGER}')
         and case type when 'schema' then name else coalesce(schema, '') end !~ '^(pg_temp|pg_toast|quorate$|quorate_move$)'`,
   );
   return new Map(rows.map(({ name, print }) => [name ?? "", print ?? ""]));

@@ -1,0 +1,61 @@
+import { describe, expect, test } from "vitest";
+import { hasSidecar } from "../../src/migration/replication/leadership.js";
+import { STATE_DATABASE } from "../../src/migration/session.js";
+import { HEAL_MS } from "./cluster/cluster.js";
+import { MigrationPair } from "./cluster/migration_pair.js";
+import { HAS_DUMP } from "./cluster/moving.js";
+import type { OldSide } from "./cluster/old_side.js";
+import { waitFor } from "./cluster/waiting.js";
+
+const FAILOVER = { code: "publisher_failover" };
+const ROWS = "select string_agg(n::text, ' ' order by n) from orders";
+
+/** Fails over to a standby that has the slot but lacks row `lost`, which the subscriber has received. */
+async function failOverBehind(publisher: OldSide, subscriber: OldSide, lost: number): Promise<OldSide> {
+  const standby = await publisher.clone();
+  await publisher.ask(`insert into orders values (${lost})`, "shop");
+  const arrived = async () => (await subscriber.ask(`select 1 from orders where n = ${lost}`, "shop")) !== null;
+  await waitFor("the row to arrive", HEAL_MS, arrived);
+  await publisher.kill();
+  await standby.run();
+  await standby.ask("select pg_promote()");
+  return standby;
+}
+
+describe.skipIf(!HAS_DUMP)("a failover of the publishing cluster", () => {
+  test("stops status, start, cutover and rollback, also without a recorded timeline", async () => {
+    const pair = await MigrationPair.begin();
+    await pair.run("create table orders (n int primary key); insert into orders values (1)");
+    // As on a server that was restored from a backup of a Quorate cluster.
+    await pair.source.ask(`create schema quorate;
+      create table quorate.ruleset_history as select 1::bigint as term, 'n1' as written_by, now() as written_at`);
+    await pair.follow();
+    const source = await failOverBehind(pair.source, pair.target, 2);
+    await source.ask("insert into orders values (3)", "shop");
+    const expectRefusals = async () => {
+      expect((await pair.progress())?.broken).toEqual(expect.any(String));
+      await expect(pair.start()).rejects.toMatchObject(FAILOVER);
+      await expect(pair.switch()).rejects.toMatchObject(FAILOVER);
+    };
+    const forgetTimeline = (server: OldSide) => server.ask("drop table quorate_move.publisher", STATE_DATABASE);
+    await expectRefusals();
+    await forgetTimeline(pair.target);
+    await expectRefusals();
+
+    await pair.follow({ resync: true });
+    // A failover before the copy began is harmless.
+    await forgetTimeline(pair.target);
+    expect((await pair.progress())?.broken).toBeNull();
+    await pair.switch();
+    expect(await pair.target.ask(ROWS, "shop")).toBe("1 3");
+
+    await failOverBehind(pair.target, source, 4);
+    await expect(pair.back()).rejects.toMatchObject(FAILOVER);
+    await forgetTimeline(source);
+    await expect(pair.back()).rejects.toMatchObject(FAILOVER);
+
+    expect(await hasSidecar(pair.from)).toBe(true);
+    await source.ask("alter table quorate.ruleset_history owner to guest");
+    expect(await hasSidecar(pair.from)).toBe(false);
+  });
+});
