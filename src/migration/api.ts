@@ -95,6 +95,34 @@ export interface CutoverResult {
   readonly noWayBack: string | null;
 }
 
+export interface SourceLostRequest {
+  readonly source: Endpoint;
+  readonly target: Endpoint;
+  /** Opens the target even if its copy is incomplete. */
+  readonly force: boolean;
+  /** Called before anything is changed. It throws to cancel. */
+  readonly confirm: (losses: readonly PossibleLoss[]) => Promise<void>;
+  /** Makes all nodes of the target eligible as leader again. */
+  readonly settleLeaders: () => Promise<void>;
+  readonly report: (line: string) => void;
+}
+
+/** What a database of the target may lack after the source was lost. */
+export interface PossibleLoss {
+  readonly database: string;
+  /** Of the source. Null: no transaction was applied after the initial copy. */
+  readonly last_applied_lsn: string | null;
+  /** When the source committed that transaction, in ISO 8601. Null: unknown. */
+  readonly last_applied_at: string | null;
+  /** Why older rows may be missing too. */
+  readonly incomplete: readonly string[];
+  /** No integer column uses them, so they may hand out values that are in use. */
+  readonly untraceable_sequences: readonly string[];
+  /** How many the target has. */
+  readonly large_objects: number;
+  readonly unrefreshed_views: readonly string[];
+}
+
 export interface FinishResult {
   readonly databases: readonly string[];
   /** Why the retired cluster still has the state and subscriptions of the migration; null if it does not. */

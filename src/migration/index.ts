@@ -1,6 +1,7 @@
 /** The operations behind `quorate move`. */
 
 import { cutover } from "./cutover/cutover.js";
+import { cutoverWithoutSource } from "./cutover/source_lost.js";
 import { MigrationRefused } from "./error.js";
 import { finish } from "./finish.js";
 import { check } from "./preflight/check.js";
@@ -16,6 +17,7 @@ export const migration = {
   check,
   start,
   cutover,
+  cutoverWithoutSource,
   finish,
   progressOf,
   verify,

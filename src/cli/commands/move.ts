@@ -13,7 +13,9 @@ import type {
   CutoverVerification,
   Endpoint,
   FinishResult,
+  PossibleLoss,
   Progress,
+  SourceLostRequest,
   StartRequest,
   StartResult,
   VerifyRequest,
@@ -24,6 +26,7 @@ import { requireMaterialOf } from "../certificates.js";
 import { requireClusterUri, uriFor } from "../client_uri.js";
 import { type CliContext, CommandFailed, type Output, type RegisterCommand } from "../context.js";
 import { EXIT } from "../exit_codes.js";
+import { confirmSourceLost, possibleLossText } from "../migration_source_lost.js";
 import {
   checkedText,
   cutoverText,
@@ -69,6 +72,7 @@ export interface MoveParts extends VerifyParts {
   readonly check: (request: CheckRequest) => Promise<CheckResult>;
   readonly start: (request: StartRequest) => Promise<StartResult>;
   readonly cutover: (request: CutoverRequest) => Promise<CutoverResult>;
+  readonly cutoverWithoutSource: (request: SourceLostRequest) => Promise<readonly PossibleLoss[]>;
   readonly finish: (serving: Endpoint, subscriber: Endpoint | null) => Promise<FinishResult>;
   readonly progressOf: (from: Endpoint, to: Endpoint) => Promise<Progress | null>;
   readonly verifyBeforeCutover: (request: VerifyRequest) => Promise<CutoverVerification>;
@@ -100,6 +104,8 @@ interface MoveOptions extends CommonOptions {
   readonly wait?: boolean;
   readonly deadline?: string;
   readonly force?: boolean;
+  readonly sourceLost?: boolean;
+  readonly yes?: boolean;
 }
 
 interface Endpoints {
@@ -188,7 +194,14 @@ export function registerMove(parts: MoveParts): RegisterCommand {
       ),
     );
     const cutovers = [
-      add("switch", "cut over to the target", runCutover("switch")),
+      add("switch", "cut over to the target", (invocation) =>
+        (invocation.options.sourceLost === true ? runSourceLost : runCutover("switch"))(invocation),
+      )
+        .option(
+          "--source-lost",
+          "open the target although the source is lost for good; with --force, even an incomplete copy",
+        )
+        .option("-y, --yes", "confirm --source-lost without a prompt"),
       add("back", "roll back to the source, with everything written since the cutover", runCutover("back")).option(
         "--leave-definitions",
         "roll back despite schema changes on the target, which the source does not get",
@@ -340,6 +353,28 @@ async function readmitNodes({ context, parts }: Invocation, cluster: Cluster, to
   await letLead(context, cluster, await parts.excludedNodes(to), true);
   await parts.clearExcludedNodes(to);
 }
+
+const runSourceLost: Action = async (invocation) => {
+  const { context, parts, options, waits } = invocation;
+  const { config, from, to } = await endpointsOf(invocation);
+  const cluster = { config, tls: await requireMaterialOf(context, config, options.node) };
+  const losses = await parts.cutoverWithoutSource({
+    source: from,
+    target: to,
+    force: options.force === true,
+    confirm: async (found) => {
+      if (options.yes === true) return;
+      // Progress lines would overwrite the prompt.
+      waits.stop();
+      await confirmSourceLost(context, found);
+    },
+    settleLeaders: () => readmitNodes(invocation, cluster, to),
+    report: (line) => writeLines(context.stderr, line),
+  });
+  if (options.output === "json")
+    writeJson(context.stdout, { schema: "quorate.move_source_lost/1", ok: true, databases: losses });
+  else writeLines(context.stdout, `${possibleLossText(losses)}\nthe target cluster serves; next: quorate move end`);
+};
 
 const runCutover =
   (what: "switch" | "back"): Action =>

@@ -1,0 +1,216 @@
+import { Client } from "pg";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { connect, hangUp } from "../../src/demo/client.js";
+import { freePorts } from "../../src/demo/free_ports.js";
+import { HOST } from "../../src/demo/plan.js";
+import type { PossibleLoss, SourceLostRequest } from "../../src/migration/api.js";
+import { copyLargeObjects } from "../../src/migration/cutover/large_objects.js";
+import { migration } from "../../src/migration/index.js";
+import { withSession } from "../../src/migration/session.js";
+import { HEAL_MS } from "./cluster/cluster.js";
+import { MigrationPair } from "./cluster/migration_pair.js";
+import { HAS_DUMP } from "./cluster/moving.js";
+import type { OldSide } from "./cluster/old_side.js";
+import { waitFor } from "./cluster/waiting.js";
+
+const ORDERS = "create table orders (n int primary key); grant all on orders to guest; insert into orders values (1)";
+const READ_ONLY = { code: "25006" };
+const TRIGGERS = `
+  select (select count(*) from pg_trigger where tgname ~ 'write_block') + (select count(*) from pg_event_trigger where evtname ~ 'write_block')`;
+
+const forced = (server: OldSide, sql: string, role = "postgres") =>
+  server.ask(`begin read write; ${sql}; commit`, "shop", role);
+const until = (server: OldSide, sql: string) =>
+  waitFor(sql, HEAL_MS, async () => (await server.ask(sql, "shop")) === "true");
+
+async function session(server: OldSide, user = "postgres"): Promise<Client> {
+  const client = await connect({ host: HOST, port: server.port, database: "shop", user });
+  onTestFinished(() => hangUp(client));
+  return client;
+}
+
+describe.skipIf(!HAS_DUMP)("a cutover", () => {
+  test("refreshes materialized views as their owner and with the application's settings, in both directions", async () => {
+    const pair = await MigrationPair.begin();
+    await pair.run(
+      "alter database shop set timezone = 'America/New_York'; alter role guest set datestyle = 'German'",
+      "create table sales (at timestamptz primary key); insert into sales values ('2026-02-01 02:00Z')",
+      "create materialized view daily as select at::date || ' ' || current_user as line from sales with no data",
+      "grant select on sales to guest; alter materialized view daily owner to guest; refresh materialized view daily",
+    );
+    await pair.follow();
+    await pair.switch();
+    expect(await pair.target.ask("table daily", "shop")).toBe("31.01.2026 guest");
+    await pair.target.ask("update sales set at = '2026-03-01 02:00Z'", "shop");
+    await pair.back();
+    expect(await pair.source.ask("table daily", "shop")).toBe("28.02.2026 guest");
+  });
+
+  test("terminates a replication connection that runs SQL, and rejects the writes of a new one", async () => {
+    const pair = await MigrationPair.begin();
+    await pair.run(ORDERS, "alter role guest replication");
+    await pair.follow();
+    const insert = async (client: Client) =>
+      void (await client.query("begin read write; insert into orders values (2); commit"));
+    const walsender = async () => {
+      const config = { host: HOST, port: pair.source.port, user: "guest", database: "shop", replication: "database" };
+      const client = new Client(config).on("error", () => undefined);
+      onTestFinished(() => hangUp(client));
+      await client.connect();
+      return client;
+    };
+    const early = await walsender();
+    await early.query("begin; insert into orders values (3)");
+    await pair.switch();
+    await expect(early.query("commit")).rejects.toThrow();
+    // Depending on the minor release, the connection limit does not apply to such a connection.
+    await expect(walsender().then(insert)).rejects.toMatchObject({ code: expect.stringMatching(/25006|53300/) });
+    expect(await pair.source.ask("select count(*) from orders", "shop")).toBe("1");
+  });
+
+  test("leaves the cluster that does not serve read-only despite BEGIN READ WRITE, and no trigger on the other", async () => {
+    const pair = await MigrationPair.begin();
+    const { source, target } = pair;
+    await pair.run(
+      ORDERS,
+      "create table parts (n int primary key) partition by list (n); create table part partition of parts default",
+      "create table busy (n int primary key); grant all on parts, part to guest; grant create on schema public to guest",
+    );
+    const writes = [
+      "insert into orders values (9)",
+      "update orders set n = 9",
+      "delete from orders",
+      "truncate orders",
+    ];
+    writes.push("insert into parts values (9)", "insert into part values (9)");
+    const expectBlocked = async (server: OldSide, role: string, ...more: string[]) => {
+      for (const sql of [...writes, ...more])
+        await expect(forced(server, sql, role), sql).rejects.toMatchObject(READ_ONLY);
+    };
+    await pair.follow();
+    await expectBlocked(target, "guest", "create table own ()");
+    await pair.run("create table later (n int primary key); insert into later values (1)");
+    await pair.follow();
+    await expectBlocked(target, "postgres", "delete from later");
+    const overriding = await session(target, "guest");
+    await overriding.query("set default_transaction_read_only = off");
+    await expect(overriding.query("insert into orders values (2)")).rejects.toMatchObject(READ_ONLY);
+
+    // This table can get its trigger only during the write pause.
+    await (await session(source)).query("begin; insert into busy values (1)");
+    // Runs as soon as the other cluster has opened, before any cleanup.
+    const blockedAtOnce = (server: OldSide, role: string, ...more: string[]) => ({
+      settleLeaders: () => expectBlocked(server, role, ...more),
+    });
+    expect((await pair.switch(blockedAtOnce(source, "postgres", "delete from busy"))).noWayBack).toBeNull();
+    expect(await target.ask(TRIGGERS, "shop")).toBe("0");
+    await overriding.query("insert into orders values (2)");
+
+    expect((await pair.back(blockedAtOnce(target, "guest", "create table own ()"))).noWayBack).toBeNull();
+    expect(await source.ask(`select (${TRIGGERS}) || ' ' || count(*) from orders`, "shop")).toBe("0 2");
+    await migration.finish(pair.from, pair.to);
+    expect(await target.ask(TRIGGERS, "shop")).toBe("0");
+  });
+
+  test("copies large objects, and reads only the changed ones again", async () => {
+    const pair = await MigrationPair.begin("boss");
+    const { source, target } = pair;
+    const objects = `
+      select md5(string_agg(concat(oid, lo_get(oid), lomowner::regrole, has_privilege), ' ' order by oid)) from pg_largeobject_metadata,
+        lateral (select exists (select from aclexplode(lomacl) where grantee = 'guest'::regrole)) as guest(has_privilege)`;
+    const expectEqual = async () => expect(await target.ask(objects, "shop")).toBe(await source.ask(objects, "shop"));
+    await pair.run(ORDERS, "select count(lo_from_bytea(i, sha256(i::text::bytea))) from generate_series(1, 450) as i");
+    expect((await pair.check()).findings).toContainEqual(
+      expect.objectContaining({ code: "large_objects", kind: "note" }),
+    );
+    await pair.follow();
+    await expectEqual();
+
+    const othersGone =
+      "select count(*) = 1 from pg_stat_activity where datname = 'shop' and backend_type = 'client backend'";
+    /** @returns the objects that the second copy has read. */
+    const copyAround = (uri: string, ...changes: string[]) =>
+      withSession({ ...pair.from, uri }, "shop", (from) =>
+        withSession(pair.to, "shop", async (to) => {
+          const settled = () =>
+            waitFor(othersGone, HEAL_MS, async () => Object.values((await from.query(othersGone)).rows[0])[0] === "t");
+          await settled();
+          const position = await copyLargeObjects({ from, to }, null, () => undefined);
+          await pair.run(...changes);
+          await settled();
+          const query = vi.spyOn(from, "query");
+          await copyLargeObjects({ from, to }, position, () => undefined);
+          await expectEqual();
+          const batches = (query.mock.calls as unknown as [string, string[][]][]).filter(([sql]) =>
+            sql.includes("lo_get"),
+          );
+          return new Set(batches.flatMap(([, [oids = []]]) => oids.map(Number)));
+        }),
+      );
+    const changes = [
+      "select lo_put(1, 0, 'x'), lo_truncate(lo_open(2, 131072), 0), lo_unlink(3), lo_create(451)",
+      "grant select on large object 4 to guest",
+    ];
+    expect(await copyAround(source.uri, ...changes)).toEqual(new Set([1, 2, 3, 4, 451]));
+    // Without a superuser, only the statistics show whether contents have changed.
+    expect(await copyAround(pair.from.uri, "grant select on large object 5 to guest")).toEqual(new Set([5]));
+    expect(await copyAround(pair.from.uri, "select lo_put(6, 0, 'x')")).toContain(6);
+
+    const writer = await session(source, "boss");
+    await writer.query("select lo_put(7, 0, 'x')");
+    await pair.switch();
+    const counted = "select count(*) || encode(lo_get(7, 0, 1), 'escape') from pg_largeobject_metadata";
+    expect(await target.ask(counted, "shop")).toBe("450x");
+  });
+
+  test("without the source opens the target only after a confirmation, and reports what may be missing", async () => {
+    const pair = await MigrationPair.begin();
+    const { source, target } = pair;
+    await pair.run(
+      "create table items (id serial primary key, down smallint generated by default as identity (increment -2))",
+      "alter table items owner to guest, enable row level security, force row level security",
+      "create sequence tickets; create materialized view total as select count(*) from items",
+      "select lo_create(1); create table other (n int primary key)",
+    );
+    await pair.follow();
+    const since = Math.floor(Date.now() / 1000) * 1000;
+    await pair.run("insert into items values (500000, -1001)");
+    await until(target, "select exists (table items)");
+    const settleLeaders = vi.fn(async () => undefined);
+    const open = (more: Partial<SourceLostRequest> = {}) =>
+      migration.cutoverWithoutSource({
+        ...{ source: pair.from, target: pair.to, force: false, settleLeaders },
+        ...{ confirm: async () => undefined, report: () => undefined, ...more },
+      });
+    await expect(open()).rejects.toMatchObject({ code: "source_answers" });
+    // The command cannot reach the source, but the target still can.
+    const closedPort = `postgresql://postgres@${HOST}:${(await freePorts(1))[0]}/`;
+    await expect(open({ source: { ...pair.from, uri: closedPort } })).rejects.toMatchObject({ code: "source_answers" });
+
+    await source.kill();
+    await until(target, "select not exists (select from pg_stat_subscription where received_lsn is not null)");
+    await expect(open({ confirm: () => Promise.reject(new Error("declined")) })).rejects.toThrow("declined");
+    await forced(target, "update pg_subscription_rel set srsubstate = 'd' where srrelid = 'other'::regclass");
+    await expect(open()).rejects.toMatchObject({ code: "copy_incomplete" });
+    await expect(forced(target, "delete from items")).rejects.toMatchObject(READ_ONLY);
+    expect(settleLeaders).not.toHaveBeenCalled();
+
+    const [loss] = await open({ force: true });
+    expect(loss).toEqual({
+      database: "shop",
+      last_applied_lsn: expect.stringMatching(/^\w+\/\w+$/),
+      last_applied_at: expect.any(String),
+      incomplete: [expect.stringContaining("public.other")],
+      untraceable_sequences: ["public.tickets"],
+      large_objects: 1,
+      unrefreshed_views: [],
+    } satisfies PossibleLoss);
+    expect(Date.parse(loss?.last_applied_at ?? "")).toBeGreaterThanOrEqual(since);
+    expect(settleLeaders).toHaveBeenCalledOnce();
+    const next = "insert into items default values returning id > 500001 and down < -1003 and down % 2 = -1";
+    expect([await target.ask(next, "shop"), await target.ask("table total", "shop")]).toEqual(["true", "1"]);
+    await expect(open()).rejects.toMatchObject({ code: "already_serving" });
+    expect((await migration.finish(pair.to, pair.from)).databases).toEqual(["shop"]);
+    expect(await target.ask(`select (${TRIGGERS}) + count(*) from pg_subscription`, "shop")).toBe("0");
+  });
+});
