@@ -7,36 +7,36 @@ import { Application, HAS_DUMP } from "./cluster/moving.js";
 import { OldSide } from "./cluster/old_side.js";
 import { sharedCluster } from "./cluster/scenarios.js";
 
-/** What services let their customers do. None is a superuser, and none sees a file. */
+/** The privileges that managed services give their customers: no superuser, and no access to files. */
 const CUSTOMER = `
   create role boss login replication createdb createrole;
   create role guest login;
   grant pg_signal_backend, pg_read_all_data, pg_monitor to boss;
   grant guest to boss`;
 
-describe.skipIf(!HAS_DUMP)("databases move away from a service that gives no superuser", () => {
+describe.skipIf(!HAS_DUMP)("a migration from a managed service without a superuser", () => {
   const shared = sharedCluster({ settings: { ...SMALL, wal_level: "logical" } });
 
-  test("with all that was acknowledged, and without a way back", async () => {
+  test("keeps every acknowledged row, and has no reverse replication", async () => {
     const cluster = shared();
-    const old = await OldSide.start(cluster.home.dir);
-    await old.ask(CUSTOMER);
-    await old.ask("create database shop owner boss");
-    await old.ask(
+    const source = await OldSide.start(cluster.home.dir);
+    await source.ask(CUSTOMER);
+    await source.ask("create database shop owner boss");
+    await source.ask(
       "create table orders (id serial primary key, n int unique); alter table orders owner to boss",
       "shop",
     );
-    await old.ask("create table log_no_key (n int); alter table log_no_key owner to boss", "shop");
-    await old.ask(
+    await source.ask("create table log_no_key (n int); alter table log_no_key owner to boss", "shop");
+    await source.ask(
       "grant all on all tables in schema public to guest; grant all on all sequences in schema public to guest",
       "shop",
     );
-    const uri = `postgresql://boss@${HOST}:${old.port}/`;
+    const uri = `postgresql://boss@${HOST}:${source.port}/`;
     const move = async (...words: readonly string[]) => {
       const { code, stdout, stderr } = await quorate(["move", ...words, "-c", cluster.home.config], HEAL_MS);
-      return { code, said: code === 0 ? stdout : stdout + stderr };
+      return { code, output: code === 0 ? stdout : stdout + stderr };
     };
-    const ports = () => [old.port, ...cluster.plan.nodes.map(({ pgPort }) => pgPort)];
+    const ports = () => [source.port, ...cluster.plan.nodes.map(({ pgPort }) => pgPort)];
     const application = new Application(ports, "shop", "guest");
     onTestFinished(() => void application.end());
     await application.goesOn();
@@ -46,21 +46,15 @@ describe.skipIf(!HAS_DUMP)("databases move away from a service that gives no sup
       ["status", "--wait"],
     ])
       expect(await move(...words)).toMatchObject({ code: 0 });
-    const noWayBack = "the old side gives no superuser, and so it cannot follow";
-    expect(await move("switch")).toEqual({
-      code: 0,
-      said: expect.stringContaining(`reverse replication is not running: ${noWayBack}`),
-    });
+    const json = async (command: string) => {
+      const { code, stdout } = await quorate(["move", command, "-o", "json", "-c", cluster.home.config], HEAL_MS);
+      return { code, ...JSON.parse(stdout) };
+    };
+    expect(await json("switch")).toMatchObject({ code: 0, ok: true, noWayBack: expect.any(String) });
     await application.goesOn();
-    expect((await move("status")).said).toMatch(
-      /^the target cluster serves since .*\nbroken: .*; next: quorate move end/,
-    );
-    await expect(old.ask("select 1", "shop", "guest")).rejects.toThrow(/too many connections/);
-    const ended = await move("end");
-    expect(ended).toEqual({
-      code: 0,
-      said: expect.stringContaining("since it lets superusers alone into its databases"),
-    });
+    expect(await json("status")).toMatchObject({ code: 1, move: { serves: "new", broken: expect.any(String) } });
+    await expect(source.ask("select 1", "shop", "guest")).rejects.toMatchObject({ code: "53300" });
+    expect(await json("end")).toMatchObject({ code: 0, databases: ["shop"], left: expect.any(String) });
     const acked = await application.end();
     const { leader } = await cluster.healed();
     const client = await connect({ host: HOST, port: cluster.node(leader).pgPort, database: "shop" });

@@ -13,10 +13,10 @@ const SETTINGS = { ...SMALL, wal_level: "logical" };
 /** The first version that keeps a logical slot through a failover. */
 const KEEPS_SLOTS_FROM = 17;
 
-/** A sidecar looks each second whether its database lets sessions in. */
-const SIDECAR_LOOKS_MS = 2_500;
+/** A sidecar checks every second whether its database accepts connections. */
+const SIDECAR_CHECK_MS = 2_500;
 
-/** Its first copy waits for as long as the new side has a role `gate`. */
+/** Its initial copy waits for as long as the target has a role `gate`. */
 const SLOW = `
   create function passes() returns boolean language plpgsql as $$ begin
     while exists (select from pg_roles where rolname = 'gate') loop perform pg_sleep(0.05); end loop; return true; end $$;
@@ -32,101 +32,107 @@ async function ask(cluster: TestCluster, sql: string, database = "postgres"): Pr
 const until = (cluster: TestCluster, sql: string, database?: string) =>
   waitFor(sql, HEAL_MS, async () => (await ask(cluster, sql, database)) === "true");
 
-describe.skipIf(!HAS_DUMP)("a move whose old side is a cluster", () => {
+describe.skipIf(!HAS_DUMP)("a migration whose source is a Quorate cluster", () => {
   const shared = sharedCluster({ settings: SETTINGS, cluster: "next" });
 
   async function begin(context: TestContext, database: string, more = "") {
-    const [old, fresh] = [await ownCluster(context, await TestCluster.founded({ settings: SETTINGS })), shared()];
-    if (database !== "postgres") await ask(old, `create database ${database}`);
-    await ask(old, `create table orders (n int primary key); create table log_no_key (n int); ${more}`, database);
+    const [source, target] = [await ownCluster(context, await TestCluster.founded({ settings: SETTINGS })), shared()];
+    if (database !== "postgres") await ask(source, `create database ${database}`);
+    await ask(source, `create table orders (n int primary key); create table log_no_key (n int); ${more}`, database);
     const portsOf = ({ plan }: TestCluster) => plan.nodes.map(({ pgPort }) => pgPort);
-    const run = (...words: readonly string[]) => quorate(["move", ...words, "-c", fresh.home.config], HEAL_MS);
+    const run = (...words: readonly string[]) => quorate(["move", ...words, "-c", target.home.config], HEAL_MS);
     const move = async (...words: readonly string[]) => {
       const { code, stdout, stderr } = await run(...words);
       expect([words, code === 0 ? "" : `${code} ${stdout}${stderr}`]).toEqual([words, ""]);
     };
-    const application = new Application(() => [...portsOf(fresh), ...portsOf(old)], database);
+    const application = new Application(() => [...portsOf(target), ...portsOf(source)], database);
     onTestFinished(async () => {
       await application.end();
       for (const end of ["cancel", "end"]) await run(end);
-      await ask(fresh, "drop database if exists shop with (force)");
+      await ask(target, "drop database if exists shop with (force)");
     });
     await application.goesOn();
-    const hosts = portsOf(old).map((port) => `${HOST}:${port}`);
+    const hosts = portsOf(source).map((port) => `${HOST}:${port}`);
     await move("start", `postgresql://postgres@${hosts.join(",")}/`);
-    const keepsSlots = Number(await ask(old, "show server_version_num")) >= KEEPS_SLOTS_FROM * 10_000;
+    const keepsSlots = Number(await ask(source, "show server_version_num")) >= KEEPS_SLOTS_FROM * 10_000;
 
     /** Postgres needs some seconds for that, and the sidecars as long to see that it has not happened yet. */
     const untilSlotIsKept = async () => {
-      const { leader } = await old.healed();
+      const { leader } = await source.healed();
       const copies = "select count(*) from pg_replication_slots where synced and not temporary";
-      for (const id of keepsSlots ? old.others(leader) : [])
-        await waitFor(`${id} to have the slot`, HEAL_MS, async () => (await old.askPostgres(id, copies)) === "1");
+      for (const id of keepsSlots ? source.others(leader) : [])
+        await waitFor(`${id} to have the slot`, HEAL_MS, async () => (await source.askPostgres(id, copies)) === "1");
       return leader;
     };
     const followsNextLeader = async () => {
-      if (!keepsSlots) expect((await run("status")).stdout).toContain("next: quorate move start --resync");
-      await move("start", ...(keepsSlots ? [] : ["--anew"]));
+      if (!keepsSlots)
+        expect(JSON.parse((await run("status", "-o", "json")).stdout).move.broken).toEqual(expect.any(String));
+      await move("start", ...(keepsSlots ? [] : ["--resync"]));
       await move("status", "--wait");
     };
     const hasAll = async () => {
       await application.goesOn();
       const sql = missing(await application.end());
-      expect(await ask(fresh, sql, database)).toBe("0");
-      await until(old, `select (${sql}) = 0`, database);
+      expect(await ask(target, sql, database)).toBe("0");
+      await until(source, `select (${sql}) = 0`, database);
     };
-    return { old, fresh, application, run, move, untilSlotIsKept, followsNextLeader, hasAll };
+    return { source, target, application, run, move, untilSlotIsKept, followsNextLeader, hasAll };
   }
 
-  test("goes on if the leader there dies during the first copy, and copies again where Postgres keeps no slot", async (context) => {
+  test("continues after a source failover during the initial copy, or resynchronizes if the slot is lost", async (context) => {
     await ask(shared(), "create role gate");
-    const { old, fresh, application, move, untilSlotIsKept, followsNextLeader, hasAll } = await begin(
+    const { source, target, application, move, untilSlotIsKept, followsNextLeader, hasAll } = await begin(
       context,
       "shop",
       SLOW,
     );
-    await until(fresh, "select count(*) = 1 from pg_subscription_rel where srsubstate <> 'r'", "shop");
+    await until(target, "select count(*) = 1 from pg_subscription_rel where srsubstate <> 'r'", "shop");
     const leader = await untilSlotIsKept();
-    await old.killNode(leader);
+    await source.killNode(leader);
     await application.goesOn();
-    old.start(leader);
-    await ask(fresh, "drop role gate");
+    source.start(leader);
+    await ask(target, "drop role gate");
     await followsNextLeader();
     await move("switch");
     await hasAll();
-    expect(await ask(fresh, "select count(*) from slow", "shop")).toBe("1");
+    expect(await ask(target, "select count(*) from slow", "shop")).toBe("1");
   });
 
-  test("is taken back if the leader there dies while no client can write, and goes on if it dies after the decision", async (context) => {
-    const { old, fresh, application, move, untilSlotIsKept, followsNextLeader, hasAll } = await begin(context, "shop");
+  test("cancels the cutover if the source leader dies during the write block, and completes it after the decision", async (context) => {
+    const { source, target, application, run, move, untilSlotIsKept, followsNextLeader, hasAll } = await begin(
+      context,
+      "shop",
+    );
     await move("status", "--wait");
     const first = await untilSlotIsKept();
-    const shut = await switchUntil(fresh, "shut");
-    await old.killNode(first);
+    const shut = await switchUntil(target, "shut");
+    await source.killNode(first);
     shut.goOn();
-    expect(await shut.ended).toMatch(/^4 .*The cutover was cancelled/s);
+    expect(await shut.ended).toMatch(/^4 /);
     await application.goesOn();
-    old.start(first);
+    source.start(first);
     await followsNextLeader();
 
-    const second = await old.leader();
-    const decided = await switchUntil(fresh, "decided");
-    await old.killNode(second);
+    const second = await source.leader();
+    const decided = await switchUntil(target, "decided");
+    await source.killNode(second);
     decided.goOn();
     await application.goesOn();
     const ended = await decided.ended;
-    expect(ended).toMatch(/^0 .*the target cluster serves/s);
-    await old.untilLed([second]);
-    // The next leader there may have come too late for this command.
-    if (ended.includes("reverse replication is not running")) await move("switch");
+    expect(ended).toMatch(/^0 /);
+    await source.untilLed([second]);
+    // The next leader of the source may have been elected too late for this command.
+    const { move: status } = JSON.parse((await run("status", "-o", "json")).stdout);
+    expect(status.serves).toBe("new");
+    if (status.broken !== null) await move("switch");
     await hasAll();
   });
 
-  test("keeps the database of the sidecars shut too, if the application has its tables there", async (context) => {
-    const { fresh, application, move, hasAll } = await begin(context, "postgres");
+  test("blocks writes in database postgres too, if the application has tables in it", async (context) => {
+    const { target, application, move, hasAll } = await begin(context, "postgres");
     await move("status", "--wait");
-    const { goOn, ended } = await switchUntil(fresh, "shut");
-    await delay(SIDECAR_LOOKS_MS);
+    const { goOn, ended } = await switchUntil(target, "shut");
+    await delay(SIDECAR_CHECK_MS);
     goOn();
     expect(await ended).toMatch(/^0 /);
     await application.goesOn();

@@ -177,7 +177,7 @@ describe.skipIf(!HAS_DUMP)("the doors of a move", () => {
       await sides.switch();
       await sides.target.ask("insert into orders values (2)", "shop");
     };
-    await expect(sides.start({ resync: true, keepLeader })).rejects.toThrow(/the new side has served/);
+    await expect(sides.start({ resync: true, keepLeader })).rejects.toMatchObject({ code: "target_has_served" });
     expect(await rowsOn(sides.target)).toBe("1 2");
   });
 
@@ -189,7 +189,7 @@ describe.skipIf(!HAS_DUMP)("the doors of a move", () => {
     await expect(sides.switch({ from: other.from })).rejects.toThrow(/another old side/);
     await expect(progressOf(other.from, sides.to)).rejects.toThrow(/another old side/);
     expect((await finish(other.from, sides.to)).left).toMatch(/another old side/);
-    await expect(other.start()).rejects.toThrow(/cancel did not come to its end/);
+    await expect(other.start()).rejects.toMatchObject({ code: "cancel_incomplete" });
     expect(await finish(other.from, other.to)).toEqual({ databases: ["shop"], left: null });
     await other.target.ask("drop database shop with (force)");
 
