@@ -54,7 +54,7 @@ export async function progressOf(source: Endpoint, target: Endpoint): Promise<Pr
     return { ...basis, ...running, phase: "copying", serves: "old" };
   if (missing.length > 0 && ofSource.access.state === "open")
     throw new MigrationRefused(
-      `quorate move start has not come to ${missing.join(", ")}`,
+      `quorate move start has not yet copied the schema of ${missing.join(", ")}`,
       "repeat it to see what stops it, or run quorate move cancel",
       "start_incomplete",
     );

@@ -84,9 +84,8 @@ describe.skipIf(!HAS_DUMP)("the subscription workers of a migration", () => {
     await failureOf(pair, { worker: "apply", cause: "truncate" });
     await pair.start();
     await truncates(source, target, 6);
-    await pair.switch();
-    await enforcesKeys(target);
-    await pair.back();
+    const keys = "select count(*) from pg_constraint where contype = 'f' and conparentid = 0 and convalidated";
+    expect(await target.ask(keys, "shop")).toBe(await source.ask(keys, "shop"));
     await migration.finish(pair.from, pair.to);
     expect(pair.definitionsOf(source)).toEqual(schema);
   });

@@ -13,7 +13,7 @@ import { slotOf } from "./subscription.js";
 /** Only the target has the table of DDL replication. `settled`: the apply worker has outlived a failed login or a first change. */
 const STATE = `
   select s.subenabled::text as enabled, 'pg_' || s.oid as origin, apply_error_count::text as apply_errors,
-         sync_error_count::text as sync_errors, w.pid::text, (a.backend_start < pg_catalog.now() - interval '1 s')::text as settled,
+         sync_error_count::text as sync_errors, w.pid::text, w.received_lsn::text as received, (a.backend_start < pg_catalog.now() - interval '1 s')::text as settled,
          (select remote_lsn::text from pg_catalog.pg_replication_origin_status where external_id = 'pg_' || s.oid) as applied,
          (pg_catalog.to_regclass('quorate_move.held') is not null)::text as on_target,
          array(select relname from pg_catalog.pg_subscription_rel join pg_catalog.pg_class c on c.oid = srrelid
@@ -33,6 +33,7 @@ interface State {
   readonly pid: string | null;
   readonly settled: string | null;
   readonly applied: string | null;
+  readonly received: string | null;
   readonly on_target: string;
   readonly pending: readonly string[];
   readonly running: readonly number[];
@@ -80,18 +81,20 @@ export function attemptsIn(entries: readonly LogEntry[], subscription: string, o
 const lsn = (text: string) => text.split("/").reduce((high, part) => (high << 32n) + BigInt(`0x${part}`), 0n);
 
 /** The error of the last apply worker that has ended, unless the one that runs now has got past it. */
-function applyError(attempts: readonly Attempt[], { pid, settled, applied }: State): LogEntry | null {
+function applyError(attempts: readonly Attempt[], { pid, settled, received }: State): LogEntry | null {
   const ended = attempts.filter(
     (each) => each.table === null && (each.error !== null || (each.pid !== null && each.pid !== pid)),
   );
   const error = ended.at(-1)?.error ?? null;
   if (error === null || pid === null) return error;
   const commit = /finished at ([0-9A-F]+\/[0-9A-F]+)/.exec(error.context)?.[1];
-  return (commit === undefined ? settled === "true" : lsn(applied ?? "0/0") > lsn(commit)) ? null : error;
+  return (commit === undefined ? settled === "true" : lsn(received ?? "0/0") > lsn(commit)) ? null : error;
 }
 
 /** A copy that runs again after a single error may take hours, and is not a failure. */
-function failedCopy(attempts: readonly Attempt[], { pending, running }: State): Attempt | null {
+function failedCopy(attempts: readonly Attempt[], { pending, running, sync_errors: errors }: State): Attempt | null {
+  // The log may hold the errors of an earlier subscription with the same name.
+  if (Number(errors) === 0) return null;
   for (const name of pending) {
     const [last, ...earlier] = attempts.filter(({ table }) => table === name).reverse();
     if (last?.error != null) return last;
@@ -103,7 +106,8 @@ function failedCopy(attempts: readonly Attempt[], { pending, running }: State): 
 
 const REPAIR = "quorate move start";
 const RECOPY = "quorate move start --resync";
-const WRITABLE = "as a superuser, after set default_transaction_read_only = off and set session_replication_role = replica";
+const WRITABLE =
+  "as a superuser, after set default_transaction_read_only = off and set session_replication_role = replica";
 
 /** By the text of the error: the log has no SQLSTATE by default. Each has its remedy for the target, then for the source. */
 const CAUSES: readonly (readonly [WorkerFailure["cause"], RegExp, string, string?])[] = [
