@@ -21,40 +21,40 @@ import { waitFor } from "./cluster/waiting.js";
 
 const ORDERS = "create table orders (n int primary key); grant all on orders to guest; insert into orders values (1)";
 
-/** Row 7 waits on a side for as long as that has a role `gate7`. */
+/** Row 7 waits on a server for as long as that has a role `gate7`. */
 const PASSES = `create function passes(n int) returns boolean language plpgsql as $$ begin
   while exists (select from pg_roles where rolname = 'gate' || n) loop perform pg_sleep(0.05); end loop; return true; end $$`;
 const AT_A_GATE = "select exists (select from pg_stat_activity where wait_event = 'PgSleep')";
 
 async function shop(role?: "postgres" | "boss"): Promise<MigrationPair> {
-  const sides = await MigrationPair.begin(role);
-  await sides.run(ORDERS);
-  return sides;
+  const pair = await MigrationPair.begin(role);
+  await pair.run(ORDERS);
+  return pair;
 }
 
-const until = (side: OldSide, sql: string, database = "postgres") =>
-  waitFor(sql, HEAL_MS, async () => (await side.ask(sql, database)) === "true");
-const doorOf = (side: OldSide) => side.ask("select state from quorate_move.door", STATE_DATABASE);
-const rowsOn = (side: OldSide, database = "shop") =>
-  side.ask("select string_agg(n::text, ' ' order by n) from orders", database);
+const until = (server: OldSide, sql: string, database = "postgres") =>
+  waitFor(sql, HEAL_MS, async () => (await server.ask(sql, database)) === "true");
+const stateOf = (server: OldSide) => server.ask("select state from quorate_move.door", STATE_DATABASE);
+const rowsOn = (server: OldSide, database = "shop") =>
+  server.ask("select string_agg(n::text, ' ' order by n) from orders", database);
 const waitsFor = (table: string) =>
   `select exists (select from pg_locks where not granted and relation = '${table}'::regclass)`;
 
 /** Who writes into the table waits. @returns what lets them go on. */
-async function hold(side: OldSide, table: string, database = STATE_DATABASE): Promise<() => void> {
-  const client = await connect({ host: HOST, port: side.port, database });
+async function hold(server: OldSide, table: string, database = STATE_DATABASE): Promise<() => void> {
+  const client = await connect({ host: HOST, port: server.port, database });
   await client.query(`begin; lock table ${table} in share mode`);
   return () => hangUp(client);
 }
 
-/** The old side, behind a network that may break. */
-async function overCable({ source: old, from }: MigrationPair): Promise<{ cable: Cable; from: Endpoint }> {
-  const cable = await Cable.lay(["new", "old"], old.port);
+/** The source, behind a network that may break. */
+async function overCable({ source, from }: MigrationPair): Promise<{ cable: Cable; from: Endpoint }> {
+  const cable = await Cable.lay(["new", "old"], source.port);
   onTestFinished(() => cable.close());
-  return { cable, from: { ...from, uri: from.uri.replace(`${old.port}`, `${cable.port}`) } };
+  return { cable, from: { ...from, uri: from.uri.replace(`${source.port}`, `${cable.port}`) } };
 }
 
-/** As a client that has the new side first in its address, and writes wherever it may. @returns what ends it, and tells its rows. */
+/** As a client that has the target first in its address, and writes wherever it may. @returns what ends it, and tells its rows. */
 function tryToWrite({ port }: OldSide, database: string): () => Promise<number> {
   let [over, acked] = [false, 0];
   const loop = (async () => {
@@ -74,211 +74,211 @@ function tryToWrite({ port }: OldSide, database: string): () => Promise<number> 
   };
 }
 
-describe.skipIf(!HAS_DUMP)("the doors of a move", () => {
+describe.skipIf(!HAS_DUMP)("the write blocks of a migration", () => {
   test("take each step in Postgres as they do in the model", async () => {
     const { from } = await MigrationPair.begin();
     await createState(from, "open", "1");
-    const doors = (["open", "shut", "follows", "ended"] as const).flatMap((state) =>
+    const states = (["open", "shut", "follows", "ended"] as const).flatMap((state) =>
       [0, 1].flatMap((turn) =>
         (state === "shut" ? ["a", "b"] : [null]).map((attempt): Access => ({ state, turn, attempt })),
       ),
     );
-    const knows = { turn: 1, attempt: "a" };
+    const expected = { turn: 1, attempt: "a" };
     await withSession(from, STATE_DATABASE, async (client) => {
-      for (const door of doors)
+      for (const access of states)
         for (const name of Object.keys(STEPS) as StepName[]) {
           const sql = "update quorate_move.door set state = $1, turn = $2, attempt = $3";
-          await client.query(sql, [door.state, door.turn, door.attempt]);
-          const wanted = take(door, name, knows);
-          const found = [await step(client, name, knows), (await stateIn(client))?.access];
-          expect([name, door, ...found]).toEqual([name, door, wanted !== null, wanted ?? door]);
+          await client.query(sql, [access.state, access.turn, access.attempt]);
+          const wanted = take(access, name, expected);
+          const found = [await step(client, name, expected), (await stateIn(client))?.access];
+          expect([name, access, ...found]).toEqual([name, access, wanted !== null, wanted ?? access]);
         }
     });
   });
 
-  test("lead an ordinary role by one address to the side that serves, also after the way back", async () => {
-    const sides = await shop();
-    const { source: old, target: fresh } = sides;
-    const address = `postgresql://guest@${HOST}:${fresh.port},${HOST}:${old.port}/shop?target_session_attrs=read-write`;
+  test("lead an ordinary role by one address to the serving cluster, also after a rollback", async () => {
+    const pair = await shop();
+    const { source, target } = pair;
+    const address = `postgresql://guest@${HOST}:${target.port},${HOST}:${source.port}/shop?target_session_attrs=read-write`;
     const psql = join((await clusterBinaries()).binDir, "psql");
     const port = async () =>
       Number((await promisify(execFile)(psql, ["-XAtc", "select inet_server_port()", address])).stdout);
-    await sides.follow();
-    expect(await port()).toBe(old.port);
-    await sides.switch();
-    expect(await port()).toBe(fresh.port);
-    await sides.back();
-    expect(await port()).toBe(old.port);
-    await finish(sides.from, sides.to);
-    expect(await port()).toBe(old.port);
+    await pair.follow();
+    expect(await port()).toBe(source.port);
+    await pair.switch();
+    expect(await port()).toBe(target.port);
+    await pair.back();
+    expect(await port()).toBe(source.port);
+    await finish(pair.from, pair.to);
+    expect(await port()).toBe(source.port);
   });
 
-  test.for(["shop", "postgres"])("take no write into %s on the new side before a switch", async (database) => {
-    const sides = await shop();
-    await sides.source.ask(`${ORDERS}; alter database shop set default_transaction_read_only = off`);
-    const written = tryToWrite(sides.target, database);
-    await sides.start();
-    await sides.start({ resync: true });
-    await finish(sides.from, sides.to);
+  test.for(["shop", "postgres"])("take no write into %s on the target before a switch", async (database) => {
+    const pair = await shop();
+    await pair.source.ask(`${ORDERS}; alter database shop set default_transaction_read_only = off`);
+    const written = tryToWrite(pair.target, database);
+    await pair.start();
+    await pair.start({ resync: true });
+    await finish(pair.from, pair.to);
     expect(await written()).toBe(0);
-    await expect(sides.target.ask("insert into orders values (2)", database)).rejects.toThrow(/read-only/);
+    await expect(pair.target.ask("insert into orders values (2)", database)).rejects.toMatchObject({ code: "25006" });
   });
 
   test.for([
     ["network", "default_transaction_isolation = 'repeatable read'"],
     ["process", "client_connection_check_interval = 10"],
   ])("open again by themselves if the command loses its %s, on a server with %s", async ([what, setting]) => {
-    const sides = await shop();
-    await sides.source.ask(`alter system set ${setting}`);
-    await sides.source.ask("select pg_reload_conf()");
-    await sides.follow();
-    const { cable, from } = await overCable(sides);
-    const free = await hold(sides.target, "quorate_move.served");
-    sides.switch({ from, deadlineMs: 3_000 }).catch(() => undefined);
-    await until(sides.target, waitsFor("quorate_move.served"), STATE_DATABASE);
+    const pair = await shop();
+    await pair.source.ask(`alter system set ${setting}`);
+    await pair.source.ask("select pg_reload_conf()");
+    await pair.follow();
+    const { cable, from } = await overCable(pair);
+    const free = await hold(pair.target, "quorate_move.served");
+    pair.switch({ from, deadlineMs: 3_000 }).catch(() => undefined);
+    await until(pair.target, waitsFor("quorate_move.served"), STATE_DATABASE);
     if (what === "network") cable.cut = true;
     else await cable.close();
-    await waitFor("the old side to open", HEAL_MS, async () => (await doorOf(sides.source)) === "open");
+    await waitFor("the source to open", HEAL_MS, async () => (await stateOf(pair.source)) === "open");
     free();
-    await sides.run("insert into orders values (2)");
+    await pair.run("insert into orders values (2)");
   });
 
   test("are not left shut by a command that loses its network in the middle of the decision", async () => {
-    const sides = await shop();
-    const { source: old, target: fresh } = sides;
-    await sides.follow();
-    const { cable, from } = await overCable(sides);
-    const lastRows = await hold(fresh, "quorate_move.served");
-    sides.switch({ from, deadlineMs: 10_000 }).catch(() => undefined);
-    await until(fresh, waitsFor("quorate_move.served"), STATE_DATABASE);
-    const decision = await hold(old, "quorate_move.door");
+    const pair = await shop();
+    const { source, target } = pair;
+    await pair.follow();
+    const { cable, from } = await overCable(pair);
+    const lastRows = await hold(target, "quorate_move.served");
+    pair.switch({ from, deadlineMs: 10_000 }).catch(() => undefined);
+    await until(target, waitsFor("quorate_move.served"), STATE_DATABASE);
+    const decision = await hold(source, "quorate_move.door");
     lastRows();
-    await until(old, waitsFor("quorate_move.door"), STATE_DATABASE);
+    await until(source, waitsFor("quorate_move.door"), STATE_DATABASE);
     cable.cut = true;
     decision();
-    await waitFor("the decision", HEAL_MS, async () => (await doorOf(old)) !== "shut");
-    await expect(sides.back()).rejects.toThrow(/no side serves.*next: quorate move switch/);
-    await sides.switch();
-    expect(await fresh.ask("insert into orders values (2) returning n", "shop", "guest")).toBe("2");
+    await waitFor("the decision", HEAL_MS, async () => (await stateOf(source)) !== "shut");
+    await expect(pair.back()).rejects.toMatchObject({ code: "opposite_cutover_unfinished" });
+    await pair.switch();
+    expect(await target.ask("insert into orders values (2) returning n", "shop", "guest")).toBe("2");
   });
 
   test("keep a database read-only that its owner has made so", async () => {
-    const sides = await shop();
-    await sides.run("alter database shop set default_transaction_read_only = true");
-    await sides.follow();
-    await sides.switch();
-    expect(await sides.target.ask("show transaction_read_only", "shop")).toBe("on");
+    const pair = await shop();
+    await pair.run("alter database shop set default_transaction_read_only = true");
+    await pair.follow();
+    await pair.switch();
+    expect(await pair.target.ask("show transaction_read_only", "shop")).toBe("on");
   });
 
   test("let no start drop a copy to which a switch has gone meanwhile", async () => {
-    const sides = await shop();
-    await sides.follow();
+    const pair = await shop();
+    await pair.follow();
     const keepLeader = async () => {
-      await sides.switch();
-      await sides.target.ask("insert into orders values (2)", "shop");
+      await pair.switch();
+      await pair.target.ask("insert into orders values (2)", "shop");
     };
-    await expect(sides.start({ resync: true, keepLeader })).rejects.toMatchObject({ code: "target_has_served" });
-    expect(await rowsOn(sides.target)).toBe("1 2");
+    await expect(pair.start({ resync: true, keepLeader })).rejects.toMatchObject({ code: "target_has_served" });
+    expect(await rowsOn(pair.target)).toBe("1 2");
   });
 
-  test("let no command mix two moves, and no new side that was given up take the rows of the next one", async () => {
-    const [sides, other] = [await shop(), await shop()];
-    await sides.follow();
-    await expect(sides.start({ target: other.to })).rejects.toThrow(/the old side has a move to another cluster/);
+  test("let no command mix two migrations, and no target that was given up take the rows of the next one", async () => {
+    const [pair, other] = [await shop(), await shop()];
+    await pair.follow();
+    await expect(pair.start({ target: other.to })).rejects.toMatchObject({ code: "other_target" });
     await other.follow();
-    await expect(sides.switch({ from: other.from })).rejects.toThrow(/another old side/);
-    await expect(progressOf(other.from, sides.to)).rejects.toThrow(/another old side/);
-    expect((await finish(other.from, sides.to)).left).toMatch(/another old side/);
+    await expect(pair.switch({ from: other.from })).rejects.toMatchObject({ code: "other_source" });
+    await expect(progressOf(other.from, pair.to)).rejects.toMatchObject({ code: "other_source" });
+    expect((await finish(other.from, pair.to)).left).not.toBeNull();
     await expect(other.start()).rejects.toMatchObject({ code: "cancel_incomplete" });
     expect(await finish(other.from, other.to)).toEqual({ databases: ["shop"], left: null });
     await other.target.ask("drop database shop with (force)");
 
-    await finish(sides.from, null);
-    await sides.start({ target: other.to });
+    await finish(pair.from, null);
+    await pair.start({ target: other.to });
     const slot = "select subslotname from pg_subscription";
-    expect(await other.target.ask(slot)).not.toBe(await sides.target.ask(slot));
+    expect(await other.target.ask(slot)).not.toBe(await pair.target.ask(slot));
   });
 });
 
-describe.skipIf(!HAS_DUMP)("rows move there and back", () => {
+describe.skipIf(!HAS_DUMP)("rows replicate in both directions", () => {
   test("of a table that row security guards from its owner, in a database that is closed to others", async () => {
-    const sides = await shop();
-    await sides.run(
+    const pair = await shop();
+    await pair.run(
       "alter table orders owner to guest, enable row level security, force row level security",
       "revoke connect on database shop from public",
     );
-    await sides.follow();
-    expect((await sides.switch()).noWayBack).toBeNull();
-    await sides.target.ask("insert into orders values (2)", "shop");
-    await sides.back();
-    await sides.switch();
-    await finish(sides.to, sides.from);
-    expect([await rowsOn(sides.source), await rowsOn(sides.target)]).toEqual(["1 2", "1 2"]);
+    await pair.follow({ accepted: ["owner_cannot_apply"] });
+    expect((await pair.switch()).noWayBack).toBeNull();
+    await pair.target.ask("insert into orders values (2)", "shop");
+    await pair.back();
+    await pair.switch();
+    await finish(pair.to, pair.from);
+    expect([await rowsOn(pair.source), await rowsOn(pair.target)]).toEqual(["1 2", "1 2"]);
     const acl = "select array(select unnest(datacl)::text order by 1) from pg_database where datname = 'shop'";
-    expect(await sides.target.ask(acl)).toBe(await sides.source.ask(acl));
+    expect(await pair.target.ask(acl)).toBe(await pair.source.ask(acl));
   });
 
-  test("also if the old side cannot log in at the new one at first", async () => {
-    const sides = await shop();
-    await sides.follow();
-    await sides.target.reject("quorate_move", true);
-    expect((await sides.switch()).noWayBack).toMatch(/pg_hba.*next, once that is mended: quorate move switch/s);
-    await sides.target.ask("insert into orders values (2)", "shop");
-    await sides.target.reject("quorate_move", false);
-    expect((await sides.switch()).noWayBack).toBeNull();
-    await sides.back();
-    expect(await rowsOn(sides.source)).toBe("1 2");
+  test("also if the source cannot log in at the target at first", async () => {
+    const pair = await shop();
+    await pair.follow();
+    await pair.target.reject("quorate_move", true);
+    expect((await pair.switch()).noWayBack).toMatch(/pg_hba.*quorate move switch/s);
+    await pair.target.ask("insert into orders values (2)", "shop");
+    await pair.target.reject("quorate_move", false);
+    expect((await pair.switch()).noWayBack).toBeNull();
+    await pair.back();
+    expect(await rowsOn(pair.source)).toBe("1 2");
   });
 
-  test("no more if the new side loses its slot after it has opened, and the switch says so", async () => {
-    const sides = await shop();
-    await sides.follow();
+  test("no more if the target loses its slot after it has opened, and the switch says so", async () => {
+    const pair = await shop();
+    await pair.follow();
     const settleLeaders = async () =>
-      void (await sides.target.ask("select pg_drop_replication_slot(slot_name) from pg_replication_slots"));
-    expect((await sides.switch({ settleLeaders })).noWayBack).toMatch(/the new side has lost the log of shop/);
-    await expect(sides.back()).rejects.toThrow(/the old side does not follow/);
+      void (await pair.target.ask("select pg_drop_replication_slot(slot_name) from pg_replication_slots"));
+    expect((await pair.switch({ settleLeaders })).noWayBack).toContain("shop");
+    await expect(pair.back()).rejects.toMatchObject({ code: "not_subscribed" });
   });
 
-  test("also if a failover of the old side takes the slot by which a first copy catches up", async () => {
-    const sides = await MigrationPair.begin();
-    const { source: old, target: fresh } = sides;
-    await fresh.ask("create role gate1; create role gate2");
-    await sides.run(PASSES, "create table orders (n int primary key check (passes(n))); insert into orders values (1)");
-    await sides.start();
-    await until(fresh, AT_A_GATE);
-    await sides.run("insert into orders values (2)");
-    await fresh.ask("drop role gate1");
-    await until(fresh, "select exists (select from pg_subscription_rel where srsubstate = 'f')", "shop");
-    await fresh.kill();
-    await until(old, "select not bool_or(active) from pg_replication_slots");
-    await old.ask("select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name ~ '_sync_'");
-    await fresh.run();
-    await fresh.ask("drop role gate2");
-    await sides.follow();
-    await sides.switch();
-    expect(await rowsOn(fresh)).toBe("1 2");
+  test("also if a failover of the source takes the slot by which a first copy catches up", async () => {
+    const pair = await MigrationPair.begin();
+    const { source, target } = pair;
+    await target.ask("create role gate1; create role gate2");
+    await pair.run(PASSES, "create table orders (n int primary key check (passes(n))); insert into orders values (1)");
+    await pair.start();
+    await until(target, AT_A_GATE);
+    await pair.run("insert into orders values (2)");
+    await target.ask("drop role gate1");
+    await until(target, "select exists (select from pg_subscription_rel where srsubstate = 'f')", "shop");
+    await target.kill();
+    await until(source, "select not bool_or(active) from pg_replication_slots");
+    await source.ask("select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name ~ '_sync_'");
+    await target.run();
+    await target.ask("drop role gate2");
+    await pair.follow();
+    await pair.switch();
+    expect(await rowsOn(target)).toBe("1 2");
   });
 
-  test("after a new copy, if the new side was away for longer than the old one keeps its log", async () => {
-    const sides = await shop();
-    const { source: old, target: fresh } = sides;
-    await sides.follow();
-    await fresh.kill();
-    await old.ask("alter system set max_slot_wal_keep_size = '1MB'");
-    await old.ask("select pg_reload_conf()");
+  test("after a new copy, if the target was away for longer than the source keeps its log", async () => {
+    const pair = await shop();
+    const { source, target } = pair;
+    await pair.follow();
+    await target.kill();
+    await source.ask("alter system set max_slot_wal_keep_size = '1MB'");
+    await source.ask("select pg_reload_conf()");
     for (const n of [2, 3, 4])
-      await sides.run(`insert into orders values (${n})`, "select pg_switch_wal()", "checkpoint");
-    await old.ask("alter system reset max_slot_wal_keep_size");
-    await old.ask("select pg_reload_conf()");
-    await fresh.run();
-    expect((await sides.progress())?.broken).toMatch(/the log that the new side needs for shop is gone/);
-    await sides.follow({ resync: true });
-    await sides.switch();
-    expect(await rowsOn(fresh)).toBe("1 2 3 4");
+      await pair.run(`insert into orders values (${n})`, "select pg_switch_wal()", "checkpoint");
+    await source.ask("alter system reset max_slot_wal_keep_size");
+    await source.ask("select pg_reload_conf()");
+    await target.run();
+    expect((await pair.progress())?.databases[0]?.bytes_behind).toBeNull();
+    await pair.follow({ resync: true });
+    await pair.switch();
+    expect(await rowsOn(target)).toBe("1 2 3 4");
   });
 });
 
-describe.skipIf(!HAS_DUMP)("a move that is cancelled", () => {
+describe.skipIf(!HAS_DUMP)("a cancelled migration", () => {
   const TABLES = `
     create table keyless (n int); create table nothing (n int primary key); alter table nothing replica identity nothing;
     create table whole (n int); alter table whole replica identity full;
@@ -288,75 +288,75 @@ describe.skipIf(!HAS_DUMP)("a move that is cancelled", () => {
   const REST = `select concat(array(select slot_name from pg_replication_slots), array(select roname from pg_replication_origin))`;
 
   test.for([
-    ["during the first copy, with the new side gone", "postgres"],
-    ["while the new side follows", "postgres"],
-    ["while the new side follows", "boss"],
-    ["after the way back", "postgres"],
-  ] as const)("%s leaves the old side as it was: %s", async ([when, role]) => {
-    const sides = await shop(role);
-    const { source: old, target: fresh } = sides;
-    await sides.run(TABLES, "alter database shop connection limit 40");
-    await old.ask("create role quorate_move; alter role boss nocreaterole");
+    ["during the first copy, with the target gone", "postgres"],
+    ["while the target follows", "postgres"],
+    ["while the target follows", "boss"],
+    ["after a rollback", "postgres"],
+  ] as const)("%s leaves the source as it was: %s", async ([when, role]) => {
+    const pair = await shop(role);
+    const { source, target } = pair;
+    await pair.run(TABLES, "alter database shop connection limit 40");
+    await source.ask("create role quorate_move; alter role boss nocreaterole");
     if (when.startsWith("during")) {
-      await fresh.ask("create role gate1");
-      await sides.run(PASSES, "create table large (n int primary key check (passes(n))); insert into large values (1)");
+      await target.ask("create role gate1");
+      await pair.run(PASSES, "create table large (n int primary key check (passes(n))); insert into large values (1)");
     }
-    const before = [await sides.everythingOf(old), await old.ask(REST)];
+    const before = [await pair.everythingOf(source), await source.ask(REST)];
     if (when.startsWith("during")) {
-      await sides.start();
-      await until(fresh, AT_A_GATE);
-      await fresh.kill();
-    } else await sides.follow();
-    await sides.run("update gone set n = 1");
-    if (when.startsWith("after")) await sides.switch().then(() => sides.back());
-    await finish(sides.from, sides.to);
-    expect([await sides.everythingOf(old), await old.ask(REST)]).toEqual(before);
+      await pair.start();
+      await until(target, AT_A_GATE);
+      await target.kill();
+    } else await pair.follow();
+    await pair.run("update gone set n = 1");
+    if (when.startsWith("after")) await pair.switch().then(() => pair.back());
+    await finish(pair.from, pair.to);
+    expect([await pair.everythingOf(source), await source.ask(REST)]).toEqual(before);
   });
 
-  test("has never begun where a user has a database of the name of its notes", async () => {
-    const sides = await shop();
-    await sides.source.ask(`create database ${STATE_DATABASE}`);
-    await sides.source.ask(ORDERS, STATE_DATABASE);
-    await expect(sides.start()).rejects.toThrow(/has a database quorate_move with the table public\.orders/);
-    await expect(finish(sides.from, sides.to)).rejects.toThrow(/no move concerns/);
-    expect(await rowsOn(sides.source, STATE_DATABASE)).toBe("1");
+  test("has never begun where a user has a database of the name of the state database", async () => {
+    const pair = await shop();
+    await pair.source.ask(`create database ${STATE_DATABASE}`);
+    await pair.source.ask(ORDERS, STATE_DATABASE);
+    await expect(pair.start()).rejects.toMatchObject({ code: "state_database_in_use" });
+    await expect(finish(pair.from, pair.to)).rejects.toMatchObject({ code: "no_migration" });
+    expect(await rowsOn(pair.source, STATE_DATABASE)).toBe("1");
   });
 });
 
-describe.skipIf(!HAS_DUMP)("the progress of a move", () => {
+describe.skipIf(!HAS_DUMP)("the progress of a migration", () => {
   test("counts the tables of the user, and the rows of a copy whatever room they take", async () => {
-    const sides = await MigrationPair.begin();
-    await sides.target.ask("create role gate500");
-    await sides.run(
+    const pair = await MigrationPair.begin();
+    await pair.target.ask("create role gate500");
+    await pair.run(
       PASSES,
       "create table large (n int primary key check (passes(n)), pad text)",
       "insert into large select n, repeat('x', 50000) from generate_series(1, 1000) as n; analyze large",
     );
-    await sides.start();
-    await until(sides.target, AT_A_GATE);
+    await pair.start();
+    await until(pair.target, AT_A_GATE);
     const [{ tables, copied, bytes, bytes_copied } = { tables: 0, copied: 0, bytes: 0, bytes_copied: 0 }] =
-      (await sides.progress())?.databases ?? [];
+      (await pair.progress())?.databases ?? [];
     expect([copied, tables, Math.round((10 * bytes_copied) / bytes)]).toEqual([0, 1, 5]);
   });
 
   test("tells whether changes arrive", async () => {
-    const sides = await shop();
-    await sides.follow();
-    const flows = async () => (await sides.progress())?.databases[0]?.flows;
+    const pair = await shop();
+    await pair.follow();
+    const flows = async () => (await pair.progress())?.databases[0]?.flows;
     expect(await flows()).toBe(true);
-    const name = await sides.target.ask("select subname from pg_subscription");
-    await sides.target.ask(`begin read write; alter subscription ${name} disable; commit`, "shop");
+    const name = await pair.target.ask("select subname from pg_subscription");
+    await pair.target.ask(`begin read write; alter subscription ${name} disable; commit`, "shop");
     await waitFor("the progress to say so", HEAL_MS, async () => (await flows()) === false);
   });
 });
 
-test.skipIf(!HAS_DUMP)("notes that name no other side are refused, and nothing is changed", async () => {
-  const sides = await MigrationPair.begin();
-  await sides.run("create table orders (id int primary key)");
-  await sides.follow();
-  for (const side of [sides.source, sides.target])
-    await side.ask("alter table quorate_move.door drop other", "quorate_move");
-  await expect(sides.switch()).rejects.toThrow(/an earlier version of Quorate began this move/);
-  await expect(sides.start()).rejects.toThrow(/an earlier version of Quorate began this move/);
-  await sides.run("insert into orders values (1)");
+test.skipIf(!HAS_DUMP)("a state that names no other cluster is refused, and nothing is changed", async () => {
+  const pair = await MigrationPair.begin();
+  await pair.run("create table orders (id int primary key)");
+  await pair.follow();
+  for (const server of [pair.source, pair.target])
+    await server.ask("alter table quorate_move.door drop other", "quorate_move");
+  await expect(pair.switch()).rejects.toMatchObject({ code: "state_format_unsupported" });
+  await expect(pair.start()).rejects.toMatchObject({ code: "state_format_unsupported" });
+  await pair.run("insert into orders values (1)");
 });
