@@ -4,6 +4,7 @@ import { firstValue, withApplicationSession, withSession } from "../../src/migra
 import { recordedSourceAddress } from "../../src/migration/source_address.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
 import {
+  appliesAsOwner,
   arrives,
   expectNoSecrets,
   expectNothingLeft,
@@ -13,7 +14,6 @@ import {
   requirePasswords,
   rolesThatRan,
   SUBSCRIPTION,
-  startsApplyingAsOwner,
   withPasswords,
 } from "./cluster/migration_privileges.js";
 import { HAS_DUMP } from "./cluster/moving.js";
@@ -117,7 +117,8 @@ describe.skipIf(!HAS_DUMP)("a migration", () => {
     const asGuest = (sql: string) => source.ask(sql, "shop", "guest");
     await asGuest("insert into orders values (1)");
     await arrives(target, "select count(*) from orders", "1");
-    // The target converts the column in place, which validates its constraint again.
+    const since = (await target.log()).length;
+    // The target converts the column in place, which evaluates the predicate of its index.
     await asGuest("alter table labels alter name type varchar(20)");
     await arrives(
       target,
@@ -130,14 +131,14 @@ describe.skipIf(!HAS_DUMP)("a migration", () => {
       "select count(*) from pg_attribute where attrelid = 'orders'::regclass and attname = 'amount'",
       "1",
     );
-    expect(await rolesThatRan(target, "label")).toEqual(["guest"]);
+    expect(await rolesThatRan(target, "label", since)).toEqual(["guest"]);
     await pair.follow();
     expect((await pair.switch()).noWayBack).toBeNull();
     await target.ask("insert into orders values (3)", "shop", "guest");
     await arrives(source, "select count(*) from orders", "3");
 
     for (const server of [source, target]) {
-      const applier = (await startsApplyingAsOwner(server)) ? [] : ["quorate_move_apply"];
+      const applier = (await appliesAsOwner(server)) ? [] : ["quorate_move_apply"];
       expect((await rolesThatRan(server, "\\w+")).filter((role) => role !== "guest")).toEqual(applier);
     }
   });
@@ -150,10 +151,10 @@ describe.skipIf(!HAS_DUMP)("a migration", () => {
        alter table tenants owner to guest, enable row level security, force row level security;
        alter table audit owner to guest; revoke update, delete on audit from guest`,
     );
-    const asOwner = await startsApplyingAsOwner(target);
+    const asOwner = await appliesAsOwner(target);
     const codes = (await pair.check()).findings.map(({ kind, code }) => `${kind} ${code}`);
     expect(codes.filter((code) => code === "stop owner_cannot_apply")).toHaveLength(asOwner ? 2 : 0);
-    expect(codes.includes("note applies_as_superuser")).toBe(!(await startsApplyingAsOwner(source)));
+    expect(codes.includes("note applies_as_superuser")).toBe(!(await appliesAsOwner(source)));
     if (asOwner) await expect(pair.start()).rejects.toMatchObject({ code: "owner_cannot_apply" });
 
     await pair.follow({ accepted: ["owner_cannot_apply"] });

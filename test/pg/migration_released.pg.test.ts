@@ -8,6 +8,7 @@ import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
 import {
+  appliesAsOwner,
   arrives,
   expectNoSecrets,
   expectNothingLeft,
@@ -15,7 +16,6 @@ import {
   PASSWORD,
   rolesThatRan,
   SUBSCRIPTION,
-  startsApplyingAsOwner,
   withPasswords,
 } from "./cluster/migration_privileges.js";
 import { HAS_DUMP } from "./cluster/moving.js";
@@ -93,7 +93,7 @@ describe.skipIf(!HAS_DUMP || !(await hasReleased()))(`a migration started by ${R
     expect((await pair.switch({ from: to, to: from })).noWayBack).toBeNull();
     await pair.run("insert into orders values (2)");
     await arrives(target, "select count(*) from orders", "2");
-    expect(await target.ask(SUBSCRIPTION)).toBe(`quorate_move_apply ${await startsApplyingAsOwner(target)}`);
+    expect(await target.ask(SUBSCRIPTION)).toBe(`quorate_move_apply ${await appliesAsOwner(target)}`);
     await expectNoSecrets(pair, [PASSWORD], false);
     expect((await finish(from, to)).left).toBeNull();
     expect(await source.ask("select count(*) from orders", "shop")).toBe("2");

@@ -25,12 +25,13 @@ export const OBSERVED = `
   create table labels (id int primary key, name varchar(10));
   create unique index on labels (name) where observe('label', 0)`;
 
-export async function rolesThatRan(server: OldSide, place: string): Promise<readonly string[]> {
-  const lines = (await server.log()).matchAll(new RegExp(`LOG: {2}${place} ran as (\\w+)`, "g"));
+/** @param since an offset in the log. */
+export async function rolesThatRan(server: OldSide, place: string, since = 0): Promise<readonly string[]> {
+  const lines = (await server.log()).slice(since).matchAll(new RegExp(`LOG: {2}${place} ran as (\\w+)`, "g"));
   return [...new Set([...lines].map(([, role = ""]) => role))].sort();
 }
 
-export async function startsApplyingAsOwner(server: OldSide): Promise<boolean> {
+export async function appliesAsOwner(server: OldSide): Promise<boolean> {
   return Number(await server.ask("show server_version_num")) >= 160_000;
 }
 
