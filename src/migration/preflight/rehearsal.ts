@@ -3,9 +3,8 @@ import type { Client } from "pg";
 import type { CheckRequest, Endpoint } from "../api.js";
 import { requireAllDatabases, requireSameSchema } from "../cutover/completeness.js";
 import { requireUnbrokenReplication } from "../cutover/prepare.js";
-import { refreshMaterializedViews } from "../cutover/unreplicated.js";
+import { materializedViews, refreshMaterializedView } from "../cutover/unreplicated.js";
 import { requireWorkingSubscription } from "../replication/catch_up.js";
-import { requireNoPublisherFailover } from "../replication/publisher_failover.js";
 import { STATE_DATABASE, withSession } from "../session.js";
 import { planStart } from "../start.js";
 import { type MigrationState, readState, requireUnusedStateDatabase } from "../state.js";
@@ -32,10 +31,7 @@ export async function rehearseCutover(request: Request, state: MigrationState): 
   // A database of an unfinished start may not exist on the target yet.
   if (subscribed.length > 0) return subscribed;
   const serving = (await readState(source))?.databases ?? [];
-  const found = [
-    ...(await rehearse(null, () => requireNoPublisherFailover(source, target))),
-    ...(await rehearse(null, () => requireAllDatabases(source, serving))),
-  ];
+  const found = [...(await rehearse(null, () => requireAllDatabases(source, serving)))];
   for (const database of serving) {
     const { name } = database;
     report(`${name}: rehearsing the cutover`);
@@ -44,7 +40,8 @@ export async function rehearseCutover(request: Request, state: MigrationState): 
         withSessions(request, name, async ({ from, to }) => {
           await requireWorkingSubscription({ database, to });
           await requireSameSchema(states, { database, from, to }, direction);
-          await refreshMaterializedViews(from, to);
+          for (const view of await materializedViews(from, "populated"))
+            await refreshMaterializedView(target, to, view);
         }),
       ),
     );
