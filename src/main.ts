@@ -163,10 +163,7 @@ process.exitCode = await runCli(
         import("./pooler/check.js"),
         import("./pooler/service.js"),
       ]);
-      return registerPooler({
-        check: ({ console: place, file, holdMs }) => checkBouncer(place, file, holdMs),
-        start: startAgent,
-      });
+      return registerPooler({ check: checkBouncer, start: startAgent });
     }),
     part(["demo"], async () => (await import("./demo/command.js")).registerDemo),
   ],

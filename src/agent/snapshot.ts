@@ -73,7 +73,7 @@ export function snapshot(state: State, options: SnapshotOptions, rates: ReplayRa
     enforced: leader?.enforced ?? null,
     change: changeJson(leader),
     orders: ordersJson(state),
-    poolers: state.volatile.poolers.map(({ name }) => ({ name })),
+    poolers: state.volatile.poolers.map(({ name, problems }) => ({ name, ...(problems && { problems }) })),
     spare: rules === undefined || leader === null ? [] : spareFollowers(rules, leader.node, copying(rules, seen), full),
     nodes: places.map((place) => nodeJson(state, place, seen.get(place.id), leader, rules, rates)),
     timeline: timelineJson(state, leader),

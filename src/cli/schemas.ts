@@ -215,7 +215,14 @@ export const statusShape = z.looseObject({
     )
     .optional(),
   /** The agents of poolers that listen to the node that answers. They hold their clients while the leader changes. */
-  poolers: z.array(z.looseObject({ name: z.string() })).optional(),
+  poolers: z
+    .array(
+      z.looseObject({
+        name: z.string(),
+        problems: z.array(z.looseObject({ code: z.string(), text: z.string(), next: z.string() })).optional(),
+      }),
+    )
+    .optional(),
   /** Sets of followers whose loss makes no commit wait. */
   spare: z.array(z.array(id)).optional(),
   nodes: z.array(statusNode),

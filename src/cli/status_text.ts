@@ -1,6 +1,6 @@
 /** The status as text for people. */
 import { readPolicy } from "../core/ruleset/read_policy.js";
-import { clusterState, hasPostgres, headline } from "../core/status/cluster_state.js";
+import { clusterState, hasPostgres, headline, misroutesClients } from "../core/status/cluster_state.js";
 import { policyWritten } from "../core/status/configured.js";
 import type { Answer } from "./answers.js";
 import { copiesText } from "./copies.js";
@@ -59,6 +59,14 @@ function failoverFields({ failover_estimate: estimate }: StatusJson): [string, s
 
 function poolerFields({ poolers = [] }: StatusJson): [string, string][] {
   return poolers.length === 0 ? [] : [["poolers", poolers.map(({ name }) => name).join(", ")]];
+}
+
+function poolerLines({ poolers = [] }: StatusJson, as: "trouble" | "warning"): string[] {
+  return poolers.flatMap(({ name, problems = [] }) =>
+    problems
+      .filter((problem) => misroutesClients(problem) === (as === "trouble"))
+      .map(({ text, next }) => `pooler ${name}: ${text}; next: ${next}`.replace(/\p{Cc}/gu, " ")),
+  );
 }
 
 /** The change of the rules under way, and the names that commits wait for meanwhile. */
@@ -131,10 +139,12 @@ export function adviceOf(status: StatusJson, paint: Paint): string[] {
     ...(blocked === null ? [] : [`${paint.red("blocked")}: ${blocked.reason}`, `next: ${blocked.next_step}`]),
     ...foundingLines(status),
     ...orderLines(status),
-    ...troubleLines(status, "trouble").map((line) => `${paint.yellow("trouble")}: ${line}`),
+    ...[...troubleLines(status, "trouble"), ...poolerLines(status, "trouble")].map(
+      (line) => `${paint.yellow("trouble")}: ${line}`,
+    ),
     ...settings,
     ...(next === null ? [] : [`next: ${next}`]),
-    ...[...troubleLines(status, "warning"), ...(status.warnings ?? [])].map(
+    ...[...troubleLines(status, "warning"), ...poolerLines(status, "warning"), ...(status.warnings ?? [])].map(
       (text) => `${paint.yellow("warning")}: ${text}`,
     ),
   ];

@@ -2,6 +2,8 @@
 import { randomUUID } from "node:crypto";
 import type { ClusterConfig } from "../config/cluster_config.js";
 import { lookUp } from "../core/look_up.js";
+import { NO_ANSWER } from "../core/messages/poolers.js";
+import type { Trouble } from "../core/messages/postgres_facts.js";
 import type { Route } from "../core/view/route.js";
 import type { TlsMaterial } from "../tls/material.js";
 import { type PoolerName, RouteClient, type RouteFrom } from "../transport/route_client.js";
@@ -10,6 +12,8 @@ import type { Place } from "./heard.js";
 import { askedBy, freshHolder, type Holder, hear, type News, toTry, withNodes } from "./holder.js";
 import type { Targets } from "./hosts_file.js";
 import { LeavingFollowers } from "./leaving_followers.js";
+import { Monitor, type MonitorOptions } from "./monitor.js";
+import { nodesOfClusters } from "./node_addresses.js";
 import { singleAt } from "./single_postgres.js";
 import { answers } from "./try_postgres.js";
 
@@ -19,7 +23,10 @@ export interface ClusterHeard {
   readonly tls: () => TlsMaterial | null;
 }
 
-export interface AgentOptions extends Omit<BouncerOptions, "held">, ClusterHeard {
+export interface AgentOptions
+  extends Omit<BouncerOptions, "held">,
+    Pick<MonitorOptions, "databases" | "pinned">,
+    ClusterHeard {
   /** The cluster to which databases move; absent: they stay. */
   readonly also?: ClusterHeard | undefined;
   /** The single Postgres whose databases move to the cluster; absent: there is none. */
@@ -38,17 +45,32 @@ export class Agent {
   private holder: Holder;
   private readonly bouncer: Bouncer;
   private readonly leaving: LeavingFollowers;
+  private readonly monitor: Monitor;
   private readonly pooler: PoolerName;
+  private clusters: readonly ClusterConfig[] = [];
+  private problems: readonly Trouble[] = [];
   private routes: ReadonlyMap<string, { readonly at: string; readonly client: RouteClient }> = new Map();
   private readonly timer: NodeJS.Timeout;
-  /** The question that was answered last, and whether with yes. */
-  private said: { readonly askedMs: number; readonly held: boolean } | null = null;
+  /** The question that was answered last, and whether with yes. `held` is null if the clients cannot be held. */
+  private said: { readonly askedMs: number; readonly held: boolean | null } | null = null;
   private trying = false;
 
   constructor(private readonly options: AgentOptions) {
     const { from, file } = options;
     this.holder = freshHolder({}, from === undefined ? null : singleAt(from, file));
-    this.bouncer = new Bouncer({ ...options, held: () => this.answer() });
+    const led = () => {
+      options.led?.();
+      void this.monitor.inspect();
+    };
+    this.bouncer = new Bouncer({ ...options, led, held: () => this.answer() });
+    this.monitor = new Monitor(this.bouncer, {
+      ...options,
+      nodes: () => nodesOfClusters(this.clusters, from),
+      changed: (findings) => {
+        this.problems = findings.map(({ code, what: text, next }) => ({ code, text, next }));
+        for (const { client } of this.routes.values()) client.report(this.problems);
+      },
+    });
     this.leaving = new LeavingFollowers({
       reads: options.reads.length > 0,
       console: () => this.bouncer.onceLed(),
@@ -61,6 +83,7 @@ export class Agent {
 
   /** The nodes of these configurations are heard from now on, and no others. */
   know(config: ClusterConfig, also?: ClusterConfig): void {
+    this.clusters = also === undefined ? [config] : [config, also];
     const before = this.routes;
     const { tls } = this.options;
     const first = this.options.from === undefined ? 0 : 1;
@@ -83,7 +106,9 @@ export class Agent {
       if (news !== null) this.options.log.warn(`does not hear ${id}: ${news}`);
       this.hear({ kind: "lost", node: id });
     };
-    return new RouteClient({ ...place, pooler: this.pooler, heard, lost });
+    const client = new RouteClient({ ...place, pooler: this.pooler, heard, lost });
+    client.report(this.problems);
+    return client;
   }
 
   /** One line for people. */
@@ -96,6 +121,7 @@ export class Agent {
   /** Lets the clients go on, and ends. */
   async close(): Promise<void> {
     clearInterval(this.timer);
+    this.monitor.close();
     this.leaving.close();
     for (const { client } of this.routes.values()) client.close();
     await this.bouncer.close();
@@ -141,17 +167,18 @@ export class Agent {
       return;
     }
     const { node, askedMs, ofOthers } = asked;
-    const held = ofOthers === true || this.bouncer.isHeld;
+    const held = ofOthers === true || this.bouncer.isHeld || (this.bouncer.cannotHold ? null : false);
     if (this.said?.askedMs === askedMs && this.said.held === held) return;
     this.said = { askedMs, held };
-    this.routes.get(node)?.client.say({ askedMs, held, running: "" });
-    if (!held) setTimeout(() => void this.nameRunning(askedMs), NAME_RUNNING_MS);
+    // "Not held" would blame a transaction. The leader waits briefly for a silent pooler, logs its name, and continues.
+    this.routes.get(node)?.client.say(held === null ? NO_ANSWER : { askedMs, held, running: "" });
+    if (held === false) setTimeout(() => void this.nameRunning(askedMs), NAME_RUNNING_MS);
   }
 
   private async nameRunning(askedMs: number): Promise<void> {
     const running = await this.bouncer.running();
     const asked = askedBy(this.holder);
-    if (asked?.askedMs !== askedMs || this.bouncer.isHeld || running === "") return;
+    if (asked?.askedMs !== askedMs || this.said?.held !== false || running === "") return;
     this.routes.get(asked.node)?.client.say({ askedMs, held: false, running: `(${running})` });
   }
 }

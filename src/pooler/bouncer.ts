@@ -1,14 +1,18 @@
 /**
- * Brings one PgBouncer to what `holder.ts` wishes: PAUSE, then the new hosts, RELOAD and RESUME. Whatever fails is done again from
- * the beginning, since PgBouncer may have been restarted meanwhile.
+ * Brings one PgBouncer to the state that `holder.ts` decides on: PAUSE, then the new hosts, RELOAD and RESUME. If the console breaks,
+ * everything is done again from the beginning, since PgBouncer may have been restarted meanwhile.
  */
-import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { Console, type ConsolePlace, namesOf, type Row } from "./console.js";
-import { awaitFirstLogins, FIRST_LOGINS_MS, lacksServers } from "./first_logins.js";
+import { Console, type ConsolePlace, namesOf, refusalOf, socketOf } from "./console.js";
+import type { DatabaseLine } from "./database_lines.js";
+import { type Finding, messageOf, wrong } from "./finding.js";
+import { FIRST_LOGINS_MS } from "./first_logins.js";
 import { Guard } from "./guard.js";
-import { hostsText, type ReadName, type Targets, writeHosts } from "./hosts_file.js";
+import type { Place } from "./heard.js";
+import type { ReadName, Targets } from "./hosts_file.js";
+import type { Inspection } from "./inspect.js";
 import { listenerOn } from "./listener.js";
+import { Pause, resumeLeftovers, type Scope, serversInUse } from "./pause.js";
+import { RouteLoader } from "./route_loader.js";
 import { SpareConsole } from "./spare_console.js";
 
 export interface Wish {
@@ -34,35 +38,41 @@ export interface BouncerOptions {
   readonly led?: () => void;
 }
 
-const AGAIN_MS = 250;
-const LOOK_EVERY_MS = 100;
+const RECONNECT_MS = 250;
+/** A PgBouncer that is restarted is back within this time. */
+const RESTART_MS = 1_000;
+/** Between two attempts to load a configuration that has an error. */
+const RELOAD_RETRY_MS = { holding: 1_000, otherwise: 5_000 };
 
 export class Bouncer {
   private wish: Wish = { hold: false, targets: null };
-  private orders: Console | null = null;
+  private console: Console | null = null;
   /** For the next PAUSE. */
   private readonly spare: SpareConsole;
-  /** The console that gave PAUSE, which answers only when the last transaction is over. */
-  private pausing: Console | null = null;
+  private readonly route: RouteLoader;
+  private pause: Pause | null = null;
+  private readonly pausedDatabases = new Set<string>();
   private guard: Guard | null = null;
-  /** What PgBouncer has read since this agent leads it; null: it is not known. */
-  private loaded: string | null = null;
+  private pid: number | null = null;
   /** The leader that clients were sent to last. */
   private led: string | null = null;
-  /** The databases that lead to followers: transactions there run on while the leader changes. */
-  private apart: ReadonlySet<unknown> = new Set();
-  private paused = false;
-  private pausedAtMs = 0;
+  private onFollowers: ReadonlySet<string> = new Set();
+  private ownsFallback = true;
+  /** Counts pauses and reloads, which outdate an inspection that runs meanwhile. */
+  private changes = 0;
   /** The steps that are under way. */
   private working: Promise<void> | null = null;
   private ending = false;
   private closed = false;
-  private trouble = "";
+  /** Since when the console has been unusable, and why. */
+  private down: { readonly sinceMs: number; readonly reason: string } | null = null;
 
   constructor(private readonly options: BouncerOptions) {
     this.spare = new SpareConsole(options.console);
+    this.route = new RouteLoader(options.file, options.reads);
   }
 
+  /** Call it regularly: that also repeats a RELOAD that has failed. */
   want(wish: Wish): void {
     // News that comes while the agent ends would have clients held, and no process to let them go.
     if (this.ending) return;
@@ -70,22 +80,53 @@ export class Bouncer {
     void this.work();
   }
 
-  /** Whether no transaction runs, and none begins. */
-  get isHeld(): boolean {
-    return this.paused && this.wish.hold;
+  /** The lines of `--databases`, for the next call of `want`. Null: that file is invalid. */
+  useLines(lines: readonly DatabaseLine[] | null): void {
+    this.route.lines = lines;
   }
 
-  /** Who is still in a transaction, for people. */
+  /** Whether no transaction runs, and none begins. */
+  get isHeld(): boolean {
+    return this.wish.hold && this.pause?.isDrained === true && this.pause.isComplete;
+  }
+
+  /** Whether waiting is in vain: not transactions, but a fault keeps the clients from being held. */
+  get cannotHold(): boolean {
+    if (this.down !== null) return performance.now() - this.down.sinceMs > RESTART_MS;
+    return this.pause?.isDrained === true && !this.pause.isComplete;
+  }
+
+  get problems(): readonly Finding[] {
+    if (this.down === null) return this.route.problems;
+    const what = `could not use PgBouncer's console: ${this.down.reason}`;
+    return [wrong("console_unreachable", what, "run quorate pooler --check on that host")];
+  }
+
+  /** Who is still in a transaction, for people. A console that breaks is reported elsewhere. */
   async running(): Promise<string> {
-    const clients = (await this.orders?.ask("SHOW CLIENTS").catch(() => [])) ?? [];
-    return namesOf(clients.filter((client) => client.database !== "pgbouncer" && this.isAtLeader(client)));
+    return (await this.pause?.running().catch(() => "")) ?? "";
   }
 
   /** Its console, if PgBouncer has read where clients are to go now; else null. */
   async onceLed(): Promise<Console | null> {
     await this.working;
     const { targets } = this.wish;
-    return targets !== null && this.loaded === hostsText(targets, this.options.reads) ? this.orders : null;
+    return targets !== null && this.route.isLoaded(targets) ? this.console : null;
+  }
+
+  /** Runs an inspection between changes, and acts on it. @returns null if it did not run, or if a change has outdated it. */
+  async observe(inspect: (console: Console, pid: number | null) => Promise<Inspection>): Promise<Inspection | null> {
+    await this.working;
+    const { console, changes } = this;
+    if (console === null || this.pause !== null) return null;
+    const inspection = await inspect(console, this.pid).catch((error: unknown) => {
+      if (this.console === console) throw error;
+      return null;
+    });
+    if (inspection === null || changes !== this.changes) return null;
+    this.ownsFallback = inspection.ownsFallback;
+    if (!inspection.isLoaded) this.route.invalidate();
+    return inspection;
   }
 
   /** Lets the clients go, and ends. */
@@ -95,13 +136,16 @@ export class Bouncer {
     // Steps under way may have begun to hold the clients.
     await this.working;
     await this.work();
-    // A file that cannot be written keeps no client.
-    this.wish = { hold: false, targets: null };
-    await this.work();
     this.closed = true;
     this.guard?.close();
     this.spare.close();
-    await this.orders?.close();
+    await this.console?.close();
+  }
+
+  private get scope(): Scope {
+    const { onFollowers, ownsFallback } = this;
+    const reads = this.options.reads.map(({ name }) => name);
+    return { leader: this.wish.targets?.leader ?? null, reads, onFollowers, ownsFallback };
   }
 
   private work(): Promise<void> {
@@ -115,40 +159,50 @@ export class Bouncer {
   private async steps(): Promise<void> {
     try {
       while (await this.next());
-      if (this.trouble !== "") this.options.log.info("leads the clients of PgBouncer again");
-      this.trouble = "";
+      if (this.console === null) return;
+      if (this.down !== null) this.options.log.info("leads the clients of PgBouncer again");
+      this.down = null;
     } catch (error) {
-      this.failed(error instanceof Error ? error.message : String(error));
+      this.failed(messageOf(error));
     }
   }
 
   /** Takes one step, and returns whether there may be another. */
   private async next(): Promise<boolean> {
-    const orders = this.orders ?? (await this.connect());
-    const { hold, targets } = this.wish;
+    const console = this.console ?? (await this.connect());
+    const { wish, pause } = this;
+    const { hold, targets } = wish;
     if (hold) {
-      if (this.pausing !== null) return false;
-      await this.pause();
+      if (pause !== null) return false;
+      await this.beginPause(console);
       return true;
     }
-    const text = targets === null ? null : hostsText(targets, this.options.reads);
-    if (targets !== null && text !== null && text !== this.loaded) {
-      await writeHosts(this.options.file, text);
-      await orders.ask("RELOAD");
-      this.loaded = text;
-      this.options.led?.();
-      this.options.log.info(`clients go to ${targets.leader.host}:${targets.leader.port}${this.readsGo(targets)}`);
-      const { host, port } = targets.leader;
-      const before = this.led;
-      this.led = `${host}:${port}`;
-      // What an agent finds at its start may lead to the same leader under another name.
-      if (before !== this.led && (before !== null || this.pausing !== null)) await this.endStuck(orders);
-      this.apart = new Set(targets.readers.length === 0 ? [] : this.options.reads.map(({ name }) => name));
+    if (targets !== null && this.route.isDue(targets, RELOAD_RETRY_MS[pause === null ? "otherwise" : "holding"])) {
+      await this.load(console, targets);
       return true;
     }
-    if (this.pausing === null) return false;
-    await this.resume(orders);
+    if (pause === null) return false;
+    // Clients that continued now would reach the former leader.
+    const isStale = targets !== null && !this.route.isLoaded(targets) && !isSame(targets.leader, pause.leader);
+    if (isStale && this.holdLeftMs(pause) > 0) return false;
+    await this.endPause(pause);
     return true;
+  }
+
+  private holdLeftMs({ sinceMs }: Pause): number {
+    return this.ending ? 0 : sinceMs + this.options.holdMs - performance.now();
+  }
+
+  private async load(console: Console, targets: Targets): Promise<void> {
+    this.changes++;
+    if (!(await this.route.load(console, targets))) return;
+    const before = this.led;
+    this.led = `${targets.leader.host}:${targets.leader.port}`;
+    this.options.led?.();
+    this.options.log.info(`clients go to ${this.led}${this.readsGo(targets)}`);
+    // What an agent finds at its start may lead to the same leader under another name.
+    if (before !== this.led && (before !== null || this.pause !== null)) await this.endStuck(console);
+    this.onFollowers = new Set(targets.readers.length === 0 ? [] : this.options.reads.map(({ name }) => name));
   }
 
   /** The file changes with the followers too, if it leads there. */
@@ -158,24 +212,24 @@ export class Bouncer {
   }
 
   private async connect(): Promise<Console> {
-    const orders = await Console.open(this.options.console);
-    this.orders = orders;
-    void orders.ended.then((reason) => {
-      if (this.orders === orders && !this.closed) this.failed(reason);
+    const console = await Console.open(this.options.console);
+    this.console = console;
+    void console.ended.then((reason) => {
+      if (this.console === console && !this.closed) this.failed(reason);
     });
-    // An earlier agent may have left it paused.
-    await letGo(orders);
+    await resumeLeftovers(console, this.scope, this.pausedDatabases);
     this.guard?.free();
     this.guard?.close();
     await this.setGuard();
     this.spare.keep();
-    return orders;
+    return console;
   }
 
   private async setGuard(): Promise<void> {
-    const { folder, port } = this.options.console;
-    const bouncer = await listenerOn(join(folder, `.s.PGSQL.${port}`));
-    this.guard = bouncer === null ? null : Guard.watch(bouncer);
+    const socket = socketOf(this.options.console);
+    const bouncer = await listenerOn(socket);
+    this.pid = bouncer?.pid ?? null;
+    this.guard = bouncer === null ? null : Guard.watch(bouncer, socket);
     const missing =
       bouncer === null
         ? ["the process of PgBouncer is not found", "run both as the same user, in one container"]
@@ -188,111 +242,70 @@ export class Bouncer {
       );
   }
 
-  private async pause(): Promise<void> {
+  private async beginPause(console: Console): Promise<void> {
     if (this.guard?.runs === false) await this.setGuard();
-    const pausing = await this.spare.take();
-    this.pausing = pausing;
-    this.pausedAtMs = performance.now();
-    this.guard?.hold(this.options.holdMs / 1000);
-    this.options.log.info("holds the clients");
-    pausing.ask("PAUSE").then(
-      () => this.nowHeld(pausing),
-      (error: Error) => {
-        if (this.pausing === pausing) this.failed(`PAUSE: ${error.message}`);
-      },
-    );
-    if (this.apart.size > 0) void this.awaitLeader(pausing);
+    const { spare, guard, scope, pausedDatabases: paused } = this;
+    const { log, held: drained, holdMs } = this.options;
+    const failed = (reason: string) => this.failed(reason);
+    const pause = new Pause({ console, spare, guard, scope, paused, warn: (text) => log.warn(text), drained, failed });
+    this.pause = pause;
+    this.changes++;
+    guard?.hold(holdMs / 1000);
+    await pause.begin();
+    log.info("holds the clients");
   }
 
-  private nowHeld(pausing: Console): void {
-    if (this.pausing !== pausing || this.paused) return;
-    this.paused = true;
-    this.options.held();
-  }
-
-  /** PAUSE waits for all transactions, also for a long report on a follower. */
-  private async awaitLeader(pausing: Console): Promise<void> {
-    // PgBouncer reads its connections in any order, so the first look may be earlier than PAUSE.
-    for (let looks = 1; this.pausing === pausing && !this.paused; looks++) {
-      await sleep(LOOK_EVERY_MS);
-      const servers = await this.orders?.ask("SHOW SERVERS").catch(() => null);
-      if (servers == null) return;
-      if (looks > 1 && !servers.some((server) => this.isAtLeader(server))) this.nowHeld(pausing);
-    }
-  }
-
-  /** Whether this client or server is in a transaction that a change of the leader ends. */
-  private isAtLeader({ link, database }: Row): boolean {
-    return link !== "" && !this.apart.has(database);
-  }
-
-  private async resume(orders: Console): Promise<void> {
-    const { pausing } = this;
-    // Before PgBouncer hears it: a leader that asks meanwhile must not hear that clients are held.
-    this.pausing = null;
-    this.paused = false;
-    await this.logInFirst(orders)
-      .then(() => letGo(orders))
-      .finally(() => pausing?.close());
+  private async endPause(pause: Pause): Promise<void> {
+    // Before RESUME: a leader that asks meanwhile must not be told that clients are held.
+    this.pause = null;
+    // Only the guard could end a SUSPEND if the console broke.
+    const logInFirst = this.guard?.runs === true && this.holdLeftMs(pause) > FIRST_LOGINS_MS;
+    const resumed = await pause.end(logInFirst).finally(() => pause.close());
     this.spare.keep();
     this.guard?.free();
-    this.options.log.info("lets the clients go on");
-  }
-
-  /** A suspended PgBouncer takes no new console, so only the guard could help if this one broke. */
-  private async logInFirst(orders: Console): Promise<void> {
-    const hasTime = performance.now() - this.pausedAtMs + FIRST_LOGINS_MS < this.options.holdMs;
-    if (this.ending || !hasTime || this.guard?.runs !== true || !(await lacksServers(orders))) return;
-    const spare = await this.spare.take();
-    this.guard.hold(FIRST_LOGINS_MS / 1000);
-    await letGo(orders)
-      .then(() => awaitFirstLogins(orders, spare))
-      .finally(() => spare.close());
+    if (resumed) this.options.log.info("lets the clients go on");
+    else
+      this.options.log.warn(
+        "could not resume PgBouncer: it began to shut down while it was paused; next: send it a second SIGTERM, so that its clients reconnect",
+      );
   }
 
   /**
-   * A frozen or unplugged leader closes no connection, and clients in a transaction there would wait for ever. PgBouncer marks
-   * connections that lead elsewhere than its file says.
+   * A frozen or unplugged leader closes no connection, and clients in a transaction or session there would wait for ever. PgBouncer
+   * marks connections that lead elsewhere than its file says.
    */
-  private async endStuck(orders: Console): Promise<void> {
-    const servers = await orders.ask("SHOW SERVERS");
-    const left = servers.filter((server) => this.isAtLeader(server) && String(server.close_needed) !== "0");
+  private async endStuck(console: Console): Promise<void> {
+    const left = (await serversInUse(console, this.scope)).filter((server) => String(server.close_needed) !== "0");
     const stuck = new Set(left.map(({ link }) => link));
     if (stuck.size === 0) return;
-    for (const client of await orders.ask("SHOW CLIENTS")) {
+    for (const client of await console.ask("SHOW CLIENTS")) {
       if (!stuck.has(client.ptr)) continue;
       if (client.id === undefined)
         return this.options.log.warn(
-          `${namesOf([client])} is in a transaction on a leader that is gone, and may wait until TCP gives up; next: PgBouncer 1.24 or newer ends such clients`,
+          `${namesOf([client])} is still connected to the former leader, and may wait until TCP gives up; next: PgBouncer 1.24 or newer ends such clients`,
         );
-      await orders.ask(`KILL_CLIENT ${String(client.id)}`);
+      // A refusal means that the client has disconnected meanwhile.
+      await refusalOf(console, `KILL_CLIENT ${String(client.id)}`);
     }
   }
 
   private failed(reason: string): void {
-    const { orders, pausing } = this;
-    this.orders = null;
-    this.pausing = null;
-    this.paused = false;
-    // It may have been restarted, or have missed a RELOAD.
-    this.loaded = null;
-    // The guard stays until PgBouncer has heard RESUME: nothing else lets the clients go if it does not answer this agent.
-    void orders?.close();
-    void pausing?.close();
+    const { console, pause } = this;
+    this.console = null;
+    this.pause = null;
+    this.route.invalidate();
+    // The guard stays until PgBouncer has received RESUME: nothing else lets the clients go if it does not answer this agent.
+    void console?.close();
+    pause?.close();
     this.spare.close();
     if (this.closed) return;
-    if (reason !== this.trouble)
+    if (reason !== this.down?.reason)
       this.options.log.warn(
         `cannot lead the clients of PgBouncer: ${reason}; next: quorate pooler --check says what is missing`,
       );
-    this.trouble = reason;
-    setTimeout(() => void this.work(), AGAIN_MS);
+    this.down = { sinceMs: this.down?.sinceMs ?? performance.now(), reason };
+    setTimeout(() => void this.work(), RECONNECT_MS);
   }
 }
 
-async function letGo(orders: Console): Promise<void> {
-  await orders.ask("RESUME").catch((error: Error) => {
-    // The guard or a person was faster.
-    if (!/not paused/.test(error.message)) throw error;
-  });
-}
+const isSame = (a: Place, b: Place | null) => a.host === b?.host && a.port === b.port;

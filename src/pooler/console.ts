@@ -2,6 +2,7 @@
  * The console of one PgBouncer, by its Unix socket: it lets in the operating system's user that it runs as, without a password.
  * It knows only simple queries.
  */
+import { join } from "node:path";
 import pg from "pg";
 
 export interface ConsolePlace {
@@ -9,6 +10,8 @@ export interface ConsolePlace {
   readonly folder: string;
   readonly port: number;
 }
+
+export const socketOf = ({ folder, port }: ConsolePlace): string => join(folder, `.s.PGSQL.${port}`);
 
 export type Row = Readonly<Record<string, unknown>>;
 
@@ -46,6 +49,20 @@ export class Console {
   async close(): Promise<void> {
     await this.client.end().catch(() => undefined);
   }
+}
+
+/** Whether PgBouncer has answered with an error, in contrast to a broken connection. */
+const isRefusal = (error: unknown): error is Error => error instanceof pg.DatabaseError;
+
+/** Runs a command that PgBouncer may refuse. @returns its error message, or null if it succeeded. */
+export function refusalOf(console: Console, command: string): Promise<string | null> {
+  return console.ask(command).then(
+    () => null,
+    (error: unknown) => {
+      if (!isRefusal(error)) throw error;
+      return error.message;
+    },
+  );
 }
 
 /** Rows of SHOW CLIENTS, for people. */

@@ -6,12 +6,14 @@ import { type ChildProcess, spawn } from "node:child_process";
 import type { ProcessId } from "../postgres/os/proc_table.js";
 
 /**
- * Each line is `hold SECONDS` or `free`. SIGUSR2 is PgBouncer's RESUME. A later process may have the number of a PgBouncer that
+ * Each line is `hold SECONDS`, `database NAME` or `free`. SIGUSR2 is PgBouncer's RESUME for all but single databases. A later process may have the number of a PgBouncer that
  * has ended: it began at another time. systemd ends all processes of a unit together, and the guard has to be the last one.
  */
 const SCRIPT = `
 trap '' TERM INT HUP
-pid=$1 began=$2 hold=
+pid=$1 began=$2 hold= databases=()
+shift 2
+resume_databases=("$@")
 resume() {
   local stat
   hold=
@@ -19,21 +21,51 @@ resume() {
   set -- \${stat##*) }
   [[ \${20} == "$began" ]] || exit 0
   kill -USR2 "$pid"
+  (( \${#databases[@]} == 0 )) || "\${resume_databases[@]}" "\${databases[@]}" </dev/null
 }
 while :; do
-  if [[ -n $hold ]]; then read -r -t "$hold" word seconds; else read -r word seconds; fi
+  if [[ -n $hold ]]; then read -r -t "$hold" word value; else read -r word value; fi
   heard=$?
   if (( heard > 128 )); then resume; continue; fi
   if (( heard != 0 )); then [[ -n $hold ]] && resume; exit 0; fi
-  if [[ $word == hold ]]; then hold=$seconds; else hold=; fi
+  case $word in
+    hold) hold=$value ;;
+    database) databases=("$value" "\${databases[@]}") ;;
+    *) hold= databases=() ;;
+  esac
 done
+`;
+
+/**
+ * A paused database needs `RESUME NAME` on the console. The arguments are the socket and the names. It speaks the protocol itself,
+ * because the package that the agent was started from may have been replaced since.
+ */
+const RESUME_DATABASES = `
+const [path, ...names] = process.argv.slice(1);
+const framed = (type, text) => {
+  const body = Buffer.from(text + "\\0"), length = Buffer.alloc(4);
+  length.writeInt32BE(body.length + 4);
+  return Buffer.concat([Buffer.from(type), length, body]);
+};
+const socket = require("node:net").connect(path).setTimeout(10000, () => process.exit(1));
+socket.write(framed("", ["\\0\\x03\\0\\0user", "pgbouncer", "database", "pgbouncer", ""].join("\\0")));
+let received = "";
+socket.on("data", (bytes) => {
+  received += bytes.toString("latin1");
+  if (!received.endsWith("Z\\0\\0\\0\\x05I")) return;
+  received = "";
+  if (names.length === 0) process.exit(0);
+  socket.write(framed("Q", "RESUME " + names.shift()));
+});
 `;
 
 export class Guard {
   private constructor(private readonly child: ChildProcess) {}
 
-  static watch({ pid, startTicks }: ProcessId): Guard {
-    const child = spawn("bash", ["--norc", "-p", "-c", SCRIPT, "quorate-pooler-guard", `${pid}`, startTicks ?? ""], {
+  /** @param socket of PgBouncer's console. */
+  static watch({ pid, startTicks }: ProcessId, socket: string): Guard {
+    const args = [`${pid}`, startTicks ?? "", process.execPath, "-e", RESUME_DATABASES, "--", socket];
+    const child = spawn("bash", ["--norc", "-p", "-c", SCRIPT, "quorate-pooler-guard", ...args], {
       // It must outlive an agent whose whole process group is killed.
       detached: true,
       cwd: "/",
@@ -57,6 +89,11 @@ export class Guard {
   /** Clients are held from now on, for so long at most. */
   hold(seconds: number): void {
     this.child.stdin?.write(`hold ${seconds}\n`);
+  }
+
+  /** This database is about to be paused. Databases are resumed in reverse order. @param argument its name, as RESUME takes it. */
+  addDatabase(argument: string): void {
+    this.child.stdin?.write(`database ${argument}\n`);
   }
 
   free(): void {

@@ -1,7 +1,9 @@
 /** The file that the configuration of PgBouncer includes: where its databases are. The agent alone writes it. */
 
-import { open, rename, stat, writeFile } from "node:fs/promises";
+import { readFileSync } from "node:fs";
+import { chmod, open, rename, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
+import { type DatabaseLine, FALLBACK, formatLine, parseLines, quoteValue } from "./database_lines.js";
 import type { Place } from "./heard.js";
 
 export interface Targets {
@@ -21,41 +23,88 @@ export interface ReadName {
 /** An agent that begins after the end of a move finds here that it has taken place. */
 export const movedLine = ({ host, port }: Place): string => `; the databases of ${host}:${port} have moved`;
 
-export function hostsText({ leader, readers, movedFrom }: Targets, reads: readonly ReadName[]): string {
+/** A database line that no client uses. SHOW DATABASES shows whether PgBouncer has read the file up to this last line. */
+export const MARKER = "quorate_route";
+
+/** Precedes the copy of a line of `--databases`, for an agent that starts while that file is invalid. */
+const COPY = ";databases: ";
+
+/** @param lines of `--databases`. Their `host` and `port` are replaced. */
+export function hostsText(
+  { leader, readers, movedFrom }: Targets,
+  reads: readonly ReadName[],
+  lines: readonly DatabaseLine[] = [],
+): string {
   const anywhere = readers.length === 0 ? [leader] : readers;
   // PgBouncer takes several hosts, and one port for all of them.
   const port = anywhere[0]?.port ?? leader.port;
   const hosts = anywhere.filter((place) => place.port === port).map(({ host }) => host);
+  const named = new Set(lines.map(({ name }) => name));
+  for (const name of [FALLBACK, ...reads.map(({ name }) => name)]) named.delete(name);
   return [
     "; written by quorate pooler at each change of the leader",
     ...(movedFrom === undefined ? [] : [movedLine(movedFrom)]),
-    ...reads.map(
-      ({ name, database }) => `${quoted(name)} = host=${hosts.join(",")} port=${port} dbname='${escaped(database)}'`,
+    ...lines.map((line) => COPY + formatLine(line)),
+    ...reads.map(({ name, database }) =>
+      routed(name, { host: hosts.join(","), port }, optionsOf(name, lines), { dbname: quoteValue(database) }),
     ),
-    `* = host=${leader.host} port=${leader.port}`,
+    ...[...named, FALLBACK].map((name) => routed(name, leader, optionsOf(name, lines))),
     "",
   ].join("\n");
 }
 
-const quoted = (name: string): string =>
-  /^[A-Za-z_][A-Za-z0-9_]*$/.test(name) ? name : `"${name.replaceAll('"', '""')}"`;
-const escaped = (value: string): string => value.replaceAll("'", "''");
+/**
+ * It has the options of the fallback, which PgBouncer would otherwise validate only when a client connects.
+ * @param stamp differs for each RELOAD.
+ */
+export function markerLine({ leader }: Targets, lines: readonly DatabaseLine[], stamp: string): string {
+  return `${routed(MARKER, leader, optionsOf(FALLBACK, lines), { dbname: stamp, min_pool_size: "0" })}\n`;
+}
+
+type Options = DatabaseLine["options"];
+
+const optionsOf = (name: string, lines: readonly DatabaseLine[]): Options =>
+  lines.findLast((line) => line.name === name)?.options ?? {};
+
+function routed(name: string, { host, port }: Place, options: Options, fixed: Options = {}): string {
+  const address = { host, port: String(port) };
+  return formatLine({ name, options: { ...address, ...options, ...address, ...fixed } });
+}
+
+/** The lines of `--databases` that an earlier agent has written to this file. */
+export function copiedLines(file: string): readonly DatabaseLine[] {
+  const copies = hostsFileText(file)
+    .split("\n")
+    .filter((line) => line.startsWith(COPY));
+  return parseLines(copies.map((line) => line.slice(COPY.length)).join("\n"));
+}
+
+/** There is no file before the first start. */
+export function hostsFileText(file: string): string {
+  try {
+    return readFileSync(file, "utf8");
+  } catch {
+    return "";
+  }
+}
 
 /**
- * Replaces the file at once, so that PgBouncer never reads half of it. Its mode stays. Debian's folder belongs to root, and only the
+ * Replaces the file at once, so that PgBouncer never reads half of it. Its mode stays, unless it contains a password. Debian's directory belongs to root, and only the
  * file to PgBouncer's user: then the file is written in place, and the RELOAD that follows makes good for a reader in between.
  * The file is synced: after a reboot PgBouncer starts from it, and the agent learns from it that a migration has cut over.
  */
 export async function writeHosts(path: string, text: string): Promise<void> {
-  const mode = (await stat(path).catch(() => null))?.mode ?? 0o644;
+  const before = ((await stat(path).catch(() => null))?.mode ?? 0o644) & 0o777;
+  const mode = text.includes(" password=") ? before & 0o700 : before;
   const fresh = `${path}.new`;
   try {
-    await writeFile(fresh, text, { mode: mode & 0o777, flush: true });
+    await writeFile(fresh, text, { mode, flush: true });
     await rename(fresh, path);
     const directory = await open(dirname(path), "r");
     await directory.sync().finally(() => directory.close());
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EACCES") throw error;
+    if (mode !== before) await chmod(path, mode);
     await writeFile(path, text, { flush: true });
   }
 }

@@ -2,10 +2,9 @@
  * The old side of a move that is a single Postgres. No sidecar tells of it. So the cluster to which its databases move tells whether
  * clients still belong there, and when they are to be held.
  */
-import { readFileSync } from "node:fs";
 import type { Route } from "../core/view/route.js";
 import { type Heard, leaderAmong, type Place } from "./heard.js";
-import { movedLine } from "./hosts_file.js";
+import { hostsFileText, movedLine } from "./hosts_file.js";
 
 export interface SinglePostgres extends Place {
   /** The databases are in the cluster, as far as is known. */
@@ -43,14 +42,5 @@ export function asker(nodes: Nodes): { readonly node: string; readonly askedMs: 
 
 /** @param file of PgBouncer, which an earlier agent has written. */
 export function singleAt(place: Place, file: string): SinglePostgres {
-  return { ...place, left: textOf(file).split("\n").includes(movedLine(place)) };
-}
-
-/** There is none before the first start. */
-function textOf(file: string): string {
-  try {
-    return readFileSync(file, "utf8");
-  } catch {
-    return "";
-  }
+  return { ...place, left: hostsFileText(file).split("\n").includes(movedLine(place)) };
 }

@@ -70,10 +70,10 @@ export class PoolerDesk {
   private readonly held: handleUnaryCall<Buffer, Buffer> = (call, answer) => {
     const read = this.admit(call, HELD.request, call.request);
     if (!read.ok) return answer(read.fault);
-    const { id, name, answer: said } = read.body;
+    const { id, name, answer: said, problems = [] } = read.body;
     // It listens no more, or listens anew: then it hears again what it is asked.
     if (this.known.has(id)) {
-      this.known.set(id, { name, answer: said });
+      this.known.set(id, { name, answer: said, ...(problems.length === 0 ? {} : { problems }) });
       this.tell();
     }
     answer(null, HELD.answer.encode(this.options.envelope(), null));

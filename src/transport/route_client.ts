@@ -1,7 +1,8 @@
 /** The end of an agent of a pooler: hears from one sidecar where clients may go, and answers it. */
 import type { Client, ClientReadableStream, StatusObject } from "@grpc/grpc-js";
 import { Metadata, status } from "@grpc/grpc-js";
-import type { PoolerAnswer } from "../core/messages/poolers.js";
+import { NO_ANSWER, type PoolerAnswer } from "../core/messages/poolers.js";
+import type { Trouble } from "../core/messages/postgres_facts.js";
 import type { Route } from "../core/view/route.js";
 import type { TlsMaterial } from "../tls/material.js";
 import { HELD, ROUTE } from "./calls.js";
@@ -40,6 +41,10 @@ export class RouteClient {
   private timer: NodeJS.Timeout | null = null;
   private told: Failure | null = null;
   private closed = false;
+  /** Whether the node has sent news on the current stream. It keeps answers and problems only as long as that stream lasts. */
+  private isListening = false;
+  private answer = NO_ANSWER;
+  private problems: readonly Trouble[] = [];
 
   constructor(private readonly from: RouteFrom) {
     this.open();
@@ -47,10 +52,17 @@ export class RouteClient {
 
   /** Answers the node's question. An answer that is lost counts as silence, and the next one replaces it. */
   say(answer: PoolerAnswer): void {
-    const { channel } = this;
+    const { channel, problems } = this;
     if (channel === null) return;
-    const bytes = HELD.request.encode(this.envelope(), { ...this.from.pooler, answer });
+    this.answer = answer;
+    const bytes = HELD.request.encode(this.envelope(), { ...this.from.pooler, answer, problems });
     callUnary({ channel, method: HELD.method, bytes, deadlineMs: ANSWER_MS }, () => undefined);
+  }
+
+  /** Replaces the problems that the node shows for this pooler. */
+  report(problems: readonly Trouble[]): void {
+    this.problems = problems;
+    if (this.isListening) this.say(this.answer);
   }
 
   close(): void {
@@ -95,6 +107,8 @@ export class RouteClient {
     const reason = read.ok ? strangeness(read.value.envelope, this.envelope()) : read.reason;
     if (!read.ok || reason !== undefined) return this.lose({ kind: "refused", reason: reason ?? "" });
     this.told = null;
+    if (!this.isListening && this.problems.length > 0) this.say(this.answer);
+    this.isListening = true;
     this.from.heard(read.value.body);
   }
 
@@ -113,6 +127,8 @@ export class RouteClient {
     const { stream, channel } = this;
     this.stream = null;
     this.channel = null;
+    this.isListening = false;
+    this.answer = NO_ANSWER;
     stream?.cancel();
     channel?.close();
   }

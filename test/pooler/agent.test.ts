@@ -14,7 +14,7 @@ async function agentOf(
 ) {
   const pgbouncer = await FakeConsole.start();
   const configOf = (of: typeof nodes) => {
-    const all = of.map((node) => ({ ...node, host: HOST, data_dir: pgbouncer.place.folder }));
+    const all = of.map((node) => ({ ...node, host: HOST, data_dir: pgbouncer.place.folder, postgres: { port: 5432 } }));
     return { cluster: "shop", nodes: all } as unknown as ClusterConfig;
   };
   const agent = new Agent({

@@ -62,7 +62,7 @@ test("clients that are just let go do not count as held for the next question", 
   await expect.poll(() => bouncer.isHeld).toBe(true);
   const during: boolean[] = [];
   pgbouncer.before = (query) => {
-    if (query !== "RESUME") return;
+    if (query !== "RESUME" || !pgbouncer.paused) return;
     bouncer.want({ hold: true, targets: N1 });
     during.push(bouncer.isHeld);
   };

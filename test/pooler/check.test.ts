@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { judgeConfig, judgeInclude, judgeVersion } from "../../src/pooler/check.js";
+import { parseLines } from "../../src/pooler/database_lines.js";
 import { hostsText } from "../../src/pooler/hosts_file.js";
+import { judgeConfig, judgeVersion } from "../../src/pooler/settings.js";
 
 /** As SHOW CONFIG of 1.18 has it for the configuration that Debian installs. */
 const DEBIAN = new Map<string, unknown>([
@@ -46,11 +47,15 @@ describe("quorate pooler --check", () => {
     expect(judgeVersion("1.22.1")[0]?.what).not.toMatch(/prepared/);
   });
 
-  it("sees whether the configuration includes the agent's file, where it may read it", () => {
-    const file = "/etc/pgbouncer/quorate.ini";
-    expect(judgeInclude(`[databases]\n  %include ${file}\n`, file)).toEqual([]);
-    expect(judgeInclude(null, file)).toEqual([]);
-    expect(judgeInclude(`[databases]\n;%include ${file}\n`, file)).toMatchObject([{ kind: "wrong" }]);
+  it("reads max_prepared_statements, which is 0 by default from 1.21 to 1.23", () => {
+    const judged = (value: string) => judgeConfig(new Map([...SET_UP, ["max_prepared_statements", value]]), 60_000);
+    expect(judged("0")).toMatchObject([{ kind: "better", code: "max_prepared_statements" }]);
+    expect(judged("200")).toEqual([]);
+  });
+
+  it("accepts session mode as the default if databases of the cluster set their own mode", () => {
+    const config = new Map([...SET_UP, ["pool_mode", "session"]]);
+    expect(judgeConfig(config, 60_000, true)).toMatchObject([{ kind: "better", code: "pool_mode" }]);
   });
 });
 
@@ -76,9 +81,32 @@ describe("the file that PgBouncer includes", () => {
     expect(hostsText({ leader, readers }, reads)).toContain("shop_ro = host=10.0.0.2 port=5433");
   });
 
+  it("keeps the options of the administrator's lines, and replaces their address", () => {
+    const lines = parseLines(`[databases]
+; a comment
+shop = host=10.0.0.9 port = 6000 pool_size=50 connect_query='select ''host=x'''
+'my shop' = dbname=shop
+shop_ro = pool_size=5
+* = pool_size=2
+`);
+    const text = hostsText({ leader, readers: [{ host: "10.0.0.2", port: 5432 }] }, reads, lines);
+    expect(text.split("\n").filter((line) => !line.startsWith(";"))).toEqual([
+      "shop_ro = host=10.0.0.2 port=5432 pool_size=5 dbname='shop'",
+      "shop = host=10.0.0.1 port=5432 pool_size=50 connect_query='select ''host=x'''",
+      "'my shop' = host=10.0.0.1 port=5432 dbname=shop",
+      "* = host=10.0.0.1 port=5432 pool_size=2",
+      "",
+    ]);
+  });
+
+  it.each(["shop", "shop = password=secret x", "shop = password='secret", "[users]", "%include other.ini"])(
+    "rejects the line %s, and does not quote it",
+    (line) => expect(() => parseLines(`a =\n${line}`)).toThrow(/^line 2 is not of the form NAME = KEY=VALUE \.\.\.$/),
+  );
+
   it("quotes what people call their databases", () => {
     expect(hostsText({ leader, readers: [] }, [{ name: "my-shop", database: "o'brien" }])).toContain(
-      "\"my-shop\" = host=10.0.0.1 port=5432 dbname='o''brien'",
+      "my-shop = host=10.0.0.1 port=5432 dbname='o''brien'",
     );
   });
 });

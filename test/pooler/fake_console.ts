@@ -1,9 +1,10 @@
-import { mkdtemp, rm, symlink } from "node:fs/promises";
+import { mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import type { ConsolePlace, Row } from "../../src/pooler/console.js";
+import { addressOf, optionOf, parseLines } from "../../src/pooler/database_lines.js";
 
 const READY = message("Z", Buffer.from("I"));
 const DONE = Buffer.concat([message("C", text("DONE")), READY]);
@@ -15,6 +16,8 @@ export class FakeConsole {
   servers: readonly Row[] = [];
   clients: readonly Row[] = [];
   paused = false;
+  /** As of the last RELOAD of `quorate.ini`. The fallback has created `shop`. */
+  private databases: readonly Row[] = [];
   /** Called before each answer. */
   before: (query: string) => Promise<void> | void = () => undefined;
   private readonly sockets = new Set<Socket>();
@@ -23,6 +26,8 @@ export class FakeConsole {
 
   static async start(): Promise<FakeConsole> {
     const folder = await mkdtemp(join(tmpdir(), "quorate-console-"));
+    await writeFile(join(folder, "quorate.ini"), "");
+    await writeFile(join(folder, "pgbouncer.ini"), `[databases]\n%include ${join(folder, "quorate.ini")}\n`);
     const server = createServer();
     const fake = new FakeConsole({ folder, port: 6432 });
     server.on("connection", (socket) => fake.serve(socket));
@@ -70,8 +75,20 @@ export class FakeConsole {
     if (query === "RESUME" && !this.paused) return void socket.write(refusal("pooler is not paused/suspended"));
     if (query === "PAUSE" || query === "RESUME") this.paused = query === "PAUSE";
     if (query === "PAUSE" && this.servers.some(({ link }) => link !== "")) return;
-    if (query === "SHOW SERVERS") socket.write(table(this.servers));
-    else socket.write(query === "SHOW CLIENTS" ? table(this.clients) : DONE);
+    if (query === "RELOAD")
+      this.databases = parseLines(await readFile(join(this.place.folder, "quorate.ini"), "utf8")).map((line) => ({
+        name: line.name === "*" ? "shop" : line.name,
+        database: optionOf(line, "dbname") ?? "shop",
+        paused: 0,
+        ...addressOf(line),
+      }));
+    const shown = new Map<string, readonly Row[]>([
+      ["SHOW CONFIG", [{ key: "conffile", value: join(this.place.folder, "pgbouncer.ini") }]],
+      ["SHOW SERVERS", this.servers],
+      ["SHOW CLIENTS", this.clients],
+      ["SHOW DATABASES", this.databases],
+    ]).get(query);
+    socket.write(shown === undefined ? DONE : table(shown));
   }
 }
 

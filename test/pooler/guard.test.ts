@@ -32,7 +32,7 @@ async function ignoresTerm(pid: number | undefined): Promise<boolean> {
 
 test("clients that are held are let go when the agent ends, also if all processes of its unit were told to end", async () => {
   const { found, said } = await standIn();
-  const guard = Guard.watch(found);
+  const guard = Guard.watch(found, "unused");
   guard.hold(60);
   await expect.poll(() => ignoresTerm(guard.pid)).toBe(true);
   process.kill(guard.pid ?? 0, "SIGTERM");
@@ -43,7 +43,7 @@ test("clients that are held are let go when the agent ends, also if all processe
 
 test("clients that were let go already are left alone", async () => {
   const { found, said } = await standIn();
-  const guard = Guard.watch(found);
+  const guard = Guard.watch(found, "unused");
   guard.hold(60);
   guard.free();
   guard.close();

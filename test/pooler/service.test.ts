@@ -24,7 +24,7 @@ test("systemd hears that the service is ready once PgBouncer knows the leader", 
   const agent = startAgent({
     config: {
       cluster: "shop",
-      nodes: [{ id: "n1", host: "127.0.0.1", port, data_dir: folder }],
+      nodes: [{ id: "n1", host: "127.0.0.1", port, data_dir: folder, postgres: { port: 5001 } }],
     } as unknown as ClusterConfig,
     name: "app1",
     tls: () => null,

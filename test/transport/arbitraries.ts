@@ -372,7 +372,7 @@ const settings = fc.record({
 });
 
 const room = fc.record({ freeBytes: fc.nat(2 ** 30), lacking: fc.boolean() });
-const troubles = fc.array(fc.record({ code: words(20), text: words(80), next: words(80) }), {
+export const troubles = fc.array(fc.record({ code: words(20), text: words(80), next: words(80) }), {
   minLength: 1,
   maxLength: 3,
 });

@@ -65,7 +65,13 @@ const KINDS: Readonly<Record<string, Kind<unknown>>> = {
   SetPauseResponse: kind(orders.setPauseResponse, fc.record({ pause: any.pause })),
   RouteRequest: kind(poolers.routeRequest, fc.record(any.pooler)),
   RouteNews: kind(poolers.routeNews, any.route),
-  HeldRequest: kind(poolers.heldRequest, fc.record({ ...any.pooler, answer: any.poolerAnswer })),
+  HeldRequest: kind(
+    poolers.heldRequest,
+    fc.record(
+      { ...any.pooler, answer: any.poolerAnswer, problems: any.troubles },
+      { requiredKeys: ["id", "name", "answer"] },
+    ),
+  ),
   HeldResponse: kind(poolers.heldResponse, fc.constant(null)),
   CancelOrderRequest: kind(orders.cancelOrderRequest, fc.record({ cause: fc.option(any.words(50), { nil: null }) })),
   CancelOrderResponse: kind(orders.cancelOrderResponse, any.cancelled),

@@ -7,6 +7,7 @@ import type { TlsMaterial } from "../../tls/material.js";
 import { requireMaterial } from "../certificates.js";
 import { type CliContext, CommandFailed } from "../context.js";
 import { EXIT } from "../exit_codes.js";
+import { noConfig } from "../find_config.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../options.js";
 import { writeJson, writeLines } from "../render.js";
 
@@ -14,6 +15,7 @@ const EXAMPLES = `
 Examples:
   quorate pooler --check                      names what PgBouncer's configuration lacks
   quorate pooler                              beside a PgBouncer of Debian, as its user
+  quorate pooler --databases cluster.ini      these database lines follow the leader, with their options
   quorate pooler --reads shop_ro=shop         the database shop_ro leads to shop on the followers
   quorate pooler --also /etc/quorate/new.yaml       goes along when quorate move brings the databases there
 
@@ -39,24 +41,34 @@ export interface PoolerAsked {
   readonly console: { readonly folder: string; readonly port: number };
   readonly file: string;
   readonly holdMs: number;
+  readonly databases: string | undefined;
+  readonly pinned: readonly string[];
+  readonly from: { readonly host: string; readonly port: number } | undefined;
 }
 
 export interface Finding {
   readonly kind: "wrong" | "better";
+  readonly code: string;
   readonly what: string;
   readonly next: string;
 }
 
+export interface Checked {
+  readonly version: string;
+  readonly findings: readonly Finding[];
+  /** The databases whose address the agent does not control. */
+  readonly fixed: readonly { readonly name: string; readonly host: string; readonly port: number }[];
+}
+
 /** What main.ts hands in. */
 export interface PoolerParts {
-  readonly check: (asked: PoolerAsked) => Promise<{ readonly version: string; readonly findings: readonly Finding[] }>;
+  readonly check: (asked: PoolerAsked & { readonly clusters: readonly ClusterConfig[] }) => Promise<Checked>;
   readonly start: (
     asked: PoolerAsked & {
       readonly config: ClusterConfig;
       readonly name: string;
       readonly reads: readonly { readonly name: string; readonly database: string }[];
       readonly tls: () => TlsMaterial | null;
-      readonly from: { readonly host: string; readonly port: number } | undefined;
       readonly also: { readonly config: ClusterConfig; readonly tls: () => TlsMaterial | null } | undefined;
     },
   ) => {
@@ -74,6 +86,8 @@ interface PoolerOptions extends CommonOptions {
   readonly hold: string;
   readonly name: string;
   readonly reads?: readonly string[];
+  readonly databases?: string;
+  readonly pinned?: readonly string[];
   readonly also?: string;
   readonly from?: string;
 }
@@ -93,7 +107,7 @@ export function registerPooler({ check, start }: PoolerParts) {
     const command = program
       .command("pooler")
       .description("hold the clients of a PgBouncer while the leader changes, so that they see no error")
-      .option("--check", "only look whether PgBouncer is set up for it")
+      .option("--check", "check PgBouncer's settings, databases and roles, and exit")
       .option("--console <folder>", "the folder of PgBouncer's Unix socket", "/var/run/postgresql")
       .option("--port <port>", "the port of PgBouncer", "6432")
       .option(
@@ -102,6 +116,8 @@ export function registerPooler({ check, start }: PoolerParts) {
         "/etc/pgbouncer/quorate.ini",
       )
       .option("--hold <duration>", "how long clients wait for a leader before they get errors", "60s")
+      .option("--databases <file>", "read database lines from this file, and point them at the leader")
+      .option("--pinned <name...>", "do not report these databases, which point at one node on purpose")
       .option("--reads <name=database...>", "databases that lead to the followers")
       .option("--also <file>", "the configuration of the cluster to which quorate move brings the databases")
       .option("--from <host:port>", "the single Postgres whose databases quorate move brings to the cluster")
@@ -110,7 +126,10 @@ export function registerPooler({ check, start }: PoolerParts) {
     addCommonOptions(command, "the node whose certificate to use").action(async (_: unknown, self: Command) => {
       const options = self.opts<PoolerOptions>();
       const asked = read(options);
-      if (options.check === true) return report(context, options, await check(asked).catch(unreached(asked)));
+      if (options.check === true) {
+        const clusters = await clustersToCheck(context, options);
+        return report(context, options, await check({ ...asked, clusters }).catch(unreached(asked)));
+      }
       let found = await find(context, options);
       const { config, also } = found;
       const agent = start({
@@ -118,7 +137,6 @@ export function registerPooler({ check, start }: PoolerParts) {
         config,
         name: options.name,
         reads: readsOf(options),
-        from: singleOf(options),
         tls: () => found.tls,
         also: also && { config: also.config, tls: () => found.also?.tls ?? null },
       });
@@ -145,16 +163,28 @@ async function find(context: CliContext, { config, node, also }: PoolerOptions):
   return { ...first, also: also === undefined ? undefined : await findOne(context, also, undefined) };
 }
 
+/** The check needs no certificate, and also runs on a host without a configuration. */
+async function clustersToCheck(context: CliContext, { config, also }: PoolerOptions): Promise<ClusterConfig[]> {
+  if (noConfig(config, context) !== null) return [];
+  const files = also === undefined ? [config] : [config, also];
+  return Promise.all(files.map((file) => requireConfig(context, { config: file, secrets: "skip" })));
+}
+
 async function findOne(context: CliContext, file: string, node: string | undefined): Promise<Found> {
   const config = await requireConfig(context, { config: file, secrets: "skip" });
   return { config, tls: await requireMaterial(context, config, node, CERTIFICATE) };
 }
 
-function read({ console: folder, port, file, hold }: PoolerOptions): PoolerAsked {
+function read(options: PoolerOptions): PoolerAsked {
+  const { console: folder, port, file, hold, pinned = [] } = options;
   const holdMs = parseDuration(hold);
   if (holdMs === undefined) throw new CommandFailed(EXIT.usage, `--hold ${hold}: write 60s, 1500ms or 2m`);
   if (!/^[1-9]\d{0,4}$/.test(port)) throw new CommandFailed(EXIT.usage, `--port ${port}: write a port, such as 6432`);
-  return { console: { folder: resolve(folder), port: Number(port) }, file: resolve(file), holdMs };
+  const databases = options.databases === undefined ? undefined : resolve(options.databases);
+  if (databases === resolve(file))
+    throw new CommandFailed(EXIT.usage, "--databases and --file name the same file, which the agent would overwrite");
+  const console = { folder: resolve(folder), port: Number(port) };
+  return { console, file: resolve(file), holdMs, databases, pinned, from: singleOf(options) };
 }
 
 function singleOf({ from, also }: PoolerOptions): { readonly host: string; readonly port: number } | undefined {
@@ -176,6 +206,8 @@ function readsOf({ reads = [] }: PoolerOptions) {
     const [name = "", database = "", ...more] = text.split("=");
     if (name === "" || database === "" || more.length > 0)
       throw new CommandFailed(EXIT.usage, `--reads ${text}: write NAME=DATABASE, such as shop_ro=shop`);
+    if (/['\p{Cc}]/u.test(name) || /\p{Cc}/u.test(database))
+      throw new CommandFailed(EXIT.usage, `--reads ${text}: PgBouncer's configuration cannot express this name`);
     return { name, database };
   });
 }
@@ -194,21 +226,25 @@ function unreached({ console: { folder, port } }: PoolerAsked) {
   };
 }
 
-function report(
-  context: CliContext,
-  { output }: PoolerOptions,
-  { version, findings }: { readonly version: string; readonly findings: readonly Finding[] },
-): void {
+function report(context: CliContext, { output }: PoolerOptions, { version, findings, fixed }: Checked): void {
   const wrong = findings.filter(({ kind }) => kind === "wrong");
   context.exitWith(wrong.length === 0 ? EXIT.done : EXIT.configuration);
   if (output === "json")
-    return writeJson(context.stdout, { schema: "quorate.pooler_check/1", version, ok: wrong.length === 0, findings });
+    return writeJson(context.stdout, {
+      schema: "quorate.pooler_check/1",
+      version,
+      ok: wrong.length === 0,
+      findings,
+      fixed,
+    });
   const lines = findings.map(
     ({ kind, what, next }) => `${kind === "wrong" ? "wrong" : "better"}: ${what}\n  next: ${next}`,
   );
+  const names = fixed.map(({ name, host, port }) => `${name} (${host}:${port})`);
+  const others = names.length === 0 ? [] : [`databases with a fixed address: ${names.join(", ")}`];
   const verdict =
     wrong.length === 0
       ? `PgBouncer ${version} can hold its clients while the leader changes`
       : `PgBouncer ${version} is not set up: clients see errors when the leader changes`;
-  writeLines(context.stdout, [verdict, ...lines].join("\n"));
+  writeLines(context.stdout, [verdict, ...lines, ...others].join("\n"));
 }

@@ -22,6 +22,13 @@ export function isOnlyWarning({ code }: { readonly code?: unknown }): boolean {
   return ONLY_WARNINGS.includes(code);
 }
 
+/** The problems of a pooler that send its clients to a server other than the leader, now or after the next leader change. */
+const MISROUTING: readonly unknown[] = ["database_pinned", "route_not_loaded", "not_included", "no_database_follows"];
+
+export function misroutesClients({ code }: { readonly code?: unknown }): boolean {
+  return MISROUTING.includes(code);
+}
+
 /** The facts that the judgement needs: a part of what `quorate status -o json` prints. */
 export interface Judged {
   readonly leader: string | null;
@@ -32,6 +39,9 @@ export interface Judged {
   /** The largest sets of nodes whose loss the cluster survives now. */
   readonly survives?: readonly (readonly string[])[] | undefined;
   readonly change?: unknown;
+  readonly poolers?:
+    | readonly { readonly name: string; readonly problems?: readonly { readonly code?: unknown }[] | undefined }[]
+    | undefined;
   readonly nodes: readonly (RulesShown["nodes"][number] & {
     readonly reachable: boolean;
     readonly voter: boolean;
@@ -46,8 +56,8 @@ export interface Judged {
 
 /**
  * Healthy: a leader is established, elections are not paused, every other member votes and streams from the leader, no
- * member tells of a trouble, and the cluster survives what its policy and its members allow. Nodes that no ruleset names
- * do not count.
+ * member tells of a trouble, the cluster survives what its policy and its members allow, and all poolers follow the leader.
+ * Nodes that no ruleset names do not count.
  */
 export function clusterState(judged: Judged): ClusterState {
   if (judged.leader === null || !judged.established) return "no_leader";
@@ -62,7 +72,9 @@ function whyDegraded(judged: Judged): string | null {
   const unknown = ruleset?.cohort.filter((id) => !nodes.some((node) => node.id === id)) ?? [];
   const amiss = [...cohort.filter((node) => !isFine(judged, node)).map(({ id }) => id), ...unknown];
   if (amiss.length > 0) return `see ${amiss.join(" and ")}`;
-  return survivesLess(judged) ? "fewer nodes may fail than its policy allows" : null;
+  if (survivesLess(judged)) return "fewer nodes may fail than its policy allows";
+  const pooler = judged.poolers?.find(({ problems }) => problems?.some(misroutesClients));
+  return pooler === undefined ? null : `see pooler ${pooler.name}`;
 }
 
 /** Whether it gets each write from its leader. */

@@ -1,7 +1,9 @@
 /** Between a sidecar and the agents of poolers: where clients may go, and whether they are held. */
 import type { PoolerAnswer } from "../../core/messages/poolers.js";
+import type { Trouble } from "../../core/messages/postgres_facts.js";
 import type { MovePart, Route } from "../../core/view/route.js";
 import { type Codec, codec } from "./codec.js";
+import { troubles } from "./facts.js";
 import { count, enumOf, flag, ms, term, text, token, word } from "./kinds.js";
 import { nothing } from "./nodes.js";
 import { at, type Message, message, orAbsent, orNull } from "./table.js";
@@ -15,6 +17,7 @@ export interface PoolerName {
 
 export interface PoolerSays extends PoolerName {
   readonly answer: PoolerAnswer;
+  readonly problems?: readonly Trouble[];
 }
 
 const state = enumOf<Route["state"]>({ closed: 1, serves: 2, leaves: 3, reads: 4 });
@@ -43,6 +46,6 @@ export const routeNews: Codec<Route> = codec(
 );
 export const heldRequest: Codec<PoolerSays> = codec(
   "Held",
-  message<PoolerSays>({ id: at(2, token), name: at(3, word), answer: at(4, answer) }),
+  message<PoolerSays>({ id: at(2, token), name: at(3, word), answer: at(4, answer), problems: troubles(5) }),
 );
 export const heldResponse: Codec<null> = codec("answer to Held", nothing);

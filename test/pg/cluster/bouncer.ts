@@ -23,6 +23,9 @@ export const PGBOUNCER = programNamed("pgbouncer");
 /** From 1.24 on. */
 export const KILLS_CLIENTS = PGBOUNCER !== null && versionOf(PGBOUNCER) >= 124;
 
+/** Since 1.23 SIGTERM waits for the clients to disconnect. */
+export const DRAINS = PGBOUNCER !== null && versionOf(PGBOUNCER) >= 123;
+
 function versionOf(program: string): number {
   const [, major, minor] =
     /PgBouncer (\d+)\.(\d+)/.exec(execFileSync(program, ["--version"], { encoding: "utf8" })) ?? [];

@@ -1,0 +1,80 @@
+/** Repeats `quorate pooler --check` in the running agent: PgBouncer's configuration can change at any time. */
+import type { Bouncer, PoolerLog } from "./bouncer.js";
+import { DatabasesFile } from "./databases_file.js";
+import { type Finding, messageOf, wrong } from "./finding.js";
+import { inspect } from "./inspect.js";
+import { type NodeAddress, NodeAddresses } from "./node_addresses.js";
+
+export interface MonitorOptions {
+  readonly file: string;
+  readonly holdMs: number;
+  /** The file with the administrator's database lines. */
+  readonly databases?: string | undefined;
+  /** Databases that are meant to stay at their address. */
+  readonly pinned?: readonly string[] | undefined;
+  readonly log: PoolerLog;
+  readonly nodes: () => readonly NodeAddress[];
+  readonly changed: (problems: readonly Finding[]) => void;
+}
+
+const INSPECT_EVERY_MS = 2_000;
+/** Mere advice on tuning and versions, which only `--check` prints. */
+const ADVICE = ["old_version", "max_prepared_statements", "server_connect_timeout", "server_check"];
+
+export class Monitor {
+  private readonly databases: DatabasesFile | null;
+  private readonly addresses = new NodeAddresses();
+  private readonly timer: NodeJS.Timeout;
+  private inspected: readonly Finding[] = [];
+  private reported: readonly Finding[] = [];
+  private inspecting = false;
+
+  constructor(
+    private readonly bouncer: Bouncer,
+    private readonly options: MonitorOptions,
+  ) {
+    this.databases = options.databases === undefined ? null : new DatabasesFile(options.databases);
+    if (this.databases !== null) bouncer.useLines(this.databases.lines);
+    this.timer = setInterval(() => this.poll(), INSPECT_EVERY_MS);
+  }
+
+  close(): void {
+    clearInterval(this.timer);
+  }
+
+  private poll(): void {
+    this.databases?.poll();
+    if (this.databases !== null) this.bouncer.useLines(this.databases.lines);
+    void this.inspect();
+  }
+
+  async inspect(): Promise<void> {
+    if (this.inspecting) return;
+    this.inspecting = true;
+    const { file, holdMs, pinned = [], nodes } = this.options;
+    try {
+      const result = await this.bouncer.observe((console, pid) =>
+        inspect({ console, pid, file, holdMs, pinned, nodes: nodes(), addresses: this.addresses }),
+      );
+      if (result !== null) this.inspected = result.findings.filter(({ code }) => !ADVICE.includes(code));
+    } catch (error) {
+      const what = `could not inspect PgBouncer: ${messageOf(error)}`;
+      this.inspected = [wrong("inspection_failed", what, "run quorate pooler --check")];
+    }
+    this.inspecting = false;
+    this.report();
+  }
+
+  private report(): void {
+    const { log, changed } = this.options;
+    const problem = this.databases?.problem;
+    const all = [...this.bouncer.problems, ...(problem ? [problem] : []), ...this.inspected];
+    const now = [...new Map(all.map((finding) => [finding.what, finding])).values()];
+    const missingIn = (others: readonly Finding[]) => (one: Finding) => !others.some(({ what }) => what === one.what);
+    const [added, gone] = [now.filter(missingIn(this.reported)), this.reported.filter(missingIn(now))];
+    this.reported = now;
+    for (const { what, next } of added) log.warn(`${what}; next: ${next}`);
+    for (const { what } of gone) log.info(`resolved: ${what}`);
+    if (added.length + gone.length > 0) changed(now);
+  }
+}

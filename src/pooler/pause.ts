@@ -1,0 +1,233 @@
+/**
+ * Holds the clients of the cluster's databases, and reports when their transactions have ended.
+ *
+ * A global PAUSE also holds clients of databases that the fallback has not created yet, so it is used wherever PgBouncer serves only
+ * this cluster. Otherwise each database is paused by name. The answer to PAUSE is not enough in either case: it also waits for
+ * clients in session mode, which keep their server until they disconnect, and for readers on followers.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Console, namesOf, type Row, refusalOf } from "./console.js";
+import { messageOf } from "./finding.js";
+import { awaitFirstLogins, FIRST_LOGINS_MS, FIRST_LOGINS_SHARED_MS, lacksServers } from "./first_logins.js";
+import type { Guard } from "./guard.js";
+import type { Place } from "./heard.js";
+import { MARKER } from "./hosts_file.js";
+import type { SpareConsole } from "./spare_console.js";
+
+/** What distinguishes the cluster's databases from those on other servers. */
+export interface Scope {
+  readonly leader: Place | null;
+  /** The databases of `--reads`. */
+  readonly reads: readonly string[];
+  /** Those of them that lead to followers now: their transactions continue while the leader changes. */
+  readonly onFollowers: ReadonlySet<string>;
+  /** False: the fallback `*` is the administrator's. */
+  readonly ownsFallback: boolean;
+}
+
+/** @param databases of SHOW DATABASES. @returns those of the cluster, the marker first. */
+export function clusterDatabases(databases: readonly Row[], { leader, reads }: Scope): readonly Row[] {
+  const marker = databases.filter(({ name }) => name === MARKER);
+  const leaders = [...marker, ...(leader === null ? [] : [leader])];
+  const isOfCluster = ({ name, host, port }: Row) =>
+    reads.includes(String(name)) || leaders.some((at) => at.host === host && Number(at.port) === Number(port));
+  return [...marker, ...databases.filter((row) => row.name !== MARKER && isOfCluster(row))];
+}
+
+/** The server connections that a client is using in a database of the leader. */
+export async function serversInUse(console: Console, scope: Scope): Promise<readonly Row[]> {
+  const names = new Set(clusterDatabases(await console.ask("SHOW DATABASES"), scope).map(({ name }) => name));
+  return (await console.ask("SHOW SERVERS")).filter(
+    ({ link, database }) => link !== "" && names.has(database) && !scope.onFollowers.has(String(database)),
+  );
+}
+
+export interface PauseOptions {
+  readonly console: Console;
+  readonly spare: SpareConsole;
+  readonly guard: Guard | null;
+  readonly scope: Scope;
+  /** The databases that this agent has paused by name. It outlives a broken console. */
+  readonly paused: Set<string>;
+  readonly warn: (text: string) => void;
+  /** Called when the last transaction has ended. */
+  readonly drained: () => void;
+  readonly failed: (reason: string) => void;
+}
+
+const POLL_EVERY_MS = 25;
+/** PAUSE answers at once for an idle database, and its console can then be used for the next one. */
+const IDLE_ANSWER_MS = 2;
+
+export class Pause {
+  readonly sinceMs = performance.now();
+  isDrained = false;
+  private isGlobal = false;
+  private isOver = false;
+  /** Each has sent a PAUSE that may still wait for its answer. */
+  private readonly consoles: Console[] = [];
+  private idle: Console | null = null;
+  private readonly unpausable = new Set<string>();
+  private watching: Promise<void> = Promise.resolve();
+
+  constructor(private readonly options: PauseOptions) {}
+
+  /** False: clients of some database are not held. */
+  get isComplete(): boolean {
+    return this.unpausable.size === 0;
+  }
+
+  get leader(): Place | null {
+    return this.options.scope.leader;
+  }
+
+  async begin(): Promise<void> {
+    const { console, scope, failed } = this.options;
+    const [resumable, databases] = await Promise.all([resumeAll(console), console.ask("SHOW DATABASES")]);
+    const own = clusterDatabases(databases, scope);
+    const isShared = !scope.ownsFallback || databases.some((row) => row.name !== "pgbouncer" && !own.includes(row));
+    this.isGlobal = resumable && !isShared;
+    const fail = (error: unknown) => {
+      if (!this.isOver) failed(`PAUSE: ${messageOf(error)}`);
+    };
+    if (this.isGlobal) (await this.take()).ask("PAUSE").then(() => this.drained(), fail);
+    else await this.pauseEach(own);
+    this.watching = this.watch().catch(fail);
+  }
+
+  /** The clients that are still in a transaction, for people. */
+  async running(): Promise<string> {
+    const links = new Set((await this.transactions()).map(({ link }) => link));
+    return namesOf((await this.options.console.ask("SHOW CLIENTS")).filter(({ ptr }) => links.has(ptr)));
+  }
+
+  /**
+   * @param logInFirst whether waiting clients get their servers before others may begin: see first_logins.ts.
+   * @returns false if PgBouncer stays paused, because it has begun to shut down.
+   */
+  async end(logInFirst: boolean): Promise<boolean> {
+    const { console, spare, guard, paused } = this.options;
+    this.isOver = true;
+    await this.watching;
+    const names = new Set(paused);
+    const lacks = () => lacksServers(console, (database) => this.isGlobal || names.has(database));
+    // After this answer no RESUME can overtake a PAUSE of another console.
+    const suspends = (await lacks()) && logInFirst;
+    this.close();
+    // A suspended PgBouncer accepts no new console. One that is shutting down may accept none either: its clients just continue.
+    const suspending = suspends ? await spare.take().catch(() => null) : null;
+    try {
+      const resumable = await resumeAll(console);
+      await resumeDatabases(console, paused);
+      if (!resumable) return !this.isGlobal;
+      if (suspending === null) return true;
+      guard?.hold(FIRST_LOGINS_MS / 1000);
+      await awaitFirstLogins(suspending, lacks, this.isGlobal ? FIRST_LOGINS_MS : FIRST_LOGINS_SHARED_MS);
+      return await resumeAll(console);
+    } finally {
+      await suspending?.close();
+    }
+  }
+
+  /** Leaves PgBouncer as it is. */
+  close(): void {
+    this.isOver = true;
+    for (const console of this.consoles.splice(0)) void console.close();
+  }
+
+  private async take(): Promise<Console> {
+    const console = await this.options.spare.take();
+    this.consoles.push(console);
+    if (!this.isOver) return console;
+    await console.close();
+    throw new Error("the pause has ended");
+  }
+
+  /** @returns whether all of them were paused already. */
+  private async pauseEach(databases: readonly Row[]): Promise<boolean> {
+    // A database that the administrator has paused is not ours to resume.
+    const due = databases.filter(({ name, paused }) => Number(paused) === 0 && !this.unpausable.has(String(name)));
+    for (const { name } of due) if (!this.isOver) await this.pauseDatabase(String(name));
+    return due.length === 0;
+  }
+
+  private async pauseDatabase(name: string): Promise<void> {
+    const { guard, paused, warn } = this.options;
+    const skip = (reason: string) => {
+      if (this.isOver) return;
+      this.unpausable.add(name);
+      warn(`could not pause database ${JSON.stringify(name)}: ${reason}; its clients may see errors`);
+    };
+    // With the fallback, any client can create a database of any name.
+    if (/\p{Cc}|^$/u.test(name)) return skip("the name is not printable");
+    const console = this.idle ?? (await this.take().catch((error: unknown) => skip(messageOf(error))));
+    if (console === undefined) return;
+    this.idle = null;
+    if (!paused.has(name)) guard?.addDatabase(argumentOf(name));
+    paused.add(name);
+    const answered = console.ask(`PAUSE ${argumentOf(name)}`).then(
+      () => {
+        this.idle = console;
+      },
+      (error: unknown) => skip(messageOf(error)),
+    );
+    await Promise.race([answered, sleep(IDLE_ANSWER_MS)]);
+  }
+
+  /** A pause by name is watched to its end, since the fallback may create further databases. */
+  private async watch(): Promise<void> {
+    const { console, scope } = this.options;
+    // PgBouncer reads its connections in any order, so the first poll may be earlier than a global PAUSE.
+    for (let polls = 1; !this.isOver && !(this.isGlobal && this.isDrained); polls++) {
+      const isPaused = this.isGlobal
+        ? polls > 1
+        : await this.pauseEach(clusterDatabases(await console.ask("SHOW DATABASES"), scope));
+      if (isPaused && !this.isDrained && (await this.transactions()).length === 0) this.drained();
+      await sleep(POLL_EVERY_MS);
+    }
+  }
+
+  private drained(): void {
+    if (this.isOver || this.isDrained) return;
+    this.isDrained = true;
+    this.options.drained();
+  }
+
+  /** The servers that PgBouncer releases at the end of a transaction. SHOW POOLS has the mode in effect for a database and role. */
+  private async transactions(): Promise<readonly Row[]> {
+    const { console, scope } = this.options;
+    const servers = await serversInUse(console, scope);
+    const poolOf = ({ database, user }: Row) => JSON.stringify([database, user]);
+    const pools = await console.ask("SHOW POOLS");
+    const sessions = new Set(pools.filter(({ pool_mode }) => pool_mode === "session").map(poolOf));
+    return servers.filter((server) => !sessions.has(poolOf(server)) && (server.replication ?? "none") === "none");
+  }
+}
+
+/** The console takes 63 characters, quotes included. */
+const argumentOf = (name: string): string => (/^\w+$/.test(name) ? name : `"${name.replaceAll('"', '""')}"`);
+
+/** Ends a global pause, if there is one. @returns false if PgBouncer (1.23 or later) is shutting down, and so refuses RESUME. */
+async function resumeAll(console: Console): Promise<boolean> {
+  const refusal = await refusalOf(console, "RESUME");
+  if (refusal === null || /not paused/.test(refusal)) return true;
+  if (/shutting down/.test(refusal)) return false;
+  throw new Error(`RESUME: ${refusal}`);
+}
+
+/** The marker was paused first and is resumed last: while it is paused, a later agent knows that the others are ours. */
+async function resumeDatabases(console: Console, paused: Set<string>): Promise<void> {
+  for (const name of [...paused].reverse()) {
+    // A refusal means that the database is not paused, or is gone.
+    await refusalOf(console, `RESUME ${argumentOf(name)}`);
+    paused.delete(name);
+  }
+}
+
+/** Ends any pause that a broken console or an earlier agent has left behind. */
+export async function resumeLeftovers(console: Console, scope: Scope, paused: Set<string>): Promise<void> {
+  await resumeAll(console);
+  const own = clusterDatabases(await console.ask("SHOW DATABASES"), scope).filter((row) => Number(row.paused) !== 0);
+  if (paused.size === 0 && own[0]?.name === MARKER) for (const { name } of own) paused.add(String(name));
+  await resumeDatabases(console, paused);
+}

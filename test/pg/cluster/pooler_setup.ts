@@ -1,0 +1,163 @@
+/** A real PgBouncer and the agent, without a cluster: the test publishes the routes of the sidecars itself. */
+import type { ChildProcess } from "node:child_process";
+import { appendFile, chmod, readFile, writeFile } from "node:fs/promises";
+import { type AddressInfo, createConnection, createServer } from "node:net";
+import { join } from "node:path";
+import type pg from "pg";
+import { onTestFinished } from "vitest";
+import type { ClusterConfig } from "../../../src/config/cluster_config.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/demo/client.js";
+import { freePorts } from "../../../src/demo/free_ports.js";
+import { type BouncerPlace, endChild, hostsFile, prepareBouncer, runBouncer } from "../../../src/demo/pgbouncer.js";
+import { HOST } from "../../../src/demo/plan.js";
+import { Agent, type AgentOptions } from "../../../src/pooler/agent.js";
+import { type CheckOptions, checkBouncer } from "../../../src/pooler/check.js";
+import { Console } from "../../../src/pooler/console.js";
+import { answers } from "../../../src/pooler/try_postgres.js";
+import { sidecar } from "../../pooler/sidecar.js";
+import { tempDir } from "../../temp_dir.js";
+import { testUser } from "../harness/instance.js";
+import { PGBOUNCER } from "./bouncer.js";
+import { HEAL_MS } from "./cluster.js";
+import { OldSide } from "./old_side.js";
+import { waitFor } from "./waiting.js";
+
+type Node = "n1" | "n2";
+type Server = Node | "other";
+const HOLD_MS = 60_000;
+
+/** The parts of pgbouncer.ini that were there before the agent. */
+interface Existing {
+  /** Database lines before and after the %include. */
+  readonly before?: string;
+  readonly after?: string;
+  /** After the settings. */
+  readonly more?: string;
+}
+
+/** Each server is a port that forwards to the same PostgreSQL. */
+async function forwarders(to: number) {
+  const origins = new Map<number | undefined, Server>();
+  const listen = async (name: Server) => {
+    const server = createServer((socket) => {
+      const onward = createConnection(to, HOST, () => origins.set(onward.localPort, name));
+      for (const end of [socket, onward]) end.on("error", () => undefined).setNoDelay();
+      socket.pipe(onward).pipe(socket);
+    });
+    await new Promise<void>((done) => server.listen(0, HOST, done));
+    onTestFinished(() => void server.close());
+    return (server.address() as AddressInfo).port;
+  };
+  return { origins, ports: { n1: await listen("n1"), n2: await listen("n2"), other: await listen("other") } };
+}
+
+export async function poolerSetup(existing: (at: Record<Server, string>) => Existing = () => ({})) {
+  const directory = await tempDir();
+  await chmod(directory, 0o755);
+  const { origins, ports } = await forwarders((await OldSide.start(directory)).port);
+  const [port = 0] = await freePorts(1);
+  const place: BouncerPlace = { program: PGBOUNCER ?? "", folder: join(directory, "bouncer"), port, user: testUser };
+  // This process may run as another user than PgBouncer.
+  await prepareBouncer(place, "admin_users = pgbouncer\n");
+  await appendFile(join(place.folder, "users"), '"pgbouncer" ""\n"jobs" ""\n');
+  const [ini, file] = [join(place.folder, "pgbouncer.ini"), hostsFile(place)];
+  const plain = await readFile(ini, "utf8");
+  const line = (server: Server) => `host=${HOST} port=${ports[server]} dbname=postgres`;
+  const at = { n1: line("n1"), n2: line("n2"), other: line("other") };
+  const configure = ({ before = "", after = "", more = "" }: Existing) =>
+    writeFile(ini, `${plain.replace(/%include.*/, (include) => `${before}\n${include}\n${after}`)}${more}\n`);
+  await configure(existing(at));
+  const process: ChildProcess = runBouncer(place);
+  onTestFinished(() => endChild(process));
+  await waitFor("PgBouncer to answer", HEAL_MS, () => answers({ host: HOST, port }, HEAL_MS));
+  const console = await Console.open(place);
+  onTestFinished(() => console.close());
+
+  const sidecars = { n1: await sidecar(), n2: await sidecar() };
+  const nodes = (["n1", "n2"] as const).map((id) => {
+    return { id, host: HOST, port: sidecars[id].port, data_dir: directory, postgres: { port: ports[id] } };
+  });
+  const config = { cluster: "shop", nodes } as unknown as ClusterConfig;
+  const databases = join(directory, "databases.ini");
+  const logged: string[] = [];
+  let leader: Node = "n1";
+  let term = 1n;
+  let askedMs = 0;
+  const pooler = () => sidecars[leader].told.at(-1)?.[0];
+  const isLed = () =>
+    logged.findLast((text) => text.startsWith("clients go to"))?.includes(`:${ports[leader]}`) === true;
+
+  const setup = {
+    at,
+    ports,
+    place,
+    process,
+    console,
+    databases,
+    configure,
+    /** @param lines of the file of --databases. */
+    async startAgent(lines?: string, more: Partial<AgentOptions> = {}) {
+      if (lines !== undefined) await writeFile(databases, lines);
+      logged.length = 0;
+      const log = { info: (text: string) => logged.push(text), warn: (text: string) => logged.push(text) };
+      const options = { config, name: "app1", tls: () => null, console: place, file, reads: [], holdMs: HOLD_MS, log };
+      const agent = new Agent({ ...options, databases: lines === undefined ? undefined : databases, ...more });
+      onTestFinished(() => agent.close());
+      sidecars[leader].desk.publish({ state: "serves", term, askedMs: null, port: ports[leader] });
+      await waitFor(() => `the agent to find the leader: ${logged.join("; ")}`, HEAL_MS, isLed);
+      return agent;
+    },
+    /** The codes of `--check`, without the advice to upgrade. */
+    async check(more: Partial<CheckOptions> = {}) {
+      const { findings } = await checkBouncer({ console: place, file, holdMs: HOLD_MS, clusters: [config], ...more });
+      return findings.filter(({ code }) => !["old_version", "max_prepared_statements"].includes(code));
+    },
+    /** As the leader has them for `quorate status`. */
+    problems: () => (pooler()?.problems ?? []).map(({ code }) => code),
+    /** How many messages of the agent the leader has received. */
+    reports: () => sidecars[leader].told.length,
+    /** The answer to the current question of the leader. */
+    answer: () => (pooler()?.answer?.askedMs === askedMs ? pooler()?.answer : null),
+    ask() {
+      askedMs += 1;
+      sidecars[leader].desk.publish({ state: "leaves", term, askedMs, port: ports[leader] });
+    },
+    async hold() {
+      setup.ask();
+      await waitFor(
+        () => `the clients to be held: ${logged.join("; ")}`,
+        HEAL_MS,
+        () => setup.answer()?.held === true,
+      );
+    },
+    /** The other node leads. */
+    promote() {
+      leader = leader === "n1" ? "n2" : "n1";
+      term += 1n;
+      sidecars[leader].desk.publish({ state: "serves", term, askedMs: null, port: ports[leader] });
+    },
+    async switchover() {
+      await setup.hold();
+      setup.promote();
+      await waitFor("the agent to find the next leader", HEAL_MS, isLed);
+    },
+    async client(database: string, user = "postgres") {
+      const client = await connect({ host: HOST, port, database, user }, CONNECT_PATIENTLY_MS);
+      onTestFinished(() => hangUp(client));
+      return client;
+    },
+    async serverOf(client: pg.Client): Promise<Server | undefined> {
+      const { rows } = await client.query<{ port: number }>("select inet_client_port() as port");
+      return origins.get(rows[0]?.port);
+    },
+    async shown(name: string) {
+      return (await console.ask("SHOW DATABASES")).find((row) => row.name === name);
+    },
+    /** How many clients of this database wait for a server. */
+    async waiting(database: string) {
+      const clients = await console.ask("SHOW CLIENTS");
+      return clients.filter((row) => row.database === database && row.state === "waiting").length;
+    },
+  };
+  return setup;
+}

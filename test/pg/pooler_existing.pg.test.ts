@@ -1,0 +1,199 @@
+import { writeFile } from "node:fs/promises";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { HOST } from "../../src/demo/plan.js";
+import { socketOf } from "../../src/pooler/console.js";
+import { Guard } from "../../src/pooler/guard.js";
+import { MARKER } from "../../src/pooler/hosts_file.js";
+import { listenerOn } from "../../src/pooler/listener.js";
+import { DRAINS, KILLS_CLIENTS, PGBOUNCER } from "./cluster/bouncer.js";
+import { HEAL_MS } from "./cluster/cluster.js";
+import { poolerSetup } from "./cluster/pooler_setup.js";
+
+const eventually = <T>(read: () => T) => expect.poll(read, { timeout: HEAL_MS });
+const pinned = (name: string) => ({
+  kind: "wrong",
+  code: "database_pinned",
+  what: expect.stringContaining(`"${name}"`),
+});
+
+describe.skipIf(PGBOUNCER === null)("a PgBouncer that was in use before the agent", () => {
+  test("has each line reported that points at a node and will not follow the leader", async () => {
+    const pool = await poolerSetup((at) => ({
+      before: `at_follower = ${at.n2.replace(HOST, "localhost")}\nunrelated = ${at.other}`,
+      after: `at_leader = ${at.n1} pool_size=50`,
+    }));
+    const expected = [pinned("at_follower"), pinned("at_leader")];
+    expect(await pool.check()).toMatchObject(expected);
+    expect((await pool.check({ clusters: [] })).map(({ code }) => code)).toEqual(Array(3).fill("nodes_unknown"));
+    await pool.startAgent();
+    // The fallback creates this database, at the same address as the line for at_leader.
+    await pool.client("postgres");
+    expect(await pool.check()).toMatchObject(expected);
+    expect(await pool.check({ pinned: ["at_follower", "at_leader"] })).toEqual([]);
+    await eventually(pool.problems).toEqual(["database_pinned", "database_pinned"]);
+
+    await pool.configure({ after: `* = ${pool.at.n1}` });
+    await pool.console.ask("RELOAD");
+    expect(await pool.check()).toMatchObject([pinned("*")]);
+    await pool.configure({ after: `* = ${pool.at.other}` });
+    await pool.console.ask("RELOAD");
+    await eventually(pool.problems).toEqual(["no_database_follows"]);
+  });
+
+  test("keeps its clients and pool sizes when its lines move to --databases, and they follow the leader", async () => {
+    const pool = await poolerSetup((at) => ({ before: `shop = ${at.n1} pool_size=7` }));
+    const client = await pool.client("shop");
+    await pool.startAgent(`shop = ${pool.at.n1} pool_size=7\nmy-shop = dbname=postgres\n* = pool_size=3\n`, {
+      reads: [{ name: "shop-ro", database: "postgres" }],
+    });
+    expect(await pool.check()).toMatchObject([{ kind: "better", code: "database_line_unused" }]);
+    await pool.configure({});
+    await pool.console.ask("RELOAD");
+    expect(await pool.check()).toEqual([]);
+    await pool.switchover();
+    const clients = [client, ...(await Promise.all(["my-shop", "shop-ro", "postgres"].map((db) => pool.client(db))))];
+    expect(await Promise.all(clients.map(pool.serverOf))).toEqual(["n2", "n2", "n2", "n2"]);
+    expect([await pool.shown("shop"), await pool.shown("postgres")]).toMatchObject([
+      { pool_size: 7 },
+      { pool_size: 3 },
+    ]);
+    await writeFile(pool.databases, "shop = dbname=postgres pool_size=9\n");
+    await eventually(() => pool.shown("shop")).toMatchObject({ pool_size: 9 });
+    expect(await pool.serverOf(client)).toBe("n2");
+  });
+
+  test("follows the leader with the last valid lines while the file of --databases has an error", async () => {
+    const pool = await poolerSetup();
+    const agent = await pool.startAgent("shop = dbname=postgres pool_size=7\n");
+    const client = await pool.client("shop");
+    // PgBouncer itself would not notice this before a client uses the fallback.
+    await writeFile(pool.databases, "shop = dbname=postgres\n* = pool_sice=3\n");
+    await eventually(pool.problems).toEqual(["databases_file_rejected"]);
+    await pool.switchover();
+    expect(await pool.serverOf(client)).toBe("n2");
+    await agent.close();
+    await pool.startAgent("shop dbname=postgres\n");
+    await eventually(pool.problems).toEqual(["databases_file_invalid"]);
+    await pool.switchover();
+    expect([await pool.serverOf(client), await pool.shown("shop")]).toMatchObject(["n1", { pool_size: 7 }]);
+  });
+
+  test("is held without waiting for roles and databases in session mode", async () => {
+    const pool = await poolerSetup(() => ({ more: "[users]\njobs = pool_mode=session" }));
+    await pool.startAgent("sessions = dbname=postgres pool_mode=session\n");
+    const [slow, session] = [await pool.client("postgres"), await pool.client("sessions")];
+    await slow.query("create role jobs login");
+    for (const idle of [session, await pool.client("postgres", "jobs")]) await idle.query("listen news");
+    const what = expect.stringMatching(/database "sessions", role "jobs"/);
+    expect(await pool.check()).toMatchObject([{ kind: "better", code: "session_mode", what }]);
+    await slow.query("begin");
+    pool.ask();
+    await eventually(pool.answer).toMatchObject({
+      held: false,
+      running: expect.stringMatching(/^\(postgres at [^,]*$/),
+    });
+    await slow.query("commit");
+    await eventually(pool.answer).toMatchObject({ held: true });
+    pool.promote();
+    expect([await pool.serverOf(slow), await pool.serverOf(await pool.client("sessions"))]).toEqual(["n2", "n2"]);
+    // A real leader ends its sessions when it steps down. This one does not, like a frozen one.
+    if (KILLS_CLIENTS) await expect(session.query("select 1")).rejects.toThrow();
+  });
+
+  test("neither pauses nor waits for its databases on other servers", async () => {
+    const pool = await poolerSetup((at) => ({ before: `unrelated = ${at.other}` }));
+    await pool.startAgent("stopped = dbname=postgres\n");
+    const slow = await pool.client("postgres");
+    await slow.query('create database "the ""shop"""');
+    const shop = await pool.client('the "shop"');
+    const [busy, free] = [await pool.client("unrelated"), await pool.client("unrelated")];
+    await pool.console.ask("PAUSE stopped");
+    for (const client of [busy, slow]) await client.query("begin");
+    pool.ask();
+    await eventually(pool.answer).toMatchObject({
+      held: false,
+      running: expect.stringMatching(/^\(postgres at [^,]*$/),
+    });
+    await slow.query("commit");
+    await eventually(pool.answer).toMatchObject({ held: true });
+    const held = Promise.all([shop, slow].map(pool.serverOf));
+    await eventually(async () => [await pool.waiting('the "shop"'), await pool.waiting("postgres")]).toEqual([1, 1]);
+    expect([await pool.serverOf(free), await pool.serverOf(await pool.client("unrelated"))]).toEqual([
+      "other",
+      "other",
+    ]);
+    // The fallback creates this database only now.
+    const late = pool.client("template1");
+    await eventually(() => pool.shown("template1")).toMatchObject({ paused: 1 });
+    await pool.console.ask("RECONNECT unrelated");
+    pool.promote();
+    expect(await held).toEqual(["n2", "n2"]);
+    expect(await pool.serverOf(await late)).toBe("n2");
+    expect(await pool.serverOf(busy)).toBe("other");
+    await eventually(pool.problems).toEqual(["database_paused"]);
+    expect(await pool.shown("stopped")).toMatchObject({ paused: 1 });
+  });
+
+  test("has databases that were paused by name resumed by the guard, or by the next agent", async () => {
+    const pool = await poolerSetup((at) => ({ before: `unrelated = ${at.other}` }));
+    await (await pool.startAgent("my-shop = dbname=postgres\n")).close();
+    const client = await pool.client("my-shop");
+    const found = await listenerOn(socketOf(pool.place));
+    if (found === null) throw new Error("the process of PgBouncer was not found");
+    const guard = Guard.watch(found, socketOf(pool.place));
+    onTestFinished(() => guard.close());
+    const names = [MARKER, "gone", '"my-shop"'];
+    guard.hold(60);
+    for (const name of names) guard.addDatabase(name);
+    const pause = async () => {
+      for (const name of [MARKER, '"my-shop"']) await pool.console.ask(`PAUSE ${name}`);
+    };
+    await pause();
+    guard.close();
+    expect(await pool.serverOf(client)).toBe("n1");
+    await eventually(() => pool.shown(MARKER)).toMatchObject({ paused: 0 });
+    await pause();
+    await pool.startAgent("my-shop = dbname=postgres\n");
+    expect(await pool.serverOf(client)).toBe("n1");
+  });
+
+  test("holds its clients while a configuration error keeps the next leader from being loaded", async () => {
+    const pool = await poolerSetup();
+    await pool.startAgent();
+    const client = await pool.client("postgres");
+    await pool.configure({ before: "broken = pool_sice=3" });
+    await pool.hold();
+    const server = pool.serverOf(client);
+    pool.promote();
+    await eventually(pool.problems).toEqual(["route_not_loaded"]);
+    expect(await pool.waiting("postgres")).toBe(1);
+    expect((await pool.check()).map(({ code }) => code)).toContain("route_not_loaded");
+    // Since 1.25 RELOAD fails for this error too, although the databases are loaded.
+    await pool.configure({ more: "no_such_setting = 1" });
+    expect(await server).toBe("n2");
+    await eventually(pool.problems).not.toContain("route_not_loaded");
+  });
+
+  test("does not make the leader wait for a transaction while it is down", async () => {
+    const pool = await poolerSetup();
+    await pool.startAgent();
+    pool.process.kill("SIGKILL");
+    await eventually(pool.problems).toEqual(["console_unreachable"]);
+    pool.ask();
+    const before = pool.reports();
+    await eventually(() => pool.reports() > before && pool.answer() === null).toBe(true);
+  });
+
+  test.skipIf(!DRAINS)("resumes its clients while it drains after SIGTERM", async () => {
+    const pool = await poolerSetup();
+    await pool.startAgent();
+    const client = await pool.client("postgres");
+    pool.process.kill("SIGTERM");
+    await eventually(() => pool.console.ask("RESUME").catch(String)).toMatch(/shutting down/);
+    await pool.hold();
+    const server = pool.serverOf(client);
+    await eventually(() => pool.waiting("postgres")).toBe(1);
+    pool.promote();
+    expect(await server).toBe("n2");
+  });
+});
