@@ -7,7 +7,7 @@ import { type Answer, best } from "./answers.js";
 import { copiesText } from "./copies.js";
 import type { ExplainJson } from "./insight_schemas.js";
 import { orderLines } from "./orders_shown.js";
-import { restartNext, settingLines, troubleLines } from "./pending_settings.js";
+import { poolerLines, restartNext, settingLines, troubleLines } from "./pending_settings.js";
 import { rejoinShown } from "./rejoin_text.js";
 import type { StatusJson } from "./schemas.js";
 
@@ -66,7 +66,9 @@ export function explain({ cluster, answers, start }: ExplainOptions): ExplainJso
       ...orderLines({ ...status, orders }),
       ...settingLines(status),
       ...troubleLines(status, "trouble"),
+      ...poolerLines(status, "trouble"),
       ...troubleLines(status, "warning"),
+      ...poolerLines(status, "warning"),
     ],
     ...(copies === null ? {} : { copies }),
     missing: blocked?.missing ?? [],

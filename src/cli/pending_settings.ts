@@ -1,5 +1,5 @@
 /** The settings of each node that need a restart, from the status. Sidecars of an earlier version do not report them. */
-import { isOnlyWarning } from "../core/status/cluster_state.js";
+import { isOnlyWarning, misroutesClients } from "../core/status/cluster_state.js";
 import type { StatusJson } from "./schemas.js";
 
 type NodeJson = StatusJson["nodes"][number];
@@ -34,6 +34,15 @@ export function troubleLines(status: StatusJson, as: "trouble" | "warning"): str
     (troubles ?? [])
       .filter((trouble) => isOnlyWarning(trouble) === (as === "warning"))
       .map(({ text, next }) => `${id}: ${text}; next: ${next}`),
+  );
+}
+
+/** The same for the problems of poolers. */
+export function poolerLines({ poolers = [] }: StatusJson, as: "trouble" | "warning"): string[] {
+  return poolers.flatMap(({ name, problems = [] }) =>
+    problems
+      .filter((problem) => misroutesClients(problem) === (as === "trouble"))
+      .map(({ text, next }) => `pooler ${name}: ${text}; next: ${next}`.replace(/\p{Cc}/gu, " ")),
   );
 }
 

@@ -1,12 +1,12 @@
 /** The status as text for people. */
 import { readPolicy } from "../core/ruleset/read_policy.js";
-import { clusterState, hasPostgres, headline, misroutesClients } from "../core/status/cluster_state.js";
+import { clusterState, hasPostgres, headline } from "../core/status/cluster_state.js";
 import { policyWritten } from "../core/status/configured.js";
 import type { Answer } from "./answers.js";
 import { copiesText } from "./copies.js";
 import { orderLines } from "./orders_shown.js";
 import type { Paint } from "./paint.js";
-import { restartNext, settingLines, troubleLines } from "./pending_settings.js";
+import { poolerLines, restartNext, settingLines, troubleLines } from "./pending_settings.js";
 import { leftText, megabytes, rejoinShown } from "./rejoin_text.js";
 import { renderFields, renderTable } from "./render.js";
 import type { StatusJson } from "./schemas.js";
@@ -59,14 +59,6 @@ function failoverFields({ failover_estimate: estimate }: StatusJson): [string, s
 
 function poolerFields({ poolers = [] }: StatusJson): [string, string][] {
   return poolers.length === 0 ? [] : [["poolers", poolers.map(({ name }) => name).join(", ")]];
-}
-
-function poolerLines({ poolers = [] }: StatusJson, as: "trouble" | "warning"): string[] {
-  return poolers.flatMap(({ name, problems = [] }) =>
-    problems
-      .filter((problem) => misroutesClients(problem) === (as === "trouble"))
-      .map(({ text, next }) => `pooler ${name}: ${text}; next: ${next}`.replace(/\p{Cc}/gu, " ")),
-  );
 }
 
 /** The change of the rules under way, and the names that commits wait for meanwhile. */

@@ -1,5 +1,6 @@
 import type pg from "pg";
 import { describe, expect, test } from "vitest";
+import { STATUS_EXIT } from "../../src/cli/exit_codes.js";
 import { Bouncer, KILLS_CLIENTS, PGBOUNCER } from "./cluster/bouncer.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
@@ -144,6 +145,27 @@ describe.skipIf(PGBOUNCER === null)("the clients of a PgBouncer with quorate poo
     expect((await order("switchover", "--deadline", "4s", "--force")).code).toBe(0);
     await other.query("select 1");
     await expect(slow.query("commit")).rejects.toThrow();
+  });
+
+  test("in session mode do not delay a switchover, and status reports a line that stays on a node", async () => {
+    const cluster = shared();
+    const { leader } = await cluster.healed();
+    const line = `own = host=127.0.0.1 port=${cluster.node(leader).pgPort}`;
+    const bouncer = await Bouncer.start(
+      cluster,
+      "60s",
+      [],
+      `[databases]\n${line}\n[users]\npostgres = pool_mode=session\n`,
+    );
+    await (await bouncer.client()).query("listen news");
+    await waitFor("the agent to report the line", HEAL_MS, () => bouncer.tells('database \\"own\\"'));
+    expect((await order("switchover")).code).toBe(0);
+    await (await bouncer.client()).query("create temporary table writable ()");
+    const status = await order("status");
+    expect([status.code, JSON.parse(status.stdout)]).toMatchObject([
+      STATUS_EXIT.degraded,
+      { poolers: [{ name: "app1", problems: [{ code: "database_pinned" }, { code: "session_mode" }] }] },
+    ]);
   });
 
   test("read on while their follower is restarted, and make that refuse if they take too long", async () => {

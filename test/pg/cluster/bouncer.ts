@@ -48,12 +48,20 @@ export class Bouncer {
     });
   }
 
-  /** @param more options of `quorate pooler`. */
-  static async start(cluster: TestCluster, hold = "60s", more: readonly string[] = []): Promise<Bouncer> {
+  /**
+   * @param more options of `quorate pooler`.
+   * @param settings further lines of pgbouncer.ini.
+   */
+  static async start(
+    cluster: TestCluster,
+    hold = "60s",
+    more: readonly string[] = [],
+    settings = "",
+  ): Promise<Bouncer> {
     const [port = 0] = await freePorts(1);
     const folder = join(cluster.home.dir, "bouncer");
     const place = { program: PGBOUNCER ?? "", folder, port, user: await chooseOsUser({}) };
-    await prepareBouncer(place);
+    await prepareBouncer(place, settings);
     const options = ["--hold", hold, "--name", "app1", ...more];
     const bouncer = new Bouncer(place, runPooler(place, cluster.home.config, options));
     onTestFinished(() => bouncer.stop());
