@@ -107,7 +107,7 @@ describe.skipIf(!HAS_DUMP)("the schema of a migration", () => {
 
     await pair.source.ask(`
       create schema pooler; create function pooler.auth() returns int return 7; create sequence invoice; select setval('invoice', 4711)`);
-    await expect(pair.switch()).rejects.toThrow(/postgres/);
+    await expect(pair.switch()).rejects.toMatchObject({ code: "new_databases" });
     await pair.follow();
     await pair.follow({ resync: true });
     await pair.switch();

@@ -12,7 +12,8 @@ type Migrations = readonly (readonly [schema: string, Migration])[];
 
 const ALL: Migrations = Object.entries({ ...MIGRATIONS, ...NEED_A_TRIGGER });
 
-const NEEDS_START = { next: expect.stringContaining("quorate move start") };
+const NEEDS_START = { code: expect.stringMatching(/^(new_tables|schema_changed)$/) };
+const changed = (object: string) => ({ code: "schema_changed", reason: expect.stringContaining(object) });
 
 async function prepare(pair: MigrationPair, migrations: Migrations): Promise<void> {
   await pair.run("create table last (n int primary key)");
@@ -185,9 +186,9 @@ describe.skipIf(!HAS_DUMP)("schema changes during a migration", () => {
     await pair.run("vacuum full analyze t", "reindex table t");
     await pair.switch().finally(() => hangUp(client));
     await pair.target.ask("create index on t (a); alter table t alter a type int using a * 100", "shop");
-    await expect(pair.back()).rejects.toThrow(/index public\.t_a_idx.*--leave-definitions/);
+    await expect(pair.back()).rejects.toMatchObject(changed("index public.t_a_idx"));
     await pair.back({ ignoreSchemaChanges: true });
-    await expect(pair.switch()).rejects.toThrow(/table public\.t/);
+    await expect(pair.switch()).rejects.toMatchObject(changed("table public.t"));
     await pair.follow();
     expect(await pair.rowsOf(pair.target)).toEqual(await pair.rowsOf(pair.source));
     await pair.run("alter table t rename a to z", "update t set b = z");
