@@ -11,9 +11,10 @@ import { promisify } from "node:util";
 import type pg from "pg";
 import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../src/demo/client.js";
 import { HOST } from "../src/demo/plan.js";
+import { until } from "../src/demo/waiting.js";
 import type { VerifyResult } from "../src/migration/api.js";
 import { type Bench, chooseBinaries, formCluster, runBench } from "./bench.js";
-import { DATABASE, move, SETTINGS, singlePostgres, Writers } from "./migration.js";
+import { DATABASE, HEAL_MS, move, SETTINGS, singlePostgres, Writers } from "./migration.js";
 import { flag, UsageError, wholeNumber } from "./options.js";
 import { insertInto, isRejection, pick, randomWrite, type Table, tablesOf } from "./schema_load.js";
 
@@ -115,6 +116,7 @@ async function run(bench: Bench) {
     assert.equal(await writers.missingAt(port), 0, "acknowledged writes are missing");
     return result;
   };
+  let last: VerifyResult;
   try {
     const address = `postgresql://postgres@${HOST}:${source.port}/`;
     bench.say(await command("check", address));
@@ -124,12 +126,16 @@ async function run(bench: Bench) {
     bench.say(await command("switch"));
     await verifyUnderWrites(targetPort);
     bench.say(await command("back"));
-    await verifyUnderWrites(source.port);
+    last = await verifyUnderWrites(source.port);
   } finally {
     await writers.end();
   }
 
-  const last = await verify(0);
+  await until(async () => ((await writers.missingAt(targetPort)) === 0 ? true : null), {
+    what: "the last writes to be replicated",
+    deadlineMs: HEAL_MS,
+    signal: bench.signal,
+  });
   await withClient(targetPort, (client) =>
     withRowMissing(client, filled, async (planted) => {
       const found = (await verify(1)).differences.map((each) => [each.table, each.source_rows - each.target_rows]);
