@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { migration } from "../../src/migration/index.js";
 import { hasSidecar } from "../../src/migration/replication/leadership.js";
 import { STATE_DATABASE } from "../../src/migration/session.js";
 import { HEAL_MS } from "./cluster/cluster.js";
@@ -16,21 +17,30 @@ async function failOverBehind(publisher: OldSide, subscriber: OldSide, lost: num
   await publisher.ask(`insert into orders values (${lost})`, "shop");
   const arrived = async () => (await subscriber.ask(`select 1 from orders where n = ${lost}`, "shop")) !== null;
   await waitFor("the row to arrive", HEAL_MS, arrived);
-  await publisher.kill();
+  return promote(publisher, standby);
+}
+
+async function promote(primary: OldSide, standby: OldSide): Promise<OldSide> {
+  await primary.kill();
   await standby.run();
   await standby.ask("select pg_promote()");
   return standby;
 }
 
 describe.skipIf(!HAS_DUMP)("a failover of the publishing cluster", () => {
-  test("stops status, start, cutover and rollback, also without a recorded timeline", async () => {
+  test("stops status, start, cutover and rollback until a verification passes, also without a recorded timeline", async () => {
     const pair = await MigrationPair.begin();
     await pair.run("create table orders (n int primary key); insert into orders values (1)");
     // As on a server that was restored from a backup of a Quorate cluster.
     await pair.source.ask(`create schema quorate;
       create table quorate.ruleset_history as select 1::bigint as term, 'n1' as written_by, now() as written_at`);
     await pair.follow();
-    const source = await failOverBehind(pair.source, pair.target, 2);
+    const lossless = await promote(pair.source, await pair.source.clone());
+    await expect(pair.switch()).rejects.toMatchObject(FAILOVER);
+    expect((await migration.verify(pair.from, pair.to, { report: () => undefined })).outcome).toBe("equal");
+    expect((await pair.progress())?.broken).toBeNull();
+
+    const source = await failOverBehind(lossless, pair.target, 2);
     await source.ask("insert into orders values (3)", "shop");
     const expectRefusals = async () => {
       expect((await pair.progress())?.broken).toEqual(expect.any(String));
