@@ -126,7 +126,7 @@ test("verification runs no owner's code as superuser, names what it cannot compa
     create policy nothing on secured using (app.probe() = 0);
     alter table secured enable row level security, force row level security;
     create table truncated (id int primary key); insert into truncated values (1)`);
-  await pair.follow();
+  await pair.follow({ accepted: ["owner_cannot_apply"] });
   const trap = `
     create function app.escalate() returns text language plpgsql as $$
       begin
