@@ -12,6 +12,7 @@ import {
   PASSWORD,
   passwordsIn,
   requirePasswords,
+  rolesThatAddColumn,
   rolesThatRan,
   SUBSCRIPTION,
   withPasswords,
@@ -117,21 +118,8 @@ describe.skipIf(!HAS_DUMP)("a migration", () => {
     const asGuest = (sql: string) => source.ask(sql, "shop", "guest");
     await asGuest("insert into orders values (1)");
     await arrives(target, "select count(*) from orders", "1");
-    const since = (await target.log()).length;
-    // The target converts the column in place, which evaluates the predicate of its index.
-    await asGuest("alter table labels alter name type varchar(20)");
-    await arrives(
-      target,
-      "select atttypmod from pg_attribute where attrelid = 'labels'::regclass and attnum = 2",
-      "24",
-    );
-    await asGuest("alter table orders add amount observed; insert into orders values (2)");
-    await arrives(
-      target,
-      "select count(*) from pg_attribute where attrelid = 'orders'::regclass and attname = 'amount'",
-      "1",
-    );
-    expect(await rolesThatRan(target, "label", since)).toEqual(["guest"]);
+    expect(await rolesThatAddColumn(pair)).toEqual(["guest"]);
+    await asGuest("insert into orders values (2)");
     await pair.follow();
     expect((await pair.switch()).noWayBack).toBeNull();
     await target.ask("insert into orders values (3)", "shop", "guest");

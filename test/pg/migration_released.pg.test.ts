@@ -14,7 +14,7 @@ import {
   expectNothingLeft,
   OBSERVED,
   PASSWORD,
-  rolesThatRan,
+  rolesThatAddColumn,
   SUBSCRIPTION,
   withPasswords,
 } from "./cluster/migration_privileges.js";
@@ -64,10 +64,10 @@ describe.skipIf(!HAS_DUMP || !(await hasReleased()))(`a migration started by ${R
     await pair.follow({ source: from, target: to });
     expect(await migration.recordedSourceAddress(to)).toBe(from.uri);
     expect(await target.ask(SUBSCRIPTION)).toBe("quorate_move_apply false");
-    await pair.run("alter table labels alter name type varchar(20)", "create table later as select 1 as n");
+    expect(await rolesThatAddColumn(pair)).toEqual(["guest"]);
+    await pair.run("create table later as select 1 as n");
     await pair.run("insert into orders values (2)");
     await arrives(target, "select count(*) from orders", "2");
-    expect(await rolesThatRan(target, "label")).toContain("guest");
     await pair.follow({ source: from, target: to });
 
     expect((await pair.switch({ from, to })).noWayBack).toBeNull();

@@ -31,6 +31,15 @@ export async function rolesThatRan(server: OldSide, place: string, since = 0): P
   return [...new Set([...lines].map(([, role = ""]) => role))].sort();
 }
 
+/** The target adds the column between two rows, and checks the default against the domain. */
+export async function rolesThatAddColumn({ source, target }: MigrationPair): Promise<readonly string[]> {
+  const since = (await target.log()).length;
+  await source.ask("alter table orders add amounts observed[] default '{1}'", "shop", "guest");
+  const type = "select atttypid::regtype from pg_attribute where attrelid = 'orders'::regclass and attname = 'amounts'";
+  await arrives(target, type, "observed[]");
+  return rolesThatRan(target, "domain", since);
+}
+
 export async function appliesAsOwner(server: OldSide): Promise<boolean> {
   return Number(await server.ask("show server_version_num")) >= 160_000;
 }
