@@ -5,8 +5,11 @@ import { freePorts } from "../../src/demo/free_ports.js";
 import { HOST } from "../../src/demo/plan.js";
 import type { PossibleLoss, SourceLostRequest } from "../../src/migration/api.js";
 import { copyLargeObjects } from "../../src/migration/cutover/large_objects.js";
+import { nextValues } from "../../src/migration/cutover/unreplicated.js";
+import { createWriteTriggers } from "../../src/migration/cutover/write_triggers.js";
 import { migration } from "../../src/migration/index.js";
-import { withSession } from "../../src/migration/session.js";
+import { firstValue, withSession } from "../../src/migration/session.js";
+import { Reader } from "../../src/migration/verify/reader.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
@@ -33,12 +36,13 @@ describe.skipIf(!HAS_DUMP)("a cutover", () => {
   test("refreshes materialized views as their owner and with the application's settings, in both directions", async () => {
     const pair = await MigrationPair.begin();
     await pair.run(
-      "alter database shop set timezone = 'America/New_York'; alter role guest set datestyle = 'German'",
+      "alter database shop set timezone = 'America/New_York'",
       "create table sales (at timestamptz primary key); insert into sales values ('2026-02-01 02:00Z')",
       "create materialized view daily as select at::date || ' ' || current_user as line from sales with no data",
       "grant select on sales to guest; alter materialized view daily owner to guest; refresh materialized view daily",
     );
     await pair.follow();
+    await pair.run("alter role guest set datestyle = 'German'");
     await pair.switch();
     expect(await pair.target.ask("table daily", "shop")).toBe("31.01.2026 guest");
     await pair.target.ask("update sales set at = '2026-03-01 02:00Z'", "shop");
@@ -110,6 +114,44 @@ describe.skipIf(!HAS_DUMP)("a cutover", () => {
     expect(await source.ask(`select (${TRIGGERS}) || ' ' || count(*) from orders`, "shop")).toBe("0 2");
     await migration.finish(pair.from, pair.to);
     expect(await target.ask(TRIGGERS, "shop")).toBe("0");
+  });
+
+  test("trusts no name and no temporary function that an owner has changed, and ends without blocking readers", async () => {
+    const pair = await MigrationPair.begin();
+    await pair.run(ORDERS, "alter table orders owner to guest; grant pg_read_all_data to guest");
+    await pair.run("create sequence s start 7; create view v as select 1 / 0 as last_value");
+    await withSession(pair.from, "shop", async (client) => {
+      expect(await nextValues(client, [{ name: "public.s" }])).toEqual(["7"]);
+      await expect(nextValues(client, [{ name: "public.v" }])).rejects.toMatchObject({ code: "sequence_replaced" });
+      await Reader.prepare(client);
+      const runner = await pair.source.ask(
+        "select oid::regproc from pg_proc where proname ~ '^quorate_verify'",
+        "shop",
+      );
+      const whoRuns = () => firstValue(client, `select ${runner}('select current_user::text')`);
+      expect(await whoRuns()).toBe("guest");
+      for (const change of ["security invoker", "set role = guest", "reset role set session_authorization = guest"]) {
+        await pair.source.ask(`alter function ${runner} ${change}`, "shop", "guest");
+        await expect(whoRuns()).rejects.toMatchObject({ code: "42501" });
+      }
+    });
+
+    await pair.run("drop view v");
+    await pair.follow();
+    await withSession(pair.from, "shop", (client) =>
+      createWriteTriggers(client, { retryMs: 0, report: () => undefined }),
+    );
+    const dump = await session(pair.source);
+    await dump.query("begin; table orders");
+    const cancelled = migration.finish(pair.from, pair.to);
+    await until(
+      pair.source,
+      "select exists (select from pg_stat_activity where query ~ 'drop schem[a]' and wait_event_type = 'Lock')",
+    );
+    expect(await pair.source.ask("table orders", "shop")).toBe("1");
+    await dump.query("commit");
+    await cancelled;
+    expect(await pair.source.ask(TRIGGERS, "shop")).toBe("0");
   });
 
   test("copies large objects, and reads only the changed ones again", async () => {
@@ -192,6 +234,8 @@ describe.skipIf(!HAS_DUMP)("a cutover", () => {
     await until(target, "select not exists (select from pg_stat_subscription where received_lsn is not null)");
     await expect(open({ confirm: () => Promise.reject(new Error("declined")) })).rejects.toThrow("declined");
     await forced(target, "update pg_subscription_rel set srsubstate = 'd' where srrelid = 'other'::regclass");
+    await expect(open()).rejects.toMatchObject({ code: "copy_incomplete" });
+    await forced(target, "delete from pg_subscription_rel where srrelid = 'other'::regclass");
     await expect(open()).rejects.toMatchObject({ code: "copy_incomplete" });
     await expect(forced(target, "delete from items")).rejects.toMatchObject(READ_ONLY);
     expect(settleLeaders).not.toHaveBeenCalled();

@@ -1,5 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { finish } from "../../src/migration/finish.js";
+import { databasesToMigrate } from "../../src/migration/replication/publication.js";
+import { objectsNotCopied } from "../../src/migration/schema/postgres_database.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
 
@@ -115,5 +117,13 @@ describe.skipIf(!HAS_DUMP)("the schema of a migration", () => {
     expect(await pair.target.ask("select datdba::regrole from pg_database where datname = 'postgres'")).toBe(
       "postgres",
     );
+  });
+
+  test("objects in a database postgres of another owner are named, and stop neither cluster", async () => {
+    const pair = await MigrationPair.begin("boss");
+    for (const server of [pair.source, pair.target]) await server.ask("create function monitor() returns int return 1");
+    for (const endpoint of [pair.from, pair.to])
+      expect((await databasesToMigrate(endpoint)).map(({ name }) => name)).not.toContain("postgres");
+    expect(await objectsNotCopied(pair.from)).toMatchObject([{ kind: "note", code: "postgres_not_migrated" }]);
   });
 });

@@ -103,6 +103,8 @@ export async function prepareCutover(request: CutoverRequest, serving: Migration
     // A schema change that was still in transit may have invalidated a table.
     for (const pair of pairs) await requireSameSchema(state, pair, request);
     await request.verify?.();
+    // Materialized views depend on the settings, and large objects on their owners.
+    if (to.kind === "target") await copyRolesAndSettings(request, state, pairs);
     const prepared: PreparedPair[] = [];
     for (const pair of pairs) prepared.push(await prepareDatabase(request, state, pair));
     for (const database of databases) await recordDatabase(state.from, database);

@@ -8,6 +8,7 @@ import type { Endpoint, PossibleLoss, SourceLostRequest } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import { takeMigrationLock } from "../lock.js";
 import { leaderChangeSince, NO_LEADER } from "../replication/leader_tracking.js";
+import { OWN_TABLES } from "../replication/publication.js";
 import { dropSlot, slotOf, unsubscribe } from "../replication/subscription.js";
 import { unsynchronizedTables } from "../schema/ddl_apply.js";
 import { connectPrimary, firstValue, rowsOf, STATE_DATABASE, withSession } from "../session.js";
@@ -99,8 +100,10 @@ const ORIGIN = `
   select local_id, nullif(remote_lsn, '0/0') as remote_lsn, nullif(local_lsn, '0/0') as local_lsn
     from pg_catalog.pg_subscription s left join pg_catalog.pg_replication_origin_status on external_id = 'pg_' || s.oid
    where subname = $1`;
+/** An interrupted start may have created a table and not yet added it to the subscription. */
 const STILL_COPYING = `
-  select srrelid::regclass::text as name from pg_catalog.pg_subscription_rel where srsubstate not in ('r', 's') order by 1`;
+  select name from (${OWN_TABLES}) as t where relkind = 'r' and relpersistence = 'p'
+     and oid not in (select srrelid from pg_catalog.pg_subscription_rel where srsubstate in ('r', 's')) order by 1`;
 
 async function assess(
   { target, force }: SourceLostRequest,

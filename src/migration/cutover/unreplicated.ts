@@ -5,7 +5,7 @@ import type { Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import type { Pair } from "../replication/markers.js";
 import { changedReplicaIdentities, OWN_TABLES } from "../replication/publication.js";
-import { firstValue, messageOf, rowsOf, withApplicationSession } from "../session.js";
+import { firstValue, messageOf, type Row, rowsOf, withApplicationSession } from "../session.js";
 import { copyAccessSettings } from "../state.js";
 import { copyLargeObjects } from "./large_objects.js";
 
@@ -24,12 +24,37 @@ export async function hiddenSequences(client: Client): Promise<readonly string[]
   return (await rowsOf(client, sql)).map(({ name }) => name ?? "");
 }
 
+const REPLACED = `
+  select c.oid::regclass::text from pg_catalog.pg_rewrite r
+    join pg_catalog.pg_depend d on d.classid = r.tableoid and d.objid = r.oid and d.refclassid = 'pg_class'::regclass
+    join pg_catalog.pg_class c on c.oid = refobjid
+   where ev_class = 'pg_temp.sequences'::regclass and c.oid <> ev_class and relkind <> 'S'`;
+
+/**
+ * An owner could give the name of a sequence to a view meanwhile, whose query would run as this superuser. A temporary view resolves
+ * each name once and runs nothing, so the relations can be checked before they are read.
+ */
+export async function nextValues(client: Client, sequences: readonly Row[]): Promise<readonly string[]> {
+  const each = sequences.map(({ name }) => `(select last_value from ${name})`).join(", ");
+  const query = `select array_to_string(array[${each}]::bigint[], ' ')`;
+  if ((await firstValue(client, "show is_superuser")) !== "on")
+    return (await firstValue(client, query))?.split(" ") ?? [];
+  try {
+    await client.query(`begin; create temporary view sequences as ${query}`);
+    const replaced = await firstValue(client, REPLACED);
+    if (replaced !== null)
+      throw new MigrationRefused(`${replaced} is no longer a sequence`, "repeat the command", "sequence_replaced");
+    return (await firstValue(client, "table pg_temp.sequences"))?.split(" ") ?? [];
+  } finally {
+    await client.query("rollback");
+  }
+}
+
 /** For a sequence that has not been used since a restart, only the sequence itself shows the next value. */
 async function sequencesOf(client: Client) {
   const all = await rowsOf(client, SEQUENCES);
   const unused = all.filter(({ value }) => value === null);
-  const asked = unused.map(({ name }) => `(select last_value from ${name})`).join(", ");
-  const next = (await firstValue(client, `select array_to_string(array[${asked}]::bigint[], ' ')`))?.split(" ") ?? [];
+  const next = unused.length === 0 ? [] : await nextValues(client, unused);
   return [
     ...all.filter(({ value }) => value !== null).map(({ name, value }) => ({ name, value, called: true })),
     ...unused.map(({ name }, i) => ({ name, value: next[i], called: false })),

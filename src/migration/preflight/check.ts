@@ -1,7 +1,7 @@
 /** Reports what would stop a migration or its cutover, and what would not be migrated. It changes nothing on the source. */
 import type { CheckRequest, CheckResult, Endpoint, Finding } from "../api.js";
 import { databasesToMigrate } from "../replication/publication.js";
-import { settingsNotCopied } from "../schema/postgres_database.js";
+import { objectsNotCopied, settingsNotCopied } from "../schema/postgres_database.js";
 import { type MigratedDatabase, readState } from "../state.js";
 import { connectivityProblems } from "./connectivity.js";
 import { diskSpaceFindings, sizeOf } from "./disk_space.js";
@@ -24,6 +24,7 @@ export async function check(request: CheckRequest): Promise<CheckResult> {
   problems.push(
     ...(onTarget?.problems.filter(isNew) ?? []),
     ...(await settingsNotCopied(source, target, databases.includes("postgres"))),
+    ...(databases.includes("postgres") ? [] : await objectsNotCopied(source)),
     ...(await diskSpaceFindings(request, databases, bytes)),
   );
   const toCopy = databases.filter((name) => onTarget?.copied.includes(name) !== true);

@@ -58,9 +58,21 @@ export async function databasesToMigrate(
   const databases: MigratedDatabase[] = [];
   for (const { name, oid } of found) {
     const one = { name: name ?? "", id: oid ?? "" };
-    if (one.name !== "postgres" || (await withSession(endpoint, one.name, hasUserObjects))) databases.push(one);
+    if (one.name !== "postgres" || (await migratesPostgres(endpoint))) databases.push(one);
   }
   return databases;
+}
+
+const OWNS_DATABASE = `
+  select 1 from pg_catalog.pg_database where datname = pg_catalog.current_database() and pg_catalog.pg_has_role(datdba, 'usage')`;
+
+/** Objects without rows count only on a source whose role owns the database: a provider or the target's administrator has its own. */
+function migratesPostgres(endpoint: Endpoint): Promise<boolean> {
+  return withSession(endpoint, "postgres", async (client) =>
+    endpoint.kind === "source" && (await firstValue(client, OWNS_DATABASE)) !== null
+      ? hasUserObjects(client)
+      : (await publishedTables(client)).length > 0,
+  );
 }
 
 export async function publishedTables(client: Client): Promise<readonly string[]> {
@@ -177,7 +189,8 @@ export async function unpublish(state: Client, client: Client, database: Migrate
   for (const { name, before } of await changedReplicaIdentities(state, client, database))
     await alterTable(client, `alter table ${name} replica identity ${before === "n" ? "nothing" : "default"}`);
   await dropTruncateTriggers(client);
-  await client.query("drop schema if exists quorate_move cascade");
+  // It locks each table that still has a write block trigger.
+  await alterTable(client, "drop schema if exists quorate_move cascade");
 }
 
 /** Random, not sequential: after a restore or a failover, a counter would repeat markers that the subscriber already has. */

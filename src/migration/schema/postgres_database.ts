@@ -48,6 +48,28 @@ const NOT_COPIED = `
            or setrole = 0 and setdatabase in (select oid from home) and not ($3 and name = 'default_transaction_read_only'))
    order by 1`;
 
+const ACCESSIBLE = `
+  select 1 from pg_catalog.pg_database
+   where datname = 'postgres' and datallowconn and pg_catalog.has_database_privilege(oid, 'connect')`;
+
+export async function isPostgresAccessible(endpoint: Endpoint): Promise<boolean> {
+  return (await withSession(endpoint, "template1", (client) => firstValue(client, ACCESSIBLE))) !== null;
+}
+
+/** For a database `postgres` that is not migrated. */
+export async function objectsNotCopied(source: Endpoint): Promise<readonly Finding[]> {
+  if (!(await isPostgresAccessible(source)) || !(await withSession(source, "postgres", hasUserObjects))) return [];
+  return [
+    {
+      kind: "note",
+      code: "postgres_not_migrated",
+      database: "postgres",
+      what: "its extensions, functions and other objects are not migrated, because another role owns the database",
+      next: "create those that you need on the target cluster yourself",
+    },
+  ];
+}
+
 /**
  * What stays as the target has it. pg_dumpall also omits `ALTER ROLE ALL SET`.
  * @param migrated whether database `postgres` is migrated.

@@ -7,7 +7,7 @@ import type { MigratedDatabase } from "../state.js";
 import { dump } from "./client_programs.js";
 import { concernsOwnRole, databaseStatements, dumpSchema, type SchemaCopy } from "./copy.js";
 import { oppositeOf } from "./dump_entries.js";
-import { isCopiedForPostgres } from "./postgres_database.js";
+import { isCopiedForPostgres, isPostgresAccessible } from "./postgres_database.js";
 import { errorsOf, requireNoErrors } from "./restore.js";
 import { matchSql, NAME, statementsOf } from "./sql_lexer.js";
 
@@ -18,9 +18,6 @@ const NOTHING_TO_REVERT = ["42704", "3D000", "2BP01"];
 
 const OWNER_SETTING_OR_GRANT = new RegExp(`^(ALTER DATABASE ${NAME} (OWNER TO|SET)|ALTER ROLE|GRANT|REVOKE) `);
 const ROLE_DEFINITION = new RegExp(`^(?:CREATE|ALTER) ROLE (${NAME})( SET )?`);
-const POSTGRES_ACCESSIBLE = `
-  select 1 from pg_catalog.pg_database
-   where datname = 'postgres' and datallowconn and pg_catalog.has_database_privilege(oid, 'connect')`;
 
 /**
  * Also copies the settings and grants of database `postgres`, which exists on the target whether or not it is migrated.
@@ -38,7 +35,7 @@ export async function copyRoles(copy: SchemaCopy, state: Client): Promise<boolea
     },
   );
   await applyChanges(copy, state, "roles", rolesToCopy(script.toString("utf8"), state.user ?? "postgres"));
-  if ((await withSession(copy.source, "template1", (client) => firstValue(client, POSTGRES_ACCESSIBLE))) !== null)
+  if (await isPostgresAccessible(copy.source))
     await applyChanges(
       copy,
       state,

@@ -29,6 +29,20 @@ const CHUNK_SETTINGS = Object.entries({
 const OWNERS = `select distinct relowner::text as oid, relowner::regrole::text as name from (${OWN_TABLES}) as t where relkind = 'r'`;
 const runner = (owner: string) => `pg_temp.quorate_verify_${owner}`;
 
+/**
+ * An owner in `pg_read_all_data` can alter a temporary function of another session, but not its body. SECURITY INVOKER would run
+ * the query as the superuser, and a SET clause as a role that the called code can reset.
+ */
+const runnerBody = (owner: string, { role, login }: Row) => `
+  begin
+    if pg_catalog.current_setting('role') operator(pg_catalog.<>) ${escapeLiteral(role ?? "")}
+       or current_user operator(pg_catalog.<>) pg_catalog.pg_get_userbyid(${owner}::pg_catalog.oid)
+       or session_user operator(pg_catalog.<>) ${escapeLiteral(login ?? "")}
+    then raise insufficient_privilege using message = 'a temporary function of quorate move verify was altered';
+    end if;
+    return query execute query;
+  end`;
+
 /** The snapshot no longer shows the rows of the table: TRUNCATE and rewrites are not MVCC-safe. */
 export class TableChanged extends Error {}
 
@@ -49,10 +63,11 @@ export class Reader {
     // From PostgreSQL 17 on, this also keeps ENABLE ALWAYS event triggers from firing for the temporary objects.
     await client.query("select set_config(name, 'off', false) from pg_settings where name = 'event_triggers'");
     const owners = await rowsOf(client, OWNERS);
+    const [session = {}] = await rowsOf(client, "select current_setting('role') as role, session_user as login");
     for (const { oid, name } of owners)
       await client.query(`
         create function ${runner(oid ?? "")}(query text) returns setof text language plpgsql
-          security definer set search_path = pg_catalog, pg_temp as 'begin return query execute query; end';
+          security definer set search_path = pg_catalog, pg_temp as ${escapeLiteral(runnerBody(oid ?? "", session))};
         alter function ${runner(oid ?? "")} owner to ${name}`);
     return new Reader(client, encoding, new Set(owners.map(({ oid }) => oid ?? "")));
   }
