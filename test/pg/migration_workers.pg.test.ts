@@ -137,7 +137,7 @@ describe.skipIf(!HAS_DUMP)("the subscription workers of a migration", () => {
     const reporter = new WaitReporter((line) => lines.push(line), "start");
     onTestFinished(() => reporter.stop());
     reporter.watch(pair.from, pair.to);
-    const started = pair.start();
+    const started = pair.start().catch((error: unknown) => error);
     await expect.poll(() => lines, { timeout: HEAL_MS }).toContainEqual(blocker);
     expect(await pair.progress()).toMatchObject({ start_running: true, broken: null, waits: [blocker] });
 
@@ -145,7 +145,7 @@ describe.skipIf(!HAS_DUMP)("the subscription workers of a migration", () => {
     await pair.target.ask(
       "select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'quorate_move'",
     );
-    await expect(started).rejects.toThrow();
+    expect(await started).toBeInstanceOf(Error);
     expect(await pair.progress()).toMatchObject({ start_running: false, broken: expect.any(String) });
     await client.query("commit");
     await pair.follow();

@@ -82,24 +82,23 @@ const lsn = (text: string) => text.split("/").reduce((high, part) => (high << 32
 
 /** The error of the last apply worker that has ended, unless the one that runs now has got past it. */
 function applyError(attempts: readonly Attempt[], { pid, settled, received }: State): LogEntry | null {
-  const ended = attempts.filter(
-    (each) => each.table === null && (each.error !== null || (each.pid !== null && each.pid !== pid)),
-  );
-  const error = ended.at(-1)?.error ?? null;
+  // The log is read after the state, so its last worker may be running although the state does not list it.
+  const [last, previous] = attempts.filter(({ table }) => table === null).reverse();
+  const error = last?.error ?? previous?.error ?? null;
   if (error === null || pid === null) return error;
   const commit = /finished at ([0-9A-F]+\/[0-9A-F]+)/.exec(error.context)?.[1];
   return (commit === undefined ? settled === "true" : lsn(received ?? "0/0") > lsn(commit)) ? null : error;
 }
 
 /** A copy that runs again after a single error may take hours, and is not a failure. */
-function failedCopy(attempts: readonly Attempt[], { pending, running, sync_errors: errors }: State): Attempt | null {
+function failedCopy(attempts: readonly Attempt[], { pending, sync_errors: errors }: State): Attempt | null {
   // The log may hold the errors of an earlier subscription with the same name.
   if (Number(errors) === 0) return null;
   for (const name of pending) {
     const [last, ...earlier] = attempts.filter(({ table }) => table === name).reverse();
     if (last?.error != null) return last;
     const [first, second] = earlier;
-    if (running.includes(Number(last?.pid)) && first?.error != null && second?.error != null) return first;
+    if (first?.error != null && second?.error != null) return first;
   }
   return null;
 }
