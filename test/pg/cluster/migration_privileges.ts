@@ -34,7 +34,7 @@ export async function rolesThatRan(server: OldSide, place: string, since = 0): P
 /** The target adds the column between two rows, and checks the default against the domain. */
 export async function rolesThatAddColumn({ source, target }: MigrationPair): Promise<readonly string[]> {
   const since = (await target.log()).length;
-  await source.ask("alter table orders add amounts observed[] default '{1}'", "shop", "guest");
+  await source.ask("set role guest; alter table orders add amounts observed[] default '{1}'", "shop");
   const type = "select atttypid::regtype from pg_attribute where attrelid = 'orders'::regclass and attname = 'amounts'";
   await arrives(target, type, "observed[]");
   return rolesThatRan(target, "domain", since);
