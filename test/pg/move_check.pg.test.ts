@@ -7,17 +7,17 @@ import type { OldSide } from "./cluster/old_side.js";
 import { mayMountDisks, SmallDisk } from "./cluster/small_disk.js";
 import { waitFor } from "./cluster/waiting.js";
 
-type Act = (sides: MigrationPair) => Promise<unknown>;
+type Act = (pair: MigrationPair, code: string) => Promise<unknown>;
 
-interface Sentence {
+interface Case {
   readonly kind: "stop" | "note";
-  readonly words: RegExp;
+  readonly code: string;
   readonly role?: "boss";
-  /** The first version of the new side that has this cause. */
+  /** The first version of the target that has this cause. */
   readonly from?: number;
   /** What causes it. */
   readonly cause: Act;
-  /** What happens to one who moves all the same. */
+  /** What happens if the migration is attempted regardless. */
   readonly harm: Act;
 }
 
@@ -27,45 +27,54 @@ const LARGE =
 
 const asSuperuser =
   (...statements: readonly string[]): Act =>
-  async ({ source: old }) => {
-    for (const sql of statements) await old.ask(sql, "shop");
+  async ({ source }) => {
+    for (const sql of statements) await source.ask(sql, "shop");
   };
 
-async function restartWith(side: OldSide, setting: string): Promise<void> {
-  await side.ask(`alter system set ${setting}`);
-  await side.kill();
-  await side.run();
+async function restartWith(server: OldSide, setting: string): Promise<void> {
+  await server.ask(`alter system set ${setting}`);
+  await server.kill();
+  await server.run();
 }
 
-const fails = (side: OldSide) =>
+const fails = (server: OldSide) =>
   waitFor("a worker to fail", HEAL_MS, async () => {
-    const errors = await side.ask("select sum(apply_error_count + sync_error_count) from pg_stat_subscription_stats");
+    const errors = await server.ask("select sum(apply_error_count + sync_error_count) from pg_stat_subscription_stats");
     return Number(errors) > 0;
   });
-const startFails =
-  (words: RegExp): Act =>
-  (sides) =>
-    expect(sides.start()).rejects.toThrow(words);
-const switchFails =
-  (words: RegExp): Act =>
-  async (sides) => {
-    await sides.follow();
-    await expect(sides.switch()).rejects.toThrow(words);
-  };
+const startRefuses: Act = (pair, code) => expect(pair.start()).rejects.toMatchObject({ code });
+const switchRefuses: Act = async (pair, code) => {
+  await pair.follow();
+  await expect(pair.switch()).rejects.toMatchObject({ code });
+};
+/** The start is refused, and with `--accept` it fails for the reason that the finding gives. */
+const failsIfAccepted: Act = async (pair, code) => {
+  await startRefuses(pair, code);
+  const error: unknown = await pair.start({ accepted: [code] }).catch((thrown: unknown) => thrown);
+  expect(error).toBeInstanceOf(Error);
+  expect(error).not.toMatchObject({ code });
+};
+/** The same, where only a worker fails, and possibly after the start has returned. */
+const workerFailsIfAccepted: Act = async (pair, code) => {
+  await startRefuses(pair, code);
+  await Promise.allSettled([pair.start({ accepted: [code] })]);
+  await fails(pair.target);
+};
 const staysBehind =
   (rows: string): Act =>
-  async (sides) => {
-    await sides.follow();
-    await sides.switch();
-    const count = (side: OldSide) => side.ask(`select count(*) from ${rows}`, "shop");
-    expect([await count(sides.source), await count(sides.target)]).toEqual(["1", "0"]);
+  async (pair) => {
+    await pair.follow();
+    await pair.switch();
+    const count = (server: OldSide) => server.ask(`select count(*) from ${rows}`, "shop");
+    expect([await count(pair.source), await count(pair.target)]).toEqual(["1", "0"]);
   };
 
-/** A subscription without Quorate, into the database `postgres` of the new side. */
-async function subscribeByHand({ from, target: fresh }: MigrationPair, definitions: string): Promise<void> {
-  await fresh.ask(definitions);
-  await fresh.ask(`create subscription own connection '${from.uri}shop' publication own`);
-  const copied = async () => (await fresh.ask("select bool_and(srsubstate = 'r') from pg_subscription_rel")) === "true";
+/** A subscription without Quorate, into the database `postgres` of the target. */
+async function subscribeByHand({ from, target }: MigrationPair, definitions: string): Promise<void> {
+  await target.ask(definitions);
+  await target.ask(`create subscription own connection '${from.uri}shop' publication own`);
+  const copied = async () =>
+    (await target.ask("select bool_and(srsubstate = 'r') from pg_subscription_rel")) === "true";
   await waitFor("the copy", HEAL_MS, copied);
 }
 
@@ -78,339 +87,352 @@ const DOUBLES = `
 
 const GENERATED = "create table sums (a int, g int generated always as (a * 2) stored)";
 
-const SENTENCES: readonly Sentence[] = [
+const CASES: readonly Case[] = [
   {
     kind: "stop",
-    words: /rows of public\.sums are identified by the generated column g/,
+    code: "generated_identity",
     cause: asSuperuser(GENERATED),
-    harm: async (sides) => {
-      await startFails(/generated column/)(sides);
-      const { target: fresh } = sides;
-      await fresh.ask(`${GENERATED}; alter table sums replica identity full; create publication own for table sums`);
-      const refused = await fresh.ask("update sums set a = 1").then(
+    harm: async (pair, code) => {
+      await startRefuses(pair, code);
+      const { target } = pair;
+      await target.ask(`${GENERATED}; alter table sums replica identity full; create publication own for table sums`);
+      const refused = await target.ask("update sums set a = 1").then(
         () => false,
         () => true,
       );
-      expect(refused).toBe(Number(await fresh.ask("show server_version_num")) >= 180_000);
+      expect(refused).toBe(Number(await target.ask("show server_version_num")) >= 180_000);
     },
   },
   {
     kind: "stop",
-    words: /trigger w on public\.orders fires for replicated rows too/,
+    code: "replica_trigger",
     cause: asSuperuser(DOUBLES, PUBLISHED),
-    harm: async (sides) => {
-      await startFails(/fires for replicated rows/)(sides);
-      await subscribeByHand(sides, `${ORDERS}; ${DOUBLES}`);
-      expect(await sides.target.ask("select id from orders")).toBe("2");
+    harm: async (pair, code) => {
+      await startRefuses(pair, code);
+      await subscribeByHand(pair, `${ORDERS}; ${DOUBLES}`);
+      expect(await pair.target.ask("select id from orders")).toBe("2");
     },
   },
   {
     kind: "stop",
-    words: /row security hides rows of public\.orders/,
+    code: "row_security",
     role: "boss",
     cause: asSuperuser("alter table orders enable row level security, force row level security", PUBLISHED),
-    harm: async (sides) => {
-      await startFails(/row security hides/)(sides);
-      await subscribeByHand(sides, ORDERS);
-      expect(await sides.target.ask("select count(*) from orders")).toBe("0");
+    harm: async (pair, code) => {
+      await startRefuses(pair, code);
+      await subscribeByHand(pair, ORDERS);
+      expect(await pair.target.ask("select count(*) from orders")).toBe("0");
     },
   },
   {
     kind: "stop",
-    words: /the publication own is for all tables/,
+    code: "publication_all_tables",
     cause: asSuperuser("create publication own for all tables"),
-    harm: async (sides) => {
-      await subscribeByHand(sides, ORDERS);
-      await sides.start();
-      await fails(sides.target);
+    harm: async (pair, code) => {
+      await startRefuses(pair, code);
+      await subscribeByHand(pair, ORDERS);
+      await pair.start({ accepted: [code] });
+      await fails(pair.target);
     },
   },
-  ...(
-    [
-      ["json", "'1'::json"],
-      ["json\\[\\]", "array['1'::json]"],
-      ["public\\.paper", "'1'::paper"],
-    ] as const
-  ).map(
-    ([type, value]): Sentence => ({
+  ...["'1'::json", "array['1'::json]", "'1'::paper"].map(
+    (value): Case => ({
       kind: "stop",
-      words: new RegExp(`public\\.papers has no primary key, and its column what is of type ${type},`),
+      code: "incomparable_column",
       cause: asSuperuser(`create domain paper as json; create table papers as select ${value} as what`),
-      harm: async (sides) => {
-        await sides.follow();
-        await sides.run("delete from papers");
-        await fails(sides.target);
+      harm: async (pair, code) => {
+        await startRefuses(pair, code);
+        await pair.follow({ accepted: [code] });
+        await pair.run("delete from papers");
+        await fails(pair.target);
       },
     }),
   ),
   {
     kind: "stop",
-    words: /constraint large on table public\.orders is not valid/,
+    code: "constraint_not_valid",
     cause: asSuperuser("alter table orders add constraint large check (id > 1) not valid"),
-    harm: (sides) => sides.start().then(() => fails(sides.target)),
+    harm: workerFailsIfAccepted,
   },
   {
     kind: "stop",
-    words: /this role may not make a database/,
+    code: "no_createdb",
     role: "boss",
     cause: asSuperuser("alter role boss nocreatedb"),
-    harm: startFails(/permission denied to create database/),
+    harm: startRefuses,
   },
   {
     kind: "stop",
-    words: /1 walsenders of the old side are free/,
-    cause: ({ source: old }) => restartWith(old, "max_wal_senders = 1"),
-    harm: startFails(/do not arrive/),
+    code: "source_max_wal_senders",
+    cause: ({ source }) => restartWith(source, "max_wal_senders = 1"),
+    harm: failsIfAccepted,
   },
   {
     kind: "stop",
-    words: /max_worker_processes of the new side is 2/,
-    cause: ({ target: fresh }) => restartWith(fresh, "max_worker_processes = 2"),
-    harm: startFails(/do not arrive/),
+    code: "target_max_worker_processes",
+    cause: ({ target }) => restartWith(target, "max_worker_processes = 2"),
+    harm: failsIfAccepted,
   },
   {
     kind: "stop",
-    words: /max_replication_slots of the new side is 0/,
-    cause: ({ target: fresh }) => restartWith(fresh, "max_replication_slots = 0"),
-    // Up to Postgres 17 it is also the number of origins, which a subscription needs.
-    harm: (sides) =>
-      expect(sides.follow().then(() => sides.switch())).rejects.toThrow(/max_replication_slots|do not arrive/),
+    code: "target_max_replication_slots",
+    cause: ({ target }) => restartWith(target, "max_replication_slots = 0"),
+    harm: startRefuses,
   },
   {
     kind: "stop",
-    words: /max_active_replication_origins of the new side is 1/,
+    code: "target_max_active_replication_origins",
     from: 18,
-    cause: ({ target: fresh }) => restartWith(fresh, "max_active_replication_origins = 1"),
-    harm: startFails(/do not arrive/),
+    cause: ({ target }) => restartWith(target, "max_active_replication_origins = 1"),
+    harm: failsIfAccepted,
   },
   {
     kind: "stop",
-    words: /the new side cannot have such a database: .*locale/,
-    cause: async ({ source: old }) => {
-      await old.restartWithLocale("xx_XX.utf8");
-      await old.ask(
+    code: "database_rejected",
+    cause: async ({ source }) => {
+      await source.restartWithLocale("xx_XX.utf8");
+      await source.ask(
         "create database abroad template template0 locale_provider libc encoding 'UTF8' locale 'xx_XX.utf8'",
       );
     },
-    harm: startFails(/refuses definitions of abroad/),
+    harm: (pair) => startRefuses(pair, "schema_rejected"),
   },
   {
     kind: "note",
-    words: /max_logical_replication_workers of the old side is 0/,
-    cause: ({ source: old }) => restartWith(old, "max_logical_replication_workers = 0"),
-    harm: async (sides) => {
-      await sides.follow();
-      await sides.switch();
-      await expect(sides.back()).rejects.toThrow(/changes arrive \d+ ms late/);
+    code: "source_max_logical_replication_workers",
+    cause: ({ source }) => restartWith(source, "max_logical_replication_workers = 0"),
+    harm: async (pair) => {
+      await pair.follow();
+      await pair.switch();
+      await expect(pair.back()).rejects.toMatchObject({
+        code: expect.stringMatching(/^(replication_lag|worker_missing)$/),
+      });
     },
   },
   {
     kind: "note",
-    words: /this role cannot see everything/,
+    code: "not_visible",
     role: "boss",
     cause: asSuperuser("select lo_from_bytea(7000, 'x')"),
-    harm: switchFails(/permission denied for large object/),
+    harm: (pair) => expect(pair.follow().then(() => pair.switch())).rejects.toThrow(/permission denied/),
   },
   {
     kind: "stop",
-    words: /uses the function public\.twice\(integer\), which may find others by the search path/,
+    code: "function_search_path",
     cause: asSuperuser(`
       create function plus(int, int) returns int immutable language sql as 'select $1 + $2';
       create function twice(int) returns int immutable language plpgsql as 'begin return plus($1, $1); end';
       alter table orders add check (twice(id) > 0)`),
-    harm: (sides) => sides.start().then(() => fails(sides.target)),
+    harm: workerFailsIfAccepted,
   },
   {
     kind: "stop",
-    words: /quorate\.mine is in a schema that has the name of Quorate's own/,
+    code: "reserved_schema",
     cause: asSuperuser("create schema quorate; create table quorate.mine (n int primary key)"),
-    harm: startFails(/name of Quorate's own/),
+    harm: startRefuses,
   },
   {
     kind: "stop",
-    words: /this role may not move what belongs to postgres/,
+    code: "not_owner",
     role: "boss",
     cause: asSuperuser("alter table orders owner to postgres"),
-    harm: startFails(/permission denied|must be owner/),
+    harm: startRefuses,
   },
   {
     kind: "stop",
-    words: /this role may not replicate/,
+    code: "no_replication_login",
     role: "boss",
     cause: asSuperuser("alter role boss noreplication"),
-    harm: startFails(/could not connect to the publisher/),
+    harm: failsIfAccepted,
   },
   {
     kind: "stop",
-    words: /1 prepared transactions are open/,
-    cause: (sides) =>
-      sides.follow().then(() => sides.run("begin; insert into orders values (2); prepare transaction 'p'")),
-    harm: switchFails(/prepared transactions/),
+    code: "prepared_transactions",
+    cause: (pair) =>
+      pair.follow().then(() => pair.run("begin; insert into orders values (2); prepare transaction 'p'")),
+    harm: switchRefuses,
   },
   {
     kind: "stop",
-    words: /large objects of 101 MB are copied while writes wait/,
+    code: "large_objects_size",
     cause: asSuperuser("select lo_from_bytea(7000, convert_to(repeat('x', 101 * 1024 * 1024), 'UTF8'))"),
-    harm: async (sides) => {
-      await sides.follow();
-      expect(await sides.target.ask("select count(*) from pg_largeobject_metadata", "shop")).toBe("0");
-    },
+    harm: switchRefuses,
   },
   {
     kind: "stop",
-    words: /the subscription own brings rows into this database/,
+    code: "incoming_subscription",
     cause: asSuperuser("create subscription own connection 'dbname=other' publication own with (connect = false)"),
-    harm: staysBehind("pg_subscription where subname = 'own'"),
+    harm: switchRefuses,
   },
   {
     kind: "stop",
-    words: /wal_level of the old side is replica/,
-    cause: ({ source: old }) => restartWith(old, "wal_level = replica"),
-    harm: startFails(/wal_level/),
+    code: "hidden_sequences",
+    role: "boss",
+    cause: async (pair) => {
+      await pair.run("create sequence numbers");
+      await pair.follow();
+      await pair.source.ask("revoke all on numbers from boss", "shop");
+    },
+    harm: (pair, code) => expect(pair.switch()).rejects.toMatchObject({ code }),
   },
   {
     kind: "stop",
-    words: /1 replication slots of the old side are free/,
-    cause: ({ source: old }) => restartWith(old, "max_replication_slots = 1"),
-    harm: startFails(/do not arrive/),
+    code: "schema_name_taken",
+    cause: asSuperuser("create schema quorate_move authorization guest"),
+    harm: startRefuses,
   },
   {
     kind: "stop",
-    words: /wal_level of the new side is replica/,
-    cause: ({ target: fresh }) => restartWith(fresh, "wal_level = replica"),
-    harm: switchFails(/wal_level/),
+    code: "state_database_in_use",
+    cause: async ({ source }) => {
+      await source.ask("create database quorate_move");
+      await source.ask("create table mine ()", "quorate_move");
+    },
+    harm: startRefuses,
   },
   {
     kind: "stop",
-    words: /max_logical_replication_workers of the new side is 1/,
-    cause: ({ target: fresh }) => restartWith(fresh, "max_logical_replication_workers = 1"),
-    harm: startFails(/do not arrive/),
+    code: "source_wal_level",
+    cause: ({ source }) => restartWith(source, "wal_level = replica"),
+    harm: startRefuses,
   },
   {
     kind: "stop",
-    words: /the new side refuses a definition: .*"fast"/,
+    code: "source_max_replication_slots",
+    cause: ({ source }) => restartWith(source, "max_replication_slots = 1"),
+    harm: failsIfAccepted,
+  },
+  {
+    kind: "stop",
+    code: "target_wal_level",
+    cause: ({ target }) => restartWith(target, "wal_level = replica"),
+    harm: startRefuses,
+  },
+  {
+    kind: "stop",
+    code: "target_max_logical_replication_workers",
+    cause: ({ target }) => restartWith(target, "max_logical_replication_workers = 1"),
+    harm: failsIfAccepted,
+  },
+  {
+    kind: "stop",
+    code: "schema_rejected",
     cause: asSuperuser(
       "alter database shop set allow_in_place_tablespaces = on",
       "create tablespace fast location ''",
       "alter table orders set tablespace fast",
     ),
-    harm: startFails(/refuses definitions of shop/),
+    harm: startRefuses,
   },
   {
     kind: "note",
-    words: /there is no way back/,
+    code: "no_superuser",
     role: "boss",
     cause: asSuperuser(),
-    harm: async (sides) => {
-      await sides.follow();
-      expect((await sides.switch()).noWayBack).toMatch(/gives no superuser/);
+    harm: async (pair) => {
+      await pair.follow();
+      expect((await pair.switch()).noWayBack).toEqual(expect.any(String));
     },
   },
   {
     kind: "note",
-    words: /public\.keyless .* has no primary key: each update/,
+    code: "no_primary_key",
     cause: asSuperuser("create table keyless as select generate_series(1, 100) as n"),
-    harm: async (sides) => {
-      await sides.follow();
-      await sides.run("update keyless set n = -n");
-      await sides.switch();
+    harm: async (pair) => {
+      await pair.follow();
+      await pair.run("update keyless set n = -n");
+      await pair.switch();
       const scans = () =>
-        sides.target.ask("select seq_scan >= 100 from pg_stat_user_tables where relname = 'keyless'", "shop");
+        pair.target.ask("select seq_scan >= 100 from pg_stat_user_tables where relname = 'keyless'", "shop");
       await waitFor("a search of the table for each row", HEAL_MS, async () => (await scans()) === "true");
     },
   },
   {
     kind: "note",
-    words: /the old side keeps its log for \d+ s/,
+    code: "source_wal_retention",
     cause: asSuperuser(LARGE, "alter system set max_slot_wal_keep_size = '1MB'", "select pg_reload_conf()"),
-    harm: async (sides) => {
-      await sides.start();
-      await sides.target.kill();
-      for (let n = 2; n < 6; n++) await sides.run(`insert into orders values (${n})`, "select pg_switch_wal()");
-      await sides.run("checkpoint");
-      await sides.target.run();
-      expect((await sides.progress())?.broken).toEqual(expect.any(String));
+    harm: async (pair) => {
+      await pair.start();
+      await pair.target.kill();
+      for (let n = 2; n < 6; n++) await pair.run(`insert into orders values (${n})`, "select pg_switch_wal()");
+      await pair.run("checkpoint");
+      await pair.target.run();
+      expect((await pair.progress())?.broken).toEqual(expect.any(String));
     },
   },
   {
     kind: "note",
-    words: /guest has the role setting/,
+    code: "role_read_only_setting",
     cause: asSuperuser("alter role guest set default_transaction_read_only = off; grant all on orders to guest"),
-    harm: async (sides) => {
-      await sides.follow();
-      expect(await sides.target.ask("insert into orders values (7) returning id", "shop", "guest")).toBe("7");
+    harm: async (pair) => {
+      await pair.follow();
+      expect(await pair.target.ask("insert into orders values (7) returning id", "shop", "guest")).toBe("7");
     },
   },
   ...(
     [
-      [/unlogged table public\.cache arrives empty/, "create unlogged table cache as select 1", "cache"],
-      [/the publication own does not come along/, PUBLISHED, "pg_publication where pubname = 'own'"],
+      ["unlogged_table", "create unlogged table cache as select 1", "cache"],
+      ["publication_not_migrated", PUBLISHED, "pg_publication where pubname = 'own'"],
+      ["database_not_migrated", "create database model is_template true", "pg_database where datname = 'model'"],
       [
-        /this database does not come along/,
-        "create database model is_template true",
-        "pg_database where datname = 'model'",
-      ],
-      [
-        /consumer of the slot own begins anew/,
+        "slot_not_migrated",
         "select pg_create_logical_replication_slot('own', 'pgoutput')",
         "pg_replication_slots where slot_name = 'own'",
       ],
       [
-        /public\.orders, a table of the extension pg_trgm/,
+        "extension_table",
         "create extension pg_trgm; alter extension pg_trgm add table orders",
         "pg_class where relname = 'orders'",
       ],
     ] as const
-  ).map(([words, sql, rows]): Sentence => ({ kind: "note", words, cause: asSuperuser(sql), harm: staysBehind(rows) })),
+  ).map(([code, sql, rows]): Case => ({ kind: "note", code, cause: asSuperuser(sql), harm: staysBehind(rows) })),
 ];
 
 async function shop(role?: "boss"): Promise<MigrationPair> {
-  const sides = await MigrationPair.begin(role);
-  await sides.run(`${ORDERS}; insert into orders values (1)`);
-  return sides;
+  const pair = await MigrationPair.begin(role);
+  await pair.run(`${ORDERS}; insert into orders values (1)`);
+  return pair;
 }
 
 describe.skipIf(!HAS_DUMP)("quorate move check", () => {
-  test("finds nothing in a healthy database, also while it moves", async () => {
-    const sides = await shop();
-    await sides.run(
+  test("finds nothing in a healthy database, also during its migration", async () => {
+    const pair = await shop();
+    await pair.run(
       "create policy own on orders to guest using (true)",
       // No default is computed for a row that arrives.
       "create function next() returns int language plpgsql as 'begin return 2; end'; alter table orders alter id set default next()",
     );
-    expect(await sides.check()).toMatchObject({ databases: ["shop"], findings: [] });
-    await sides.follow();
-    expect(await sides.check()).toMatchObject({ databases: ["shop"], findings: [] });
+    expect(await pair.check()).toMatchObject({ databases: ["shop"], findings: [] });
+    await pair.follow();
+    expect(await pair.check()).toMatchObject({ databases: ["shop"], findings: [] });
   });
 
-  test.skipIf(!mayMountDisks())("says that the disk of the new side may fill, and is right", async () => {
+  test.skipIf(!mayMountDisks())("reports that the disk of the target may fill, and is right", async () => {
     const folder = await tempDir();
     const disk = new SmallDisk(folder, 500);
     onTestFinished(() => disk.unmount());
-    const sides = await MigrationPair.begin("postgres", "", folder);
-    await sides.run(LARGE);
-    const said = async () =>
-      (await sides.check({ freeSpace: [{ node: "n1", freeBytes: disk.freeMb * 2 ** 20 }] })).findings;
-    expect(await said()).toEqual([]);
+    const pair = await MigrationPair.begin("postgres", "", folder);
+    await pair.run(LARGE);
+    const reported = async () =>
+      (await pair.check({ freeSpace: [{ node: "n1", freeBytes: disk.freeMb * 2 ** 20 }] })).findings;
+    expect(await reported()).toEqual([]);
     disk.shrink(70);
-    expect(await said()).toMatchObject([
-      { kind: "note", what: expect.stringMatching(/^n1 of the new side has \d+ MB free/) },
-    ]);
+    expect(await reported()).toMatchObject([{ kind: "note", code: "target_disk_space", object: "n1" }]);
     // The command may end before the disk is full, or die of it.
-    await Promise.allSettled([sides.start()]);
+    await Promise.allSettled([pair.start()]);
     await waitFor(
       "the disk to be full",
       HEAL_MS,
-      async () => (await sides.target.log()).includes("No space left") || disk.freeMb < 1,
+      async () => (await pair.target.log()).includes("No space left") || disk.freeMb < 1,
     );
   });
 
-  test.for(SENTENCES)("says $words, and is right", async ({ kind, words, role, from = 0, cause, harm }, { skip }) => {
-    const sides = await shop(role);
-    if (Number(await sides.target.ask("show server_version_num")) < from * 10_000) skip();
-    await cause(sides);
-    const said = { kind, what: expect.stringMatching(words), next: expect.stringMatching(/\w/) };
-    expect((await sides.check()).findings).toContainEqual(expect.objectContaining(said));
-    await harm(sides);
+  test.for(CASES)("reports $code, and is right", async ({ kind, code, role, from = 0, cause, harm }, { skip }) => {
+    const pair = await shop(role);
+    if (Number(await pair.target.ask("show server_version_num")) < from * 10_000) skip();
+    await cause(pair, code);
+    const reported = { kind, code, next: expect.stringMatching(/\w/) };
+    expect((await pair.check()).findings).toContainEqual(expect.objectContaining(reported));
+    await harm(pair, code);
   });
 });

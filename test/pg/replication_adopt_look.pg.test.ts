@@ -34,6 +34,21 @@ describe.each(INSTALLATIONS)("a standby is compared with the primary before an a
     expect(objections.find(({ code }) => code === "old_manager")?.reason).toContain(`(process ${process.pid})`);
   });
 
+  it("objects while a role's MD5 password would fail under the default rules", async () => {
+    const primary = await cluster.node("n1");
+    await writeFile(join(primary.dataDir, "pg_hba.conf"), "local all all trust\nhost all all all md5\n");
+    await primary.start({ standby: false });
+    const objects = async () => {
+      const look = new UnadoptedLook(optionsOf(primary));
+      const { objections } = await look.look(false).finally(() => look.close());
+      return objections.some(({ code }) => code === "hba");
+    };
+    await primary.write("create role shop login password 'secret'");
+    expect(await objects()).toBe(false);
+    await primary.write(`alter role shop password 'md5${"0".repeat(32)}'`);
+    expect(await objects()).toBe(true);
+  });
+
   it("finds the settings of its files, whatever its sessions and the superuser's have instead", async () => {
     const primary = await cluster.node("n1");
     const elsewhere = join(primary.home, "elsewhere.conf");
