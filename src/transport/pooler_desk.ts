@@ -5,6 +5,7 @@ import type { Route } from "../core/view/route.js";
 import type { Caller } from "./callers.js";
 import { HELD, ROUTE } from "./calls.js";
 import type { Envelope } from "./envelope.js";
+import { ipIn } from "./known_address.js";
 import { Watchers } from "./watchers.js";
 import type { Codec, Parcel } from "./wire/codec.js";
 import { EDGE_LIMITS } from "./wire/edge_limits.js";
@@ -23,10 +24,19 @@ export const ROUTE_HEARTBEAT_MS = 500;
 
 type Stream = ServerWritableStream<Buffer, Buffer>;
 
+/** Replaces the control characters in every string: an agent's texts reach terminals and logs. */
+function printable<T>(value: T): T {
+  if (typeof value === "string") return value.replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, " ") as T;
+  if (Array.isArray(value)) return value.map(printable) as T;
+  if (typeof value !== "object" || value === null) return value;
+  return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, printable(each)])) as T;
+}
+
 /** The agents of poolers that listen to this node, and what they have answered. */
 export class PoolerDesk {
   private readonly watchers: Watchers;
   private readonly known = new Map<string, Pooler>();
+  private readonly streams = new Map<string, { readonly stream: Stream; readonly address: string }>();
   private told: Route | null = null;
 
   constructor(private readonly options: PoolerDeskOptions) {
@@ -50,6 +60,11 @@ export class PoolerDesk {
       told.part?.turn === route.part?.turn;
     if (known) return;
     this.told = route;
+    // A node may have been removed since its certificate was admitted. No switchover must wait for it.
+    for (const { stream } of [...this.streams.values()]) {
+      const read = this.admit(stream, ROUTE.request, stream.request);
+      if (!read.ok) stream.emit("error", read.fault);
+    }
     this.watchers.publish(ROUTE.answer.encode(this.options.envelope(), route));
   }
 
@@ -61,8 +76,11 @@ export class PoolerDesk {
     const read = this.admit(stream, ROUTE.request, stream.request);
     if (!read.ok) return void stream.emit("error", read.fault);
     const { id, name } = read.body;
-    if (!this.watchers.add({ node: id, incarnation: id }, stream))
+    const address = ipIn(stream.getPeer()) ?? stream.getPeer();
+    const others = [...this.streams].filter(([other, each]) => other !== id && each.address === address);
+    if (others.length >= EDGE_LIMITS.poolersPerAddress || !this.watchers.add({ node: id, incarnation: id }, stream))
       return void stream.emit("error", { code: status.RESOURCE_EXHAUSTED, details: "too many poolers listen already" });
+    this.streams.set(id, { stream, address });
     this.known.set(id, { name, answer: null });
     this.tell();
   }
@@ -85,10 +103,11 @@ export class PoolerDesk {
     const reason = this.options.refusal(call, decoded.value.envelope);
     if (reason !== undefined)
       return { ok: false, fault: { code: status.FAILED_PRECONDITION, details: reason } } as const;
-    return { ok: true, body: decoded.value.body } as const;
+    return { ok: true, body: printable(decoded.value.body) } as const;
   }
 
   private forget(id: string): void {
+    this.streams.delete(id);
     if (this.known.delete(id)) this.tell();
   }
 

@@ -2,10 +2,13 @@ import { afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { Pooler } from "../../src/core/messages/poolers.js";
 import type { Pair } from "../../src/tls/authority.js";
 import type { Identity } from "../../src/tls/identity.js";
+import type { TlsMaterial } from "../../src/tls/material.js";
 import { fetchReport, fetchStatus } from "../../src/transport/admin_client.js";
 import type { Membership } from "../../src/transport/callers.js";
 import { giveOrder, ORDERS } from "../../src/transport/order_client.js";
-import { RouteClient } from "../../src/transport/route_client.js";
+import { RouteClient, type RouteFrom } from "../../src/transport/route_client.js";
+import { EDGE_LIMITS } from "../../src/transport/wire/edge_limits.js";
+import { sidecar as deskOnly } from "../pooler/sidecar.js";
 import { ADMIN, authority, material, node, source } from "./certificates.js";
 import { address, closeAll, freePort, HOST, party, sampleStatus, until } from "./cluster_of_transports.js";
 
@@ -19,6 +22,23 @@ beforeAll(async () => {
 afterEach(closeAll);
 
 const certificate = (identity: Identity) => material({ by: ca, identity });
+
+/** Resolves once the sidecar has sent a route, or has refused. */
+async function register(
+  place: Pick<RouteFrom, "node" | "host" | "port" | "cluster">,
+  tls: TlsMaterial | null,
+  name: string,
+) {
+  const pooler = { id: crypto.randomUUID(), name };
+  let settle = (_: boolean) => {};
+  const admitted = new Promise<boolean>((resolve) => {
+    settle = resolve;
+  });
+  const [heard, lost] = [() => settle(true), () => settle(false)];
+  const client = new RouteClient({ ...place, tls: () => tls, pooler, heard, lost });
+  onTestFinished(() => client.close());
+  return { client, admitted: await admitted };
+}
 
 async function sidecar(id: string, peers: readonly ReturnType<typeof address>[] = []) {
   const port = await freePort();
@@ -47,20 +67,9 @@ async function sidecar(id: string, peers: readonly ReturnType<typeof address>[] 
     deadlineMs: 5_000,
     tls: await certificate(identity),
   });
-  /** Resolves once the sidecar has sent a route, or has refused. */
-  const register = async (identity: Identity, name: string) => {
-    const { tls, ...place } = await target(identity);
-    const pooler = { id: crypto.randomUUID(), name };
-    let settle = (_: boolean) => {};
-    const admitted = new Promise<boolean>((resolve) => {
-      settle = resolve;
-    });
-    const [heard, lost] = [() => settle(true), () => settle(false)];
-    const client = new RouteClient({ ...place, tls: () => tls, pooler, heard, lost });
-    onTestFinished(() => client.close());
-    return { client, admitted: await admitted };
-  };
-  return { party: made, port, roles, seen, target, register };
+  const registerAs = async (identity: Identity, name: string) =>
+    register(await target(identity), await certificate(identity), name);
+  return { party: made, port, roles, seen, target, register: registerAs };
 }
 
 test("a witness takes part as a member and reads the status, but runs no administrative command", async () => {
@@ -82,4 +91,24 @@ test("only poolers, members and administrators register as a pooler", async () =
   for (const [name, identity] of Object.entries(callers))
     expect((await n1.register(identity, name)).admitted, name).toBe(name !== "observer");
   expect(n1.seen.poolers.map(({ name }) => name)).toEqual(["pooler", "admin", "member"]);
+  n1.roles.n2 = "none";
+  n1.party.transport.route({ ...SERVES, state: "leaves", askedMs: 1 });
+  expect(n1.seen.poolers.map(({ name }) => name)).toEqual(["pooler", "admin"]);
+});
+
+test("the texts of a pooler lose their control characters", async () => {
+  const n1 = await sidecar("n1");
+  const { client } = await n1.register(POOLER, "app\nn2 leads\u001b[8m");
+  client.say({ askedMs: 1, held: false, running: "a\rb" });
+  await until("the answer arrives", () => n1.seen.poolers[0]?.answer != null);
+  expect(n1.seen.poolers).toMatchObject([{ name: "app n2 leads [8m", answer: { running: "a b" } }]);
+});
+
+test("one address registers a limited number of poolers", async () => {
+  const { desk, port, told } = await deskOnly();
+  desk.publish(SERVES);
+  const place = { node: "n1", host: HOST, port, cluster: "shop" };
+  for (let n = 0; n < EDGE_LIMITS.poolersPerAddress; n++) await register(place, null, `pooler ${n}`);
+  expect((await register(place, null, "one more")).admitted).toBe(false);
+  expect(told.at(-1)).toHaveLength(EDGE_LIMITS.poolersPerAddress);
 });

@@ -37,6 +37,8 @@ export const EDGE_LIMITS = Object.freeze({
   watchers: 64,
   /** Agents of poolers that listen to this node. */
   poolers: 256,
+  /** So that one host cannot take all of them. */
+  poolersPerAddress: 64,
   /** HTTP/2 streams that one connection may hold open. */
   streamsPerConnection: 64,
 });
