@@ -266,7 +266,7 @@ const CASES: readonly Case[] = [
   },
   {
     kind: "stop",
-    code: "hidden_sequences",
+    code: "sequences_unreadable",
     role: "boss",
     cause: async (pair) => {
       await pair.run("create sequence numbers");

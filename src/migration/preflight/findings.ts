@@ -127,7 +127,7 @@ const QUESTIONS: readonly Question[] = [
   },
   {
     kind: "stop",
-    code: "hidden_sequences",
+    code: "sequences_unreadable",
     blocks: "cutover",
     sql: `select pg_catalog.format('this role cannot read sequence %s, whose value the cutover copies', name) as what, name as object,
                  pg_catalog.format('grant select on sequence %s to %I', name, current_user) as next
