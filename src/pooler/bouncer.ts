@@ -125,7 +125,8 @@ export class Bouncer {
     });
     if (inspection === null || changes !== this.changes) return null;
     this.ownsFallback = inspection.ownsFallback;
-    if (!inspection.isLoaded) this.route.invalidate();
+    // Another stamp: the file was replaced, for example from a backup, and may name a former leader.
+    if (!inspection.isLoaded || inspection.stamp !== this.route.stamp) this.route.invalidate();
     return inspection;
   }
 

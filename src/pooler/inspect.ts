@@ -38,6 +38,8 @@ export interface Inspection {
   readonly fixed: readonly (Place & { readonly name: string })[];
   /** False: PgBouncer does not use the include file as it was last written. */
   readonly isLoaded: boolean;
+  /** Identifies the version of the include file that PgBouncer uses; null: it has no marker. */
+  readonly stamp: string | null;
   /** False: a fallback line of the administrator takes effect. */
   readonly ownsFallback: boolean;
 }
@@ -95,6 +97,7 @@ export async function inspect(options: InspectOptions): Promise<Inspection> {
     version,
     fixed: [...fixed].map(([name, address]) => ({ name, ...address })),
     isLoaded,
+    stamp: all.flatMap(({ name, database }) => (name === MARKER ? String(database) : []))[0] ?? null,
     ownsFallback: !foreign.has(FALLBACK),
     findings: [
       ...(isLoaded ? [] : [notLoaded(file)]),

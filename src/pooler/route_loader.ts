@@ -16,6 +16,8 @@ export class RouteLoader {
   private rejected: readonly DatabaseLine[] | null = null;
   /** The last attempt; null: PgBouncer's state is unknown. */
   private last: { readonly text: string; readonly atMs: number; readonly loaded: boolean } | null = null;
+  /** Of the include file that this agent has written last. */
+  stamp: string | null = null;
   private problem: Finding | null = null;
 
   constructor(
@@ -71,6 +73,7 @@ export class RouteLoader {
 
   private async reload(console: Console, targets: Targets, lines: readonly DatabaseLine[]): Promise<boolean> {
     const stamp = `quorate_${randomBytes(6).toString("hex")}`;
+    this.stamp = stamp;
     try {
       await writeHosts(this.file, hostsText(targets, this.reads, lines) + markerLine(targets, lines, stamp));
     } catch (error) {

@@ -19,7 +19,7 @@ test("pg_dump gets the password through its environment, and its output counts o
   const program = join(directory, "pg_dump");
   await writeFile(program, `#!/bin/sh\necho "$PGPASSWORD $*" > "${program}.seen"; echo partial; exit 2\n`);
   await chmod(program, 0o755);
-  const from = { uri: "postgresql://admin:secret@127.0.0.1:1/shop", password: "secret" };
+  const from = { uri: "postgresql://admin:secret@127.0.0.1:1/shop", password: "secret", role: "postgres" };
   await expect(dump({ directory, program: "pg_dump", args: [], from })).rejects.toMatchObject({ code: "dump_failed" });
   const [password, ...args] = (await readFile(`${program}.seen`, "utf8")).trim().split(" ");
   expect([password, args.at(-1)]).toEqual(["secret", "postgresql://admin@127.0.0.1:1/shop"]);

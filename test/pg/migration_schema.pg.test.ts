@@ -20,6 +20,7 @@ const expressions = (suffix: string) => `
   create table parent${suffix} (a int primary key) partition by list (a);
   create table child${suffix} (a int primary key check (a >= probe('attach')));
   alter table parent${suffix} attach partition child${suffix} for values in (1);
+  create index on parent${suffix} (a) where a >= probe('partitioned');
   create table referenced${suffix} (a int primary key);
   create index on referenced${suffix} (a) where a >= probe('index');
   create table referencing${suffix} (a int primary key references referenced${suffix});
@@ -63,7 +64,7 @@ describe.skipIf(!HAS_DUMP)("the schema of a migration", () => {
     await asOwner("alter domain small add check (value >= probe('domain'))");
     await pair.follow();
     const probes = new Set((await pair.target.log()).match(/(?<=LOG: {2}probe )\w+ superuser \w/g));
-    const sites = ["attach", "check", "constant", "domain", "generated", "index"];
+    const sites = ["attach", "check", "constant", "domain", "generated", "index", "partitioned"];
     expect([...probes].sort()).toEqual(sites.map((site) => `${site} superuser f`));
     await expectSameSchema(pair);
   });
@@ -82,12 +83,20 @@ describe.skipIf(!HAS_DUMP)("the schema of a migration", () => {
       create function audit() returns trigger language plpgsql as 'begin return new; end'; revoke all on function audit from public;
       create trigger audit before insert on p1 for each row when (new.m = 'sad') execute function audit();
       alter table p owner to lone; alter table p1 owner to guest; alter table derived owner to guest; alter table tenant owner to lone`;
-    await pair.run("create role lone noinherit", objects("early"));
+    await pair.run("create role lone noinherit connection limit 5", objects("early"));
+    await pair.run(
+      "create function granted(int) returns int immutable language plpgsql as 'begin return $1; end'",
+      "revoke all on function granted from public; grant execute on function granted to guest",
+      "create table own (a int primary key); alter table own owner to guest; create index on own (a) where a > granted(1)",
+      "alter database shop set role = guest",
+    );
     expect((await pair.check()).findings.filter(({ kind }) => kind === "stop")).toEqual([]);
     await pair.follow();
+    await pair.source.ask("alter database shop reset role; alter role lone connection limit -1");
     await pair.run(objects("late"), "alter table early.tenant add foreign key (parent) references early.tenant");
     await pair.follow();
     await expectSameSchema(pair);
+    expect(await pair.target.ask("select rolconnlimit from pg_roles where rolname = 'lone'")).toBe("-1");
   });
 
   test("database postgres is migrated without a table, and the check names what stays", async () => {

@@ -1,4 +1,4 @@
-import { writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { HOST } from "../../src/demo/plan.js";
 import { socketOf } from "../../src/pooler/console.js";
@@ -60,6 +60,17 @@ describe.skipIf(PGBOUNCER === null)("a PgBouncer that was in use before the agen
     await writeFile(pool.databases, "shop = dbname=postgres pool_size=9\n");
     await eventually(() => pool.shown("shop")).toMatchObject({ pool_size: 9 });
     expect(await pool.serverOf(client)).toBe("n2");
+  });
+
+  test("follows the leader again after an older include file was restored and loaded", async () => {
+    const pool = await poolerSetup();
+    await pool.startAgent("shop = dbname=postgres\n");
+    const client = await pool.client("shop");
+    const older = await readFile(pool.file);
+    await pool.switchover();
+    await writeFile(pool.file, older);
+    await pool.console.ask("RELOAD");
+    await eventually(() => pool.serverOf(client)).toBe("n2");
   });
 
   test("follows the leader with the last valid lines while the file of --databases has an error", async () => {

@@ -24,7 +24,7 @@ export interface OwnerStatement {
 
 const INSUFFICIENT_PRIVILEGE = "42501";
 
-const ALTERED_TABLES = new RegExp(`^alter table (?:only )?(${NAME})(?: attach partition (${NAME}))?`, "i");
+const ALTERED_TABLES = new RegExp(`^alter (?:table|index) (?:only )?(${NAME})(?: attach partition (${NAME}))?`, "i");
 const PARENTS = /^INHERITS \((.*)\)/m;
 
 /** A superuser's partition is attached as the owner of its parent, whose partition key is evaluated. */
@@ -34,10 +34,11 @@ const EXECUTING_ROLE = `
      select relowner from pg_catalog.pg_class where oid in (select pg_catalog.to_regclass(t) from pg_catalog.unnest($2::text[]) as t)))
    order by rolname = $1 desc, rolname limit 1`;
 
-/** The tables $2 with their descendants, and whether role $1 owns each. */
+/** The tables $2, or the tables of these indexes, with their descendants, and whether role $1 owns each. */
 const FAMILY = `
   with recursive family(id) as (
-    select pg_catalog.to_regclass(t)::oid from pg_catalog.unnest($2::text[]) as t
+    select coalesce(indrelid, pg_catalog.to_regclass(t)::oid)
+      from pg_catalog.unnest($2::text[]) as t left join pg_catalog.pg_index on indexrelid = pg_catalog.to_regclass(t)
     union select inhrelid from pg_catalog.pg_inherits join family on inhparent = id)
   select c.oid::pg_catalog.regclass::text as name, relowner::pg_catalog.regrole::text as owner,
          pg_catalog.pg_has_role($1, relowner, 'usage')::text as owned, relforcerowsecurity::text as forced

@@ -15,6 +15,8 @@ export interface Login {
   readonly uri: string;
   /** Null: none is needed, or ~/.pgpass has it. */
   readonly password: string | null;
+  /** The role to run as. Without it, ALTER DATABASE SET role would choose one. */
+  readonly role: string;
 }
 
 /** Every local user can read the arguments of a process, so passwords travel in its environment only. */
@@ -64,7 +66,14 @@ interface DumpRequest {
 
 /** @returns the program's output. @throws MigrationRefused unless it exits with 0. */
 export async function dump({ directory, program, args, from }: DumpRequest): Promise<Buffer> {
-  const all = [...args, "--encoding=UTF8", "--no-password", "--dbname", withoutPassword(from.uri)];
+  const all = [
+    ...args,
+    "--encoding=UTF8",
+    "--no-password",
+    `--role=${from.role}`,
+    "--dbname",
+    withoutPassword(from.uri),
+  ];
   const child = spawn(join(directory, program), all, { stdio: ["ignore", "pipe", "pipe"], env: environment(from) });
   const [output, errors, [code, signal]] = await Promise.all([
     buffer(child.stdout),

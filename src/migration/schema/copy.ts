@@ -6,7 +6,7 @@ import type { Endpoint } from "../api.js";
 import { EVENT_TRIGGERS } from "../replication/publication.js";
 import { majorOf } from "../replication/subscription.js";
 import { TRUNCATE_TRIGGER } from "../replication/truncate.js";
-import { passwordOf, rowsOf, STATE_DATABASE, withSession } from "../session.js";
+import { firstValue, passwordOf, rowsOf, STATE_DATABASE, withSession } from "../session.js";
 import { type ArchiveEntry, readArchive } from "./archive.js";
 import { dump, findPrograms, type Login } from "./client_programs.js";
 import { type Dump, dumpOf, type Entry, ownerStatement } from "./dump_entries.js";
@@ -31,16 +31,16 @@ export async function schemaCopyOf(
     folder: await findPrograms(binDirs, await majorOf(sessions.from), await majorOf(sessions.to)),
     source: from,
     target: to,
-    from: loginOf(sessions.from, from.uri),
-    to: loginOf(sessions.to, to.uri),
+    from: await loginOf(sessions.from, from.uri),
+    to: await loginOf(sessions.to, to.uri),
   };
 }
 
 /** How pg_dump logs in to the server of this session. */
-export function loginOf(client: Client, uri: string): Login {
+async function loginOf(client: Client, uri: string): Promise<Login> {
   // A standby may not have the latest schema yet.
   const primary = `${uri}${uri.includes("?") ? "&" : "?"}target_session_attrs=primary`;
-  return { uri: primary, password: passwordOf(client) };
+  return { uri: primary, password: passwordOf(client), role: (await firstValue(client, "select current_user")) ?? "" };
 }
 
 const SCHEMA_ONLY = [
@@ -123,6 +123,7 @@ async function dropEntries(client: Client, entries: readonly Entry[]): Promise<r
 
 /** Policies and user mappings name roles, which a trial does not create. */
 const NO_SUCH_ROLE = /^role ".*" does not exist$/s;
+const DENIED = "42501";
 
 /**
  * Restores a schema into the empty database `trial`, for `quorate move check`. The source's roles are not on the target yet, so one
@@ -142,7 +143,10 @@ export async function restoreTrial(copy: SchemaCopy, name: string, trial: string
       const revokes = statementsOf(entry.sql).filter((sql) => matchSql(sql, /^REVOKE .* FROM PUBLIC;$/s) !== null);
       return revokes.length === 0 ? [] : { ...entry, owner, sql: revokes.join("\n") };
     });
-    return (await restoreEntries(client, entries)).filter(({ text }) => !NO_SUCH_ROLE.test(text));
+    const errors = (await restoreEntries(client, entries)).filter(({ text }) => !NO_SUCH_ROLE.test(text));
+    // The role gets no grants, since it would have those of all owners. So a denied object, and what depends on it, is not judged.
+    const ignored = errors.some(({ code }) => code === DENIED) ? [DENIED, ...ALREADY_GONE] : [];
+    return errors.filter(({ code }) => !ignored.includes(code));
   });
 }
 

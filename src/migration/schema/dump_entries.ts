@@ -118,6 +118,8 @@ const OPPOSITES: readonly (readonly [RegExp, string])[] = (
     [`(ALTER SEQUENCE ${NAME} OWNED BY) .*`, "$1 NONE;"],
     [`CREATE (USER MAPPING FOR ${NAME} SERVER ${NAME}).*`, "DROP $1;"],
     [`(ALTER (?:ROLE|DATABASE) ${NAME}(?: IN DATABASE ${NAME})?) SET (${NAME}) TO .*`, "$1 RESET $2;"],
+    [`(ALTER ROLE ${NAME}) WITH .* CONNECTION LIMIT .* PASSWORD .*`, "$1 CONNECTION LIMIT -1 PASSWORD NULL;"],
+    [`(ALTER ROLE ${NAME}) WITH .* CONNECTION LIMIT .*`, "$1 CONNECTION LIMIT -1;"],
     [`(ALTER ROLE ${NAME}) WITH .* PASSWORD .*`, "$1 PASSWORD NULL;"],
     [`CREATE ROLE (${NAME});`, "ALTER ROLE $1 NOLOGIN; DROP ROLE $1;"],
   ] as const

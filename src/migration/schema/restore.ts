@@ -13,7 +13,7 @@ export interface SqlError {
 }
 
 /** These validate rows or plan expressions, which calls immutable functions even on an empty table. */
-const EVALUATING_TYPES = ["CHECK CONSTRAINT", "FK CONSTRAINT", "TABLE ATTACH"];
+const EVALUATING_TYPES = ["CHECK CONSTRAINT", "FK CONSTRAINT", "TABLE ATTACH", "INDEX ATTACH"];
 const PLANNED_CLAUSE = /GENERATED ALWAYS AS \(|^PARTITION BY |^INHERITS /m;
 /** Parsing a constant of an array, composite or range type runs the checks of the domains in it. Built-in types are unqualified. */
 const CONSTANT_OF_USER_TYPE = new RegExp(`'\\d+'::${NAME}\\.|STYPE = ${NAME}\\..*INITCOND = `, "s");
