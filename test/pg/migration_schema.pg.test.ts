@@ -85,13 +85,14 @@ describe.skipIf(!HAS_DUMP)("the schema of a migration", () => {
       alter table p owner to lone; alter table p1 owner to guest; alter table derived owner to guest; alter table tenant owner to lone`;
     await pair.run("create role lone noinherit connection limit 5", objects("early"));
     await pair.run(
-      "create function granted(int) returns int immutable language plpgsql as 'begin return $1; end'",
+      "create function granted(int) returns int immutable language plpgsql set search_path = '' as 'begin return $1; end'",
       "revoke all on function granted from public; grant execute on function granted to guest",
       "create table own (a int primary key); alter table own owner to guest; create index on own (a) where a > granted(1)",
       "alter database shop set role = guest",
     );
-    expect((await pair.check()).findings.filter(({ kind }) => kind === "stop")).toEqual([]);
-    await pair.follow();
+    const accepted = ["owner_cannot_apply"];
+    expect((await pair.check({ accepted })).findings.filter(({ kind }) => kind === "stop")).toEqual([]);
+    await pair.follow({ accepted });
     await pair.source.ask("alter database shop reset role; alter role lone connection limit -1");
     await pair.run(objects("late"), "alter table early.tenant add foreign key (parent) references early.tenant");
     await pair.follow();

@@ -94,6 +94,7 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
     process,
     console,
     databases,
+    file,
     configure,
     /** @param lines of the file of --databases. */
     async startAgent(lines?: string, more: Partial<AgentOptions> = {}) {
