@@ -34,7 +34,13 @@ const MAY_IMPORT = {
     "transport/((admin|order|change)_)?client",
   ],
   // Online migration between two clusters: a client of both. It needs no sidecar.
-  migration: ["feed/(login|sessions)", "postgres/roles/login_check", "postgres/sql/(authentication|move_notes)"],
+  migration: [
+    "core/look_up",
+    "feed/(login|sessions)",
+    "postgres/roles/login_check",
+    "postgres/session/scram_verifier",
+    "postgres/sql/(authentication|move_notes)",
+  ],
   // The agent beside a PgBouncer.
   pooler: ["core", "config", "postgres/os/proc_table", "systemd", "telemetry/log", "tls", "transport/route_client"],
   // The port of a node that keeps the end of the log, and no Postgres.

@@ -240,7 +240,7 @@ function sourceAt(uri: string): Endpoint {
 async function endpointsOf({ context, parts, options, address, waits }: Invocation): Promise<Endpoints> {
   const { config, to } = await targetOf(context, options);
   const uri = address ?? (await parts.recordedSourceAddress(to));
-  if (uri !== null) waits.watch(sourceAt(uri), to);
+  if (uri !== null) waits.watch(to, ...(options.sourceLost === true ? [] : [sourceAt(uri)]));
   if (uri !== null) return { config, to, from: sourceAt(uri) };
   throw new CommandFailed(
     EXIT.refused,

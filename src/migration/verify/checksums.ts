@@ -3,6 +3,7 @@
  * collation, needs no key, and counts duplicates. A table that differs is read again to find the key ranges.
  */
 import { escapeIdentifier } from "pg";
+import { lookUp } from "../../core/look_up.js";
 import type { Reader } from "./reader.js";
 import type { Table } from "./tables.js";
 
@@ -172,7 +173,7 @@ class RowFormat {
 
     const values = a.table.columns.map(({ name }) => {
       const type = sharedType(name);
-      const normalize = converted && Object.hasOwn(ENCODING_INDEPENDENT, type) ? ENCODING_INDEPENDENT[type] : undefined;
+      const normalize = converted ? lookUp(ENCODING_INDEPENDENT, type) : undefined;
       return normalize?.(column(name)) ?? column(name);
     });
     const calls: string[] = [];

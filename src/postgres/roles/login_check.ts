@@ -1,5 +1,7 @@
 /** Decides, for each way in which a role logs in today, whether the same client can log in under other pg_hba.conf rules. */
+
 import { BlockList, isIP } from "node:net";
+import { lookUp } from "../../core/look_up.js";
 import type { HbaRule, PasswordKind, RoleLogin } from "../sql/authentication.js";
 
 /** One rule by which a role logs in today. */
@@ -27,7 +29,7 @@ export const usesPassword = (method: string): boolean => Object.hasOwn(VERIFIES,
 /** Empty: the role cannot log in today. @param passwordAfter the role's password under the new rules. */
 export function loginPaths({ password, before, after }: RoleLogin, passwordAfter: PasswordKind): readonly LoginPath[] {
   const works = ({ method }: HbaRule) =>
-    method !== "reject" && (password === "unknown" || (VERIFIES[method]?.includes(password) ?? true));
+    method !== "reject" && (password === "unknown" || (lookUp(VERIFIES, method)?.includes(password) ?? true));
   return reachable(before)
     .filter(works)
     .map((rule) => {
@@ -36,7 +38,7 @@ export function loginPaths({ password, before, after }: RoleLogin, passwordAfter
       // A client on the old server's own host has an unknown address for the new one.
       const candidates = from === "remote" ? reachable(after, rule) : reachable(after);
       const methodsAfter = candidates.filter(({ type }) => type !== "local" || from === "socket").map((r) => r.method);
-      const verified = methodsAfter.some((method) => VERIFIES[method]?.includes(passwordAfter));
+      const verified = methodsAfter.some((method) => lookUp(VERIFIES, method)?.includes(passwordAfter));
       const accepted =
         methodsAfter.includes("trust") || (usesPassword(rule.method) ? verified : methodsAfter.includes(rule.method));
       const otherwise = verified && WITHOUT_CREDENTIAL.includes(rule.method) ? "needs_password" : "rejected";
