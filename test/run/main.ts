@@ -37,7 +37,7 @@ const CLUSTERS = [
   "test/pg/commands",
   "test/pg/demo",
   "test/pg/feed",
-  ...(ALL ? ["test/pg/move_", "test/pg/pooler_"] : []),
+  ...(ALL ? ["test/pg/move_"] : []),
   "test/pg/package",
   "test/pg/testing",
 ];
@@ -63,6 +63,9 @@ const TAKES_LONG = [
 ].map((name) => `test/pg/cluster_${name}.pg.test.ts`);
 /** It moves from the distribution's version to that of the clusters, so the second one says more. */
 const MOVE = "test/pg/cluster_move.pg.test.ts";
+const SERVER_PAIRS = ["test/pg/migration_", "test/pg/pooler_"];
+/** For files without a sidecar, which no failure detection timeout can disturb. */
+const SIDE_BY_SIDE = ["--fileParallelism", "--maxWorkers=2"];
 /** Of a second version: a crash of everything that can crash, a move to it, and the demo. */
 const CLUSTERS_TELLING = ["test/pg/cluster_crash", MOVE, "test/pg/demo"];
 
@@ -125,6 +128,8 @@ async function change(): Promise<void> {
     const without = isFirst && !ALL && sources.length > 1 ? ["--exclude", MOVE] : [];
     await onPostgres(source, ALL || isFirst ? CLUSTERS : CLUSTERS_TELLING, without);
   }
+  process.stdout.write("tests on real Postgres: online migration and PgBouncer, between single servers\n");
+  for (const source of ALL ? sources : sources.slice(-1)) await onPostgres(source, SERVER_PAIRS, SIDE_BY_SIDE);
   process.stdout.write("a world as other people have it\n");
   await steps.script("world", ["--change"]);
   process.stdout.write("the simulator, beside all these\n");
