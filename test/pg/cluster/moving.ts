@@ -22,7 +22,8 @@ const PAGE = new URL("../../../docs/upgrade-postgres.md", import.meta.url);
 
 /** What the page says to type, in its order: the words behind `quorate move`. */
 export function commandsOfPage(): readonly (readonly string[])[] {
-  const lines = readFileSync(PAGE, "utf8").matchAll(/^quorate move ([^#\n]+)/gm);
+  const procedure = readFileSync(PAGE, "utf8").split(/^## /m)[1] ?? "";
+  const lines = procedure.matchAll(/^quorate move ([^#\n]+)/gm);
   return [...lines].map(([, words = ""]) => words.trim().split(/\s+/));
 }
 
