@@ -230,7 +230,10 @@ const SAMPLES: readonly (readonly [string, z.ZodType, object])[] = [
     {
       ...BENCH,
       bench: "move",
-      settings: { gb: 5, clients: 16 },
+      verify_s: 40.5,
+      pause_while_verifying_ms: 200,
+      pause_with_large_objects_ms: 300,
+      settings: { large_objects: 20000, gb: 5, clients: 16 },
       copy_s: 180,
       pause_while_copying_ms: 300,
       pause_ms: 400,

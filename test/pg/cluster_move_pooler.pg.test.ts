@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connect, hangUp } from "../../src/demo/client.js";
@@ -45,6 +46,8 @@ class Writers {
       try {
         for (const text of ["begin", "select 1", `insert into held values (${n})`, "commit"]) await client.query(text);
         this.acked.push(n);
+        // Leaves CPU time to the apply worker and the commands.
+        await delay(20);
       } catch (error) {
         this.errors.push((error as Error).message);
         return;
