@@ -3,8 +3,20 @@ import { type ArchiveEntry, readArchive } from "../../src/migration/schema/archi
 import { dumpOf, oppositeOf, ownerStatement } from "../../src/migration/schema/dump_entries.js";
 
 const entry = (fields: Partial<ArchiveEntry>): ArchiveEntry => ({
-  ...{ id: 1, catalog: "0", oid: "0", type: "TABLE", name: "t", schema: "s", owner: "app", sql: "", dropSql: "" },
-  ...{ tablespace: "", accessMethod: "", relkind: "", dependencies: [], ...fields },
+  id: 1,
+  catalog: "0",
+  oid: "0",
+  type: "TABLE",
+  name: "t",
+  schema: "s",
+  owner: "app",
+  sql: "",
+  dropSql: "",
+  tablespace: "",
+  accessMethod: "",
+  relkind: "",
+  dependencies: [],
+  ...fields,
 });
 
 test.each([

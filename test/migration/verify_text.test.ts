@@ -26,7 +26,11 @@ test("the report names key ranges and the tables that were not compared", () => 
   ];
   const orders = { database: "shop", table: "public.orders", source_rows: 50, target_rows: 40, key: ["id"] };
   const text = verifiedText({
-    ...{ outcome: "different", publisher: "source", tables: 2, rows: 60, bytes: 0 },
+    outcome: "different",
+    publisher: "source",
+    tables: 2,
+    rows: 60,
+    bytes: 0,
     differences: [{ ...orders, ranges, more_ranges: 3 }],
     skipped: [{ database: "shop", table: "public.scratch", code: "unlogged", reason: "unlogged" }],
   });

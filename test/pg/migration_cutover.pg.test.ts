@@ -221,8 +221,13 @@ describe.skipIf(!HAS_DUMP)("a cutover", () => {
     const settleLeaders = vi.fn(async () => undefined);
     const open = (more: Partial<SourceLostRequest> = {}) =>
       migration.cutoverWithoutSource({
-        ...{ source: pair.from, target: pair.to, force: false, settleLeaders },
-        ...{ confirm: async () => undefined, report: () => undefined, ...more },
+        source: pair.from,
+        target: pair.to,
+        force: false,
+        settleLeaders,
+        confirm: async () => undefined,
+        report: () => undefined,
+        ...more,
       });
     await expect(open()).rejects.toMatchObject({ code: "source_answers" });
     // The command cannot reach the source, but the target still can.
