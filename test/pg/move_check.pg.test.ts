@@ -366,7 +366,9 @@ const CASES: readonly Case[] = [
     cause: asSuperuser("alter role guest set default_transaction_read_only = off; grant all on orders to guest"),
     harm: async (pair) => {
       await pair.follow();
-      expect(await pair.target.ask("insert into orders values (7) returning id", "shop", "guest")).toBe("7");
+      const asGuest = (sql: string) => pair.target.ask(sql, "shop", "guest");
+      expect(await asGuest("show default_transaction_read_only")).toBe("off");
+      await expect(asGuest("insert into orders values (7)")).rejects.toMatchObject({ code: "25006" });
     },
   },
   ...(

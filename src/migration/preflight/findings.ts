@@ -222,7 +222,7 @@ const QUESTIONS: readonly Question[] = [
     kind: "note",
     code: "role_read_only_setting",
     sql: `select pg_catalog.format('%s has the role setting default_transaction_read_only, which overrides that of the database', coalesce(r.rolname, 'a role')) as what,
-                 'make sure that this role does not write to the subscribing cluster' as next
+                 'give this role only the address of the serving cluster: target_session_attrs=read-write may choose the other one, which rejects its writes' as next
             from pg_catalog.pg_db_role_setting s join pg_catalog.pg_roles r on r.oid = s.setrole, unnest(s.setconfig) as each
            where each like 'default_transaction_read_only=%'`,
   },
