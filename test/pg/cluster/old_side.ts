@@ -1,6 +1,6 @@
 /** The Postgres that a move leaves: one that was not made for Quorate. */
 import { execFile } from "node:child_process";
-import { cp, mkdtemp, readFile, writeFile } from "node:fs/promises";
+import { cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
@@ -38,6 +38,7 @@ export class OldSide {
     readonly port: number,
     private readonly dataDir: string,
     private readonly binaries: Binaries,
+    private readonly socketDir: string,
   ) {}
 
   /** By default of the distribution's version, which may be older than the cluster's. */
@@ -51,7 +52,7 @@ export class OldSide {
     const more = [`port = ${port}`, `unix_socket_directories = '${home}'`, ""];
     await writeFile(join(dataDir, "postgresql.conf"), [...CONF, ...conf, ...more].join("\n"));
     await writeFile(join(dataDir, "pg_hba.conf"), HBA);
-    const side = new OldSide(port, dataDir, binaries);
+    const side = new OldSide(port, dataDir, binaries, home);
     onTestFinished(async ({ task }) => {
       await side.kill();
       // Only there do workers of a subscription say why they fail.
@@ -72,7 +73,7 @@ export class OldSide {
     await this.run();
     await writeFile(join(dataDir, "standby.signal"), "");
     await giveTo(testUser, join(dataDir, "standby.signal"));
-    const standby = new OldSide(this.port, dataDir, this.binaries);
+    const standby = new OldSide(this.port, dataDir, this.binaries, this.socketDir);
     onTestFinished(() => standby.kill());
     return standby;
   }
@@ -86,6 +87,9 @@ export class OldSide {
   }
 
   async run(env = process.env): Promise<void> {
+    // A killed postmaster is a zombie until init reaps it, and PostgreSQL takes its lock files for valid meanwhile.
+    await rm(join(this.dataDir, "postmaster.pid"), { force: true });
+    await rm(join(this.socketDir, `.s.PGSQL.${this.port}.lock`), { force: true });
     const log = join(this.dataDir, "log");
     await run(join(this.binaries.binDir, "pg_ctl"), ["start", "-w", "-s", "-D", this.dataDir, "-l", log], {
       ...spawnIdentity(testUser),
