@@ -1,0 +1,15 @@
+/** `npm run check:wording [-- PATH...]`: lists the assertions that would fail if a message were reworded. */
+import { sourcesBelow } from "./sources.js";
+import { wordingAssertions } from "./wording.js";
+
+const prefixes = process.argv.length > 2 ? process.argv.slice(2) : ["test/"];
+const tests = sourcesBelow("test").filter(({ path }) => prefixes.some((prefix) => path.startsWith(prefix)));
+const found = wordingAssertions(sourcesBelow("src"), tests);
+for (const { path, line, phrase } of found)
+  process.stderr.write(`${path}:${line}: matches the message text "${phrase}"\n`);
+if (found.length > 0) {
+  process.stderr.write(
+    'Assert a code or a field instead. If the message is the subject of the test, tag it "wording".\n',
+  );
+  process.exitCode = 1;
+}
