@@ -36,7 +36,7 @@ export async function requireMaterial(
   if (refusal === null) return null;
   const installed = installedInstead(config.file);
   if (installed !== null) refusal += `\n${config.file} was read. This host also has ${installed}: add -c ${installed}`;
-  throw new CommandFailed(EXIT.configuration, `${refusal}\n${needs}`);
+  throw new CommandFailed(EXIT.configuration, "no_usable_certificate", `${refusal}\n${needs}`);
 }
 
 /** The same for `--node`, before anything is done. Who names a node that is not there may have meant the order for it. */

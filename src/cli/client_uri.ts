@@ -45,11 +45,11 @@ export async function requireCluster(
   if (node !== undefined) requireNode(context, config, node);
   const answers = await ask(config, await requireMaterial(context, config, node));
   const known = best(answers);
-  if (known === null) throw new CommandFailed(EXIT.nobodyAnswered, silentText(answers));
+  if (known === null) throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", silentText(answers));
   const { uri } = known;
   if (uri !== null) return { ...known, uri };
   const why = known.blocked === null ? "" : ` (${known.blocked.reason})`;
-  throw new CommandFailed(EXIT.failed, `there is no cluster yet${why}; next: quorate status`);
+  throw new CommandFailed(EXIT.failed, "not_bootstrapped", `there is no cluster yet${why}; next: quorate status`);
 }
 
 function silentText(answers: readonly Answer[]): string {

@@ -25,7 +25,7 @@ export async function compareFile(
   // The same text means other paths in another folder, as on an administrator's machine.
   const copied = await loadConfig({ file: config.file, placedAt: file, env, secrets: "skip" });
   if (copied.kind === "refused")
-    throw new CommandFailed(EXIT.configuration, copied.problems.map(formatProblem).join("\n"));
+    throw new CommandFailed(EXIT.configuration, "invalid_config", copied.problems.map(formatProblem).join("\n"));
   const { file: _, ...values } = copied.config;
   // The sidecar has blotted out the passwords in its commands and settings.
   const own: unknown = JSON.parse(JSON.stringify(values), (_, value) =>

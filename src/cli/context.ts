@@ -45,15 +45,24 @@ export interface RefusedPart extends Trouble {
 /** Each file of `commands/` exports one; main.ts hands in those that need adapters. */
 export type RegisterCommand = (program: Command, context: CliContext) => void;
 
-/** Ends a command with a message for people and an exit code for scripts. */
+/** Ends a command with a message for people, and an exit code and an error code for scripts. */
 export class CommandFailed extends Error {
   override readonly name = "CommandFailed";
-  readonly code: ExitCode;
 
-  constructor(code: ExitCode, message: string) {
+  /** @param code identifies the cause, in snake_case. It is a released interface, unlike the message. */
+  constructor(
+    readonly exitCode: ExitCode,
+    readonly code: string,
+    message: string,
+  ) {
     super(message);
-    this.code = code;
   }
+}
+
+/** The code of one of our own errors, or `fallback`. Codes of the OS and SQLSTATEs are not lowercase, and do not count. */
+export function codeOf(error: unknown, fallback: string): string {
+  const code = error instanceof Error && "code" in error ? error.code : null;
+  return typeof code === "string" && /^[a-z][a-z0-9_]*$/.test(code) ? code : fallback;
 }
 
 /**

@@ -69,14 +69,20 @@ export class FeedReport {
 export async function serveMetrics(context: CliContext, report: FeedReport, where: string): Promise<Server> {
   const [, host = "127.0.0.1", port = ""] = /^(?:(.+):)?(\d{1,5})$/.exec(where) ?? [];
   if (port === "" || Number(port) > 65_535)
-    throw new CommandFailed(EXIT.usage, `--metrics ${where}: a port, or an address and a port such as 10.0.0.1:9187`);
+    throw new CommandFailed(
+      EXIT.usage,
+      "invalid_argument",
+      `--metrics ${where}: a port, or an address and a port such as 10.0.0.1:9187`,
+    );
   const server = createServer(async (request, response) => {
     const found = request.url === "/metrics";
     response.writeHead(found ? 200 : 404, { "content-type": "text/plain; version=0.0.4" });
     response.end(found ? await report.metrics() : "");
   });
   await new Promise<void>((resolve, reject) => {
-    server.once("error", (error) => reject(new CommandFailed(EXIT.failed, `--metrics ${where}: ${error.message}`)));
+    server.once("error", (error) =>
+      reject(new CommandFailed(EXIT.failed, "listen_failed", `--metrics ${where}: ${error.message}`)),
+    );
     server.listen(Number(port), host.replace(/^\[(.*)\]$/, "$1"), resolve);
   });
   server.on("error", (error) => context.stderr.write(`metrics: ${error.message}\n`));

@@ -127,10 +127,10 @@ function report(error: unknown, context: CliContext): number {
   if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.done : EXIT.usage;
   if (error instanceof CommandFailed) {
     // It may repeat what was typed.
-    context.stderr.write(`${redactText(error.message)}\n`);
-    return error.code;
+    context.stderr.write(`${redactText(error.message)}\nerror code: ${error.code}\n`);
+    return error.exitCode;
   }
   const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
-  context.stderr.write(`an unexpected error; please report this: ${redactText(detail)}\n`);
+  context.stderr.write(`an unexpected error; please report this: ${redactText(detail)}\nerror code: internal_error\n`);
   return EXIT.failed;
 }

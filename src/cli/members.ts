@@ -27,6 +27,7 @@ export function mustBeKnown(config: ClusterConfig, statuses: readonly StatusJson
   if (unknown === undefined) return;
   throw new CommandFailed(
     EXIT.usage,
+    "unknown_node",
     `nothing was changed: ${unknown} is not in ${config.file}, and no node has heard of it; choose one of ${known.join(", ")}`,
   );
 }

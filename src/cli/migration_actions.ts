@@ -56,6 +56,7 @@ export const runCheck: Action = async ({ context, parts, options, address, waits
   if (address === undefined)
     throw new CommandFailed(
       EXIT.usage,
+      "missing_argument",
       "the address of the source is missing: quorate move check postgresql://postgres@10.0.0.1/",
     );
   // The check is useful months before the target exists.
@@ -175,6 +176,7 @@ export const runCutover =
     if (deadlineMs === undefined || deadlineMs < 500)
       throw new CommandFailed(
         EXIT.usage,
+        "invalid_argument",
         `--deadline ${options.deadline}: expected a duration of at least 500ms, such as 5s`,
       );
     const { config, from, to } = await endpointsOf(invocation);
@@ -250,6 +252,7 @@ async function cancel(invocation: Invocation): Promise<FinishResult> {
   if (address !== undefined) return parts.finish(sourceAt(address), null);
   throw new CommandFailed(
     EXIT.nobodyAnswered,
+    "target_unreachable",
     "the address of the source is stored on the target; next, to clean up only the source: quorate move cancel ADDRESS",
   );
 }

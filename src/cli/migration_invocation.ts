@@ -133,6 +133,7 @@ export async function endpointsOf({ context, parts, options, address, waits }: I
   if (uri !== null) return { config, to, from: sourceAt(uri) };
   throw new CommandFailed(
     EXIT.refused,
+    "no_migration",
     "no migration is in progress; next: quorate move start ADDRESS, with the address of the source",
   );
 }

@@ -32,7 +32,11 @@ export async function confirmSourceLost(context: CliContext, losses: readonly Po
   const answerer = terminalAnswerer();
   writeLines(context.stderr, possibleLossText(losses));
   if (!answerer.isTty)
-    throw new CommandFailed(EXIT.usage, "nothing was changed: to confirm without a terminal, add --yes");
+    throw new CommandFailed(
+      EXIT.usage,
+      "confirmation_required",
+      "nothing was changed: to confirm without a terminal, add --yes",
+    );
   if (!(await answerer.yes("Open the target cluster without these changes?")))
-    throw new CommandFailed(EXIT.refused, "nothing was changed");
+    throw new CommandFailed(EXIT.refused, "not_confirmed", "nothing was changed");
 }

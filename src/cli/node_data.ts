@@ -84,6 +84,7 @@ export async function removeData(
     const { message } = error as Error;
     throw new CommandFailed(
       EXIT.failed,
+      "data_partly_removed",
       `${data_dir} is removed in part: ${message}; mend that, and run the command again`,
     );
   } finally {

@@ -39,6 +39,11 @@ export async function letLead(
     { ...asked, order: (to, signal) => giveOrder(to, ORDERS.changeRules, request, signal) },
     PERSON.interrupts,
   );
-  if (ordered === null) throw new CommandFailed(EXIT.interrupted, "interrupted");
-  if (!ordered.outcome.ok) throw new CommandFailed(EXIT.failed, whyNotDone(ordered.outcome));
+  if (ordered === null) throw new CommandFailed(EXIT.interrupted, "interrupted", "interrupted");
+  if (!ordered.outcome.ok)
+    throw new CommandFailed(
+      EXIT.failed,
+      ordered.outcome.refusal?.code ?? "ruleset_change_failed",
+      whyNotDone(ordered.outcome),
+    );
 }

@@ -66,7 +66,7 @@ export async function requireConfig(
     node: options.node,
   });
   if (result.kind === "refused") {
-    throw new CommandFailed(EXIT.configuration, result.problems.map(formatProblem).join("\n"));
+    throw new CommandFailed(EXIT.configuration, "invalid_config", result.problems.map(formatProblem).join("\n"));
   }
   for (const warning of result.warnings) context.stderr.write(`${formatProblem(warning)} (warning)\n`);
   return result.config;
@@ -77,13 +77,17 @@ export function nodeNamed({ file, nodes }: ClusterConfig, id: string): NodeConfi
   const node = nodes.find((one) => one.id === id);
   if (node !== undefined) return node;
   const names = nodes.map((one) => one.id).join(", ");
-  throw new CommandFailed(EXIT.usage, `${file} has no node ${id}; choose one of ${names}`);
+  throw new CommandFailed(EXIT.usage, "unknown_node", `${file} has no node ${id}; choose one of ${names}`);
 }
 
 /** The node that the command line names, as an argument or by --node; undefined if neither. */
 export function namedOnce(argument: string | undefined, flag: string | undefined): string | undefined {
   if (argument !== undefined && flag !== undefined && argument !== flag)
-    throw new CommandFailed(EXIT.usage, `two nodes are named, ${argument} and ${flag}; name one`);
+    throw new CommandFailed(
+      EXIT.usage,
+      "conflicting_arguments",
+      `two nodes are named, ${argument} and ${flag}; name one`,
+    );
   return argument ?? flag;
 }
 
@@ -92,7 +96,8 @@ export const NODE_OR_CERTIFICATE = "the same as the argument; beside one, the no
 
 export function requireNamed(argument: string | undefined, flag: string | undefined): string {
   const id = argument ?? flag;
-  if (id === undefined) throw new CommandFailed(EXIT.usage, "which node? Write its name behind the command");
+  if (id === undefined)
+    throw new CommandFailed(EXIT.usage, "missing_argument", "which node? Write its name behind the command");
   return id;
 }
 
@@ -100,6 +105,6 @@ export function requireNamed(argument: string | undefined, flag: string | undefi
 export function requireNode(context: CliContext, config: ClusterConfig, flag: string | undefined): NodeConfig {
   if (flag !== undefined) return nodeNamed(config, flag);
   const selection = selectNode(config, { env: context.env.QUORATE_NODE, hosts: context.hosts });
-  if (selection.kind === "refused") throw new CommandFailed(EXIT.configuration, selection.message);
+  if (selection.kind === "refused") throw new CommandFailed(EXIT.configuration, "node_not_selected", selection.message);
   return selection.node;
 }

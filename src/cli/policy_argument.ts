@@ -15,9 +15,9 @@ export function readPolicyArgument(text: string): PolicyArgument {
   const read = readPolicy(/^\s*[{["]/.test(text) ? parsed(text) : text);
   if (read.ok) return { kind: "policy", policy: read.policy };
   if (existsSync(text)) return { kind: "file", file: text };
-  if (/\.ya?ml$|\//.test(text)) throw new CommandFailed(EXIT.usage, `there is no file ${text}`);
+  if (/\.ya?ml$|\//.test(text)) throw new CommandFailed(EXIT.usage, "file_not_found", `there is no file ${text}`);
   const where = read.path.length === 0 ? "" : `${read.path.join(".")}: `;
-  throw new CommandFailed(EXIT.usage, `neither a policy nor a file: ${where}${read.message}`);
+  throw new CommandFailed(EXIT.usage, "invalid_policy", `neither a policy nor a file: ${where}${read.message}`);
 }
 
 /** YAML reads JSON, and what people copy out of a configuration file. */
@@ -26,6 +26,10 @@ function parsed(text: string): unknown {
     return parse(text) as unknown;
   } catch (error) {
     const reason = error instanceof Error ? error.message.split("\n")[0] : String(error);
-    throw new CommandFailed(EXIT.usage, `this is no policy: ${reason}; put it in quotes, as in '{ zones: 2 }'`);
+    throw new CommandFailed(
+      EXIT.usage,
+      "invalid_policy",
+      `this is no policy: ${reason}; put it in quotes, as in '{ zones: 2 }'`,
+    );
   }
 }

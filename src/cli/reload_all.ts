@@ -41,7 +41,7 @@ export async function reloadAll(asked: ReloadAsked): Promise<ReloadAllJson> {
   const status = best(answers);
   if (status === null) {
     const reasons = answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
-    throw new CommandFailed(EXIT.nobodyAnswered, `no sidecar answered: ${reasons}`);
+    throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", `no sidecar answered: ${reasons}`);
   }
   const isLeader = ({ id }: NodeConfig) => id === status.leader;
   const nodes: Reloaded[] = [];

@@ -82,7 +82,7 @@ async function settled({ config, tls, settleMs, tell }: AllAsked, afterRestart: 
     const status = best(answers);
     if (status === null) {
       const reasons = answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
-      throw new CommandFailed(EXIT.nobodyAnswered, `no sidecar answered: ${reasons}`);
+      throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", `no sidecar answered: ${reasons}`);
     }
     const isReady = status.leader !== null && status.established && awayIn(status).length === 0;
     mayWait ||= status.nodes.some(({ postgres, reachable }) => reachable && postgres === "starting");

@@ -91,16 +91,21 @@ export async function findLeader({ config, tls }: Cluster): Promise<{ leader: No
     const seen = best(answers);
     if (seen === null) {
       const reasons = answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
-      throw new CommandFailed(EXIT.nobodyAnswered, `no sidecar answered: ${reasons}`);
+      throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", `no sidecar answered: ${reasons}`);
     }
     if (seen.leader !== null && seen.established) {
       const found = config.nodes.find(({ id }) => id === seen.leader);
       if (found !== undefined) return { leader: found, status: seen };
-      throw new CommandFailed(EXIT.failed, `${seen.leader} leads, but ${config.file} does not say where it is; add it`);
+      throw new CommandFailed(
+        EXIT.failed,
+        "leader_not_in_config",
+        `${seen.leader} leads, but ${config.file} does not say where it is; add it`,
+      );
     }
     if (performance.now() > untilMs)
       throw new CommandFailed(
         EXIT.refused,
+        "no_leader",
         "there is no leader, and only a leader can change the rules; next: quorate explain says why there is none",
       );
     await sleep(LOOK_AGAIN_MS);

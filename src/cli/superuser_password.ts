@@ -15,7 +15,7 @@ interface Kept {
 async function keptBy({ readOfNode }: CliContext, node: NodeConfig): Promise<Kept> {
   const path = join(node.data_dir, "state", "credentials.json");
   const text = await readOfNode(node, path).catch((error: NodeJS.ErrnoException) => {
-    throw new CommandFailed(EXIT.failed, whyUnreadable(error, path, node.id));
+    throw new CommandFailed(EXIT.failed, "credentials_unreadable", whyUnreadable(error, path, node.id));
   });
   const { superuserPassword, replicationPassword } = (parseJson(text) ?? {}) as Partial<Kept>;
   return { path, superuserPassword, replicationPassword };
@@ -26,17 +26,20 @@ export async function passwordOf(context: CliContext, node: NodeConfig): Promise
   if (node.witness)
     throw new CommandFailed(
       EXIT.failed,
+      "node_is_witness",
       `${node.id} is a witness, which does not know it: ask on the host of a node with a Postgres`,
     );
   const { path, superuserPassword: password } = await keptBy(context, node);
   if (password === PASSWORD_NOT_KNOWN)
     throw new CommandFailed(
       EXIT.failed,
+      "password_not_managed",
       "the superuser has the password that it had before Quorate adopted this Postgres, if it had one; to set another, name its file in postgres.superuser.password_file, or open sudo quorate psql on the leader's host, which asks for none, and type \\password",
     );
   if (typeof password === "string") return password;
   throw new CommandFailed(
     EXIT.failed,
+    "password_not_generated",
     `${path} holds no password of the superuser yet; look again once a leader is there`,
   );
 }

@@ -58,6 +58,7 @@ export function explainUnknownCommands(program: Command): void {
     );
     throw new CommandFailed(
       EXIT.usage,
+      "unknown_command",
       `error: unknown command '${typed}'\n${advice === null ? "" : `${advice}\n`}(quorate --help lists the commands and examples)`,
     );
   });

@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { CliContext } from "../cli/context.js";
-import { CommandFailed } from "../cli/context.js";
+import { CommandFailed, codeOf } from "../cli/context.js";
 import { EXIT } from "../cli/exit_codes.js";
 import { writeJson, writeLines } from "../cli/render.js";
 import type { Policy } from "../core/ruleset/policy.js";
@@ -54,7 +54,7 @@ export function registerDemo(program: Command, context: CliContext): void {
     .usage("[options] [command]")
     .argument("[nothing]")
     .action((word: string | undefined, _: unknown, self: Command) => {
-      if (word !== undefined) throw new CommandFailed(EXIT.usage, strayWord(word));
+      if (word !== undefined) throw new CommandFailed(EXIT.usage, "unexpected_argument", strayWord(word));
       const options = self.opts<DemoOptions>();
       const zone = hasZones(options.policy) && self.getOptionValueSource("fault") === "default";
       return runDemo(zone ? { ...options, fault: "zone" } : options, context);
@@ -88,17 +88,24 @@ async function stopDemo(
   if (options.dir === undefined)
     throw new CommandFailed(
       EXIT.usage,
+      "missing_argument",
       "no demo is named; name the directory that `quorate demo --keep` printed with --dir",
     );
   const home = await findHome(options.dir).catch((error: unknown) => {
-    throw error instanceof DemoFailed ? new CommandFailed(EXIT.failed, error.message) : error;
+    throw error instanceof DemoFailed
+      ? new CommandFailed(EXIT.failed, codeOf(error, "demo_failed"), error.message)
+      : error;
   });
   const left = await endDemo(home);
   if (options.output === "json")
     writeJson(context.stdout, { schema: "quorate.demo-stop/1", dir: home.dir, left_behind: left });
   else if (left.length === 0) writeLines(context.stdout, `the demo in ${home.dir} is stopped and removed`);
   if (left.length > 0)
-    throw new CommandFailed(EXIT.failed, `left behind: ${left.join("; ")}; end these by hand and stop the demo again`);
+    throw new CommandFailed(
+      EXIT.failed,
+      "processes_left",
+      `left behind: ${left.join("; ")}; end these by hand and stop the demo again`,
+    );
 }
 
 function readNodes(text: string): number {

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { type CliContext, CommandFailed, ownCommand } from "../cli/context.js";
+import { type CliContext, CommandFailed, codeOf, ownCommand } from "../cli/context.js";
 import { EXIT } from "../cli/exit_codes.js";
 import { writeJson } from "../cli/render.js";
 import type { Policy } from "../core/ruleset/policy.js";
@@ -39,7 +39,7 @@ export async function runDemo(options: DemoOptions, context: CliContext): Promis
     await runIn(home, { options, context, progress, interruption });
   } catch (error) {
     if (error instanceof CommandFailed || !(error instanceof Error)) throw error;
-    throw new CommandFailed(EXIT.failed, `the demo failed: ${error.message}`);
+    throw new CommandFailed(EXIT.failed, codeOf(error, "demo_failed"), `the demo failed: ${error.message}`);
   } finally {
     interruption.release();
   }
@@ -69,7 +69,7 @@ async function runIn(home: DemoHome, run: Run): Promise<void> {
   const kept = options.keep && !signal.aborted && !(failure instanceof ConfigRefused);
   const left = kept ? [] : await ended(home, progress);
   if (signal.aborted) return interrupted(context, left);
-  if (failure instanceof ConfigRefused) throw new CommandFailed(EXIT.configuration, failure.message);
+  if (failure instanceof ConfigRefused) throw new CommandFailed(EXIT.configuration, "invalid_config", failure.message);
   if (report === null) throw failure;
   const final: DemoReport = {
     ...report,
@@ -79,7 +79,7 @@ async function runIn(home: DemoHome, run: Run): Promise<void> {
   conclude(final, progress);
   if (kept) explainKept(final, progress);
   if (options.output === "json") writeJson(context.stdout, final);
-  if (!final.ok) throw new CommandFailed(EXIT.failed, reasonOf(final, failure, kept));
+  if (!final.ok) throw new CommandFailed(EXIT.failed, "demo_failed", reasonOf(final, failure, kept));
 }
 
 async function plan(home: DemoHome, options: DemoOptions): Promise<ClusterPlan> {

@@ -10,6 +10,11 @@ export interface CliRun {
   readonly stderr: string;
 }
 
+/** The code that a failed command printed on stderr, or null. Also for a command that ran as a process. */
+export function errorCode({ stderr }: { readonly stderr: string }): string | null {
+  return /^error code: (\w+)$/m.exec(stderr)?.[1] ?? null;
+}
+
 /** Runs the command line in this process. */
 export async function cli(
   argv: readonly string[],

@@ -211,7 +211,7 @@ describe("a command that the caller registers", () => {
     addCommonOptions(program.command("probe").argument("[what]")).action(
       async (what: string | undefined, options: CommonOptions) => {
         if (what === "broken") throw new TypeError("a mistake of ours");
-        if (what === "unsafe") throw new CommandFailed(4, "n2 and n3 are missing; start one of them");
+        if (what === "unsafe") throw new CommandFailed(4, "example", "n2 and n3 are missing; start one of them");
         const config = await requireConfig(context, { config: options.config, secrets: "skip" });
         context.stdout.write(requireNode(context, config, options.node).id);
         context.exitWith(3);

@@ -10,7 +10,7 @@ function says(text: string) {
   return (program: Command, context: CliContext) =>
     void program.command("say").action(() => {
       context.stdout.write(`${text}\n`);
-      throw new CommandFailed(EXIT.failed, text);
+      throw new CommandFailed(EXIT.failed, "example", text);
     });
 }
 

@@ -93,9 +93,10 @@ async function electedOf(
 }
 
 function answerTo(status: StatusJson | null, lost: readonly Lost[]): WhatIfJson {
-  if (status === null) throw new CommandFailed(EXIT.nobodyAnswered, "no sidecar answered: the rules are not known");
+  if (status === null)
+    throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", "no sidecar answered: the rules are not known");
   const found = whatIf(status, lost);
-  if (!found.ok) throw new CommandFailed(EXIT.usage, found.reason);
+  if (!found.ok) throw new CommandFailed(EXIT.usage, "invalid_argument", found.reason);
   return found.answer;
 }
 

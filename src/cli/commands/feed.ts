@@ -138,6 +138,7 @@ function ackOf({ stdout }: FeedProcess, { ack }: FeedCommandOptions): "written" 
   if (kindOfOutput(stdout) !== "program") return "written";
   throw new CommandFailed(
     EXIT.usage,
+    "ack_mode_required",
     "a program reads this feed: say --ack stdin if it answers with the lsn of each transaction that it has handled, or --ack written if it may lose what it has read and not handled when it ends",
   );
 }
@@ -235,7 +236,13 @@ function acknowledge(source: Feed, stdin: Readable, ended: () => void, failed: (
     try {
       if (line.trim() !== "") source.ack(line.trim());
     } catch {
-      failed(new CommandFailed(EXIT.failed, `the reader acknowledged ${JSON.stringify(line)}, which is no lsn`));
+      failed(
+        new CommandFailed(
+          EXIT.failed,
+          "invalid_ack",
+          `the reader acknowledged ${JSON.stringify(line)}, which is no lsn`,
+        ),
+      );
     }
   });
   lines.once("close", ended);
@@ -248,5 +255,9 @@ function explained(error: unknown): never {
     "with a copy of the tables (snapshot), or without one (now)",
     "with --snapshot, or with --now",
   );
-  throw new CommandFailed((error as FeedFailure).code === "place_lost" ? EXIT.placeLost : EXIT.failed, text);
+  throw new CommandFailed(
+    (error as FeedFailure).code === "place_lost" ? EXIT.placeLost : EXIT.failed,
+    (error as FeedFailure).code,
+    text,
+  );
 }

@@ -51,7 +51,8 @@ export function registerHistory(program: Command, context: CliContext): void {
 
 function countOf(text: string | undefined): number {
   if (text === undefined) return Number.MAX_SAFE_INTEGER;
-  if (!/^[1-9]\d{0,8}$/.test(text)) throw new CommandFailed(EXIT.usage, `--last ${text}: a count, such as 5`);
+  if (!/^[1-9]\d{0,8}$/.test(text))
+    throw new CommandFailed(EXIT.usage, "invalid_argument", `--last ${text}: a count, such as 5`);
   return Number(text);
 }
 
@@ -75,7 +76,11 @@ async function ask(config: ClusterConfig, only: string | null, tls: TlsMaterial 
   if (newest !== null) return newest;
   const reasons = answers.flatMap((answer) => (answer.kind === "told" ? [] : [answer.line])).join("\n");
   const there = answers.some(({ kind }) => kind === "refused");
-  throw new CommandFailed(there ? EXIT.failed : EXIT.nobodyAnswered, reasons);
+  throw new CommandFailed(
+    there ? EXIT.failed : EXIT.nobodyAnswered,
+    there ? "history_unavailable" : "no_sidecar_answered",
+    reasons,
+  );
 }
 
 /** The log with the highest term; among equals the one with more details. */

@@ -4,7 +4,7 @@ import { parseLsn } from "../../core/log/lsn.js";
 import type { Position, Term } from "../../core/log/position.js";
 import { type Answer, ask, best } from "../answers.js";
 import { requireMaterial } from "../certificates.js";
-import { type CliContext, CommandFailed } from "../context.js";
+import { type CliContext, CommandFailed, codeOf } from "../context.js";
 import { EXIT } from "../exit_codes.js";
 import { WHICH_CONFIG } from "../find_config.js";
 import { addOutputOption, type CommonOptions, namedOnce, requireConfig, requireNode } from "../options.js";
@@ -104,6 +104,7 @@ export function registerLeave(leave: LeaveCluster, answerer: Answerer = terminal
       if (node.witness)
         throw new CommandFailed(
           EXIT.refused,
+          "node_is_witness",
           `nothing was done: ${node.id} is a witness, and has no data that could become a plain Postgres; next: stop its sidecar once the others have left`,
         );
       const tls = await requireMaterial(context, config, node.id);
@@ -119,7 +120,11 @@ export function registerLeave(leave: LeaveCluster, answerer: Answerer = terminal
       if (!dryRun) await mustAgree(options, answerer, node, as.kind);
       const warn = (text: string) => writeLines(context.stderr, text);
       const outcome = await leave({ config, node, as, dryRun, warn }).catch((error: Error) => {
-        throw new CommandFailed(EXIT.failed, `${error.message}; mend that, and run the command again`);
+        throw new CommandFailed(
+          EXIT.failed,
+          codeOf(error, "leave_failed"),
+          `${error.message}; mend that, and run the command again`,
+        );
       });
       report(context, options, { ...common, ...toldOf(outcome), took_ms: Math.round(performance.now() - startedMs) });
     });
@@ -131,6 +136,7 @@ function requireConninfo({ standby }: LeaveOptions): void {
   if (standby === undefined || standby === true || /^\s*(\w+\s*=|postgres(ql)?:\/\/)/.test(standby)) return;
   throw new CommandFailed(
     EXIT.usage,
+    "invalid_argument",
     `--standby ${standby}: write it as libpq reads it, such as 'host=10.0.0.1 user=standby'; to name the node, write it first`,
   );
 }
@@ -192,10 +198,15 @@ async function mustAgree(
   kind: As["kind"],
 ): Promise<void> {
   if (yes === true) return;
-  if (!answerer.isTty) throw new CommandFailed(EXIT.usage, "nothing was done: without a terminal to ask, add --yes");
+  if (!answerer.isTty)
+    throw new CommandFailed(
+      EXIT.usage,
+      "confirmation_required",
+      "nothing was done: without a terminal to ask, add --yes",
+    );
   const end = kind === "primary" ? "The cluster ends with that" : "It takes part in no election any more";
   if (await answerer.yes(`make a plain ${kind} of ${id}? ${end}.`)) return;
-  throw new CommandFailed(EXIT.refused, "nothing was done");
+  throw new CommandFailed(EXIT.refused, "not_confirmed", "nothing was done");
 }
 
 function report(context: CliContext, { output }: LeaveOptions, json: LeaveJson): void {

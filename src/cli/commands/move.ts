@@ -1,5 +1,5 @@
 import { type Command, Option } from "commander";
-import { CommandFailed, type RegisterCommand } from "../context.js";
+import { CommandFailed, codeOf, type RegisterCommand } from "../context.js";
 import { EXIT } from "../exit_codes.js";
 import { runCheck, runCutover, runFinish, runSourceLost, runStart, runStatus } from "../migration_actions.js";
 import { type Action, endpointsOf, type MoveOptions, type MoveParts, reportingWaits } from "../migration_invocation.js";
@@ -41,11 +41,12 @@ export function registerMove(parts: MoveParts): RegisterCommand {
           const invocation = { context, parts, options: self.opts<MoveOptions>(), address };
           await reportingWaits(`quorate move ${name}`, invocation, action).catch((error: unknown) => {
             if (error instanceof parts.MigrationRefused)
-              throw new CommandFailed(EXIT.refused, `refused: ${error.message}`);
+              throw new CommandFailed(EXIT.refused, codeOf(error, "refused"), `refused: ${error.message}`);
             // A TypeError is a bug. Other errors come from PostgreSQL, its client programs or the network.
             if (!(error instanceof Error) || error instanceof TypeError || error instanceof CommandFailed) throw error;
             throw new CommandFailed(
               EXIT.failed,
+              codeOf(error, "migration_failed"),
               `failed: ${error.message}; next: fix the cause and repeat the command`,
             );
           });

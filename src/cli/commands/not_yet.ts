@@ -15,7 +15,11 @@ export function registerNotYet(program: Command, _context: CliContext): void {
       .allowUnknownOption()
       .helpOption(false)
       .action(() => {
-        throw new CommandFailed(EXIT.usage, `quorate ${verb} is not in this version yet; ${instead}`);
+        throw new CommandFailed(
+          EXIT.usage,
+          "not_implemented",
+          `quorate ${verb} is not in this version yet; ${instead}`,
+        );
       });
   }
 }

@@ -73,11 +73,16 @@ function placeOf(node: NodeConfig): SuperuserPlace {
 
 async function restore(login: SuperuserLogin, node: NodeConfig, password: string): Promise<void> {
   const isDone = await login.putInForce(placeOf(node), password).catch((error: Error) => {
-    throw new CommandFailed(EXIT.failed, `the password could not be restored: ${error.message}`);
+    throw new CommandFailed(
+      EXIT.failed,
+      "password_not_restored",
+      `the password could not be restored: ${error.message}`,
+    );
   });
   if (isDone) return;
   throw new CommandFailed(
     EXIT.refused,
+    "not_leader",
     `${node.id} follows, and only the leader can change a password: run this command on its host, which quorate status names`,
   );
 }

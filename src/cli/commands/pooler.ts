@@ -178,11 +178,17 @@ async function findOne(context: CliContext, file: string, node: string | undefin
 function read(options: PoolerOptions): PoolerAsked {
   const { console: folder, port, file, hold, pinned = [] } = options;
   const holdMs = parseDuration(hold);
-  if (holdMs === undefined) throw new CommandFailed(EXIT.usage, `--hold ${hold}: write 60s, 1500ms or 2m`);
-  if (!/^[1-9]\d{0,4}$/.test(port)) throw new CommandFailed(EXIT.usage, `--port ${port}: write a port, such as 6432`);
+  if (holdMs === undefined)
+    throw new CommandFailed(EXIT.usage, "invalid_argument", `--hold ${hold}: write 60s, 1500ms or 2m`);
+  if (!/^[1-9]\d{0,4}$/.test(port))
+    throw new CommandFailed(EXIT.usage, "invalid_argument", `--port ${port}: write a port, such as 6432`);
   const databases = options.databases === undefined ? undefined : resolve(options.databases);
   if (databases === resolve(file))
-    throw new CommandFailed(EXIT.usage, "--databases and --file name the same file, which the agent would overwrite");
+    throw new CommandFailed(
+      EXIT.usage,
+      "conflicting_arguments",
+      "--databases and --file name the same file, which the agent would overwrite",
+    );
   const console = { folder: resolve(folder), port: Number(port) };
   return { console, file: resolve(file), holdMs, databases, pinned, from: singleOf(options) };
 }
@@ -192,12 +198,13 @@ function singleOf({ from, also }: PoolerOptions): { readonly host: string; reado
   if (also !== undefined)
     throw new CommandFailed(
       EXIT.usage,
+      "conflicting_arguments",
       "--from and --also: the databases come from a single Postgres, or from a cluster",
     );
   // It goes into PgBouncer's configuration as it is.
   const [, host = "", port = "5432"] = /^([a-z0-9._-]+|\[[0-9a-f:.]+\])(?::([1-9]\d{0,4}))?$/i.exec(from) ?? [];
   if (host === "" || Number(port) > 65_535)
-    throw new CommandFailed(EXIT.usage, `--from ${from}: write HOST:PORT, such as 10.0.0.9:5432`);
+    throw new CommandFailed(EXIT.usage, "invalid_argument", `--from ${from}: write HOST:PORT, such as 10.0.0.9:5432`);
   return { host: host.replace(/^\[|\]$/g, ""), port: Number(port) };
 }
 
@@ -205,9 +212,17 @@ function readsOf({ reads = [] }: PoolerOptions) {
   return reads.map((text) => {
     const [name = "", database = "", ...more] = text.split("=");
     if (name === "" || database === "" || more.length > 0)
-      throw new CommandFailed(EXIT.usage, `--reads ${text}: write NAME=DATABASE, such as shop_ro=shop`);
+      throw new CommandFailed(
+        EXIT.usage,
+        "invalid_argument",
+        `--reads ${text}: write NAME=DATABASE, such as shop_ro=shop`,
+      );
     if (/['\p{Cc}]/u.test(name) || /\p{Cc}/u.test(database))
-      throw new CommandFailed(EXIT.usage, `--reads ${text}: PgBouncer's configuration cannot express this name`);
+      throw new CommandFailed(
+        EXIT.usage,
+        "unsupported_name",
+        `--reads ${text}: PgBouncer's configuration cannot express this name`,
+      );
     return { name, database };
   });
 }
@@ -219,6 +234,7 @@ function unreached({ console: { folder, port } }: PoolerAsked) {
     const isAbsent = error.code === "ENOENT" || error.code === "ECONNREFUSED";
     throw new CommandFailed(
       EXIT.failed,
+      isAbsent ? "file_not_found" : "file_unreadable",
       isAbsent
         ? `no PgBouncer listens at ${socket}; next: start it, or name its socket by --console and --port. If it runs, look for a second [pgbouncer] in its configuration, which voids the first`
         : `PgBouncer at ${socket} does not let this user into its console: ${error.message}; next: run this command as the user of PgBouncer, such as: runuser -u postgres -- quorate pooler --check`,

@@ -70,7 +70,11 @@ async function openPsql(
     binDirs: config.nodes.flatMap(({ postgres }) => postgres.bin_dir ?? []),
   });
   if (code !== null) return code;
-  throw new CommandFailed(EXIT.failed, `psql is not installed here; install postgresql-client, or use ${uri}`);
+  throw new CommandFailed(
+    EXIT.failed,
+    "psql_not_installed",
+    `psql is not installed here; install postgresql-client, or use ${uri}`,
+  );
 }
 
 /** On the host of the leader the superuser needs no password: anybody may have changed it by SQL. */
@@ -94,6 +98,7 @@ async function placeFor(context: CliContext, config: ClusterConfig, options: Psq
     if (node.witness)
       throw new CommandFailed(
         EXIT.failed,
+        "node_is_witness",
         `${node.id} is a witness, and has no Postgres; without --node, psql opens on the leader`,
       );
     return { uri: nodeUri(node, options), node };
@@ -109,6 +114,7 @@ function refuseQuery(config: string): void {
   if (!/\s/.test(config) || existsSync(config)) return;
   throw new CommandFailed(
     EXIT.usage,
+    "file_not_found",
     `-c names the configuration, and there is no file ${JSON.stringify(config)}; options of psql come after --: quorate psql -- -c '...'`,
   );
 }

@@ -5,7 +5,7 @@ import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { ask, askNode } from "../answers.js";
 import { requireMaterial } from "../certificates.js";
-import { type CliContext, CommandFailed, ownCommand } from "../context.js";
+import { type CliContext, CommandFailed, codeOf, ownCommand } from "../context.js";
 import { EXIT } from "../exit_codes.js";
 import { WHICH_CONFIG } from "../find_config.js";
 import { isHere, type NodeDataPorts, removeData, whyNotWhole } from "../node_data.js";
@@ -61,7 +61,7 @@ export function registerReinit(ports: NodeDataPorts, answerer: Answerer = termin
       const tls = await requireMaterial(context, config, node.id);
       const unit = new SidecarUnit(options.unit);
       await ports.leaveRoot(node).catch((error: Error) => {
-        throw new CommandFailed(EXIT.failed, error.message);
+        throw new CommandFailed(EXIT.failed, codeOf(error, "reinit_failed"), error.message);
       });
       const asked = { context, options, config, node, tls, ports, unit };
       const startedMs = performance.now();
@@ -94,6 +94,7 @@ async function reinit(asked: Asked, answerer: Answerer): Promise<Outcome> {
   if (!isHere(node))
     throw new CommandFailed(
       EXIT.usage,
+      "data_dir_not_local",
       `${node.data_dir} of ${node.id} is not on this host; run the command on ${node.host}, as root`,
     );
   const judged = await judge(asked);
@@ -119,7 +120,11 @@ async function judge({ config, node, tls }: Asked): Promise<Removable> {
   const answers = await ask(config, tls);
   if (answers.every(({ id, status }) => id === node.id || status === null)) {
     const reasons = answers.map(({ id, reason }) => `${id}: ${reason ?? "it answers, and is the node to copy anew"}`);
-    throw new CommandFailed(EXIT.nobodyAnswered, `no sidecar of another node answered: ${reasons.join("; ")}`);
+    throw new CommandFailed(
+      EXIT.nobodyAnswered,
+      "no_sidecar_answered",
+      `no sidecar of another node answered: ${reasons.join("; ")}`,
+    );
   }
   return mayRemoveData(answers, node.id);
 }
@@ -143,9 +148,14 @@ async function unitToStop({ node, ports, unit }: Asked): Promise<SidecarUnit | n
 }
 
 async function mustAgree(answerer: Answerer, { id, data_dir }: NodeConfig, leader: string): Promise<void> {
-  if (!answerer.isTty) throw new CommandFailed(EXIT.usage, "nothing was done: without a terminal to ask, add --yes");
+  if (!answerer.isTty)
+    throw new CommandFailed(
+      EXIT.usage,
+      "confirmation_required",
+      "nothing was done: without a terminal to ask, add --yes",
+    );
   if (await answerer.yes(`remove the data of ${id} in ${data_dir}, and copy it anew from ${leader}?`)) return;
-  throw new CommandFailed(EXIT.refused, "nothing was done");
+  throw new CommandFailed(EXIT.refused, "not_confirmed", "nothing was done");
 }
 
 async function replace(asked: Asked, leader: string, unit: SidecarUnit | null): Promise<Outcome> {

@@ -74,7 +74,7 @@ export function registerReload(whyStartsAnew: (node: NodeConfig) => Promise<stri
         const options = self.opts<ReloadOptions>();
         const named = namedOnce(argument, options.node);
         if (options.all === true && named !== undefined)
-          throw new CommandFailed(EXIT.usage, `--all and ${named}: name one node, or all`);
+          throw new CommandFailed(EXIT.usage, "conflicting_arguments", `--all and ${named}: name one node, or all`);
         if (options.all === true) return reloadEach(context, options, null);
         const loaded = await requireConfig(
           { ...context, stderr: { write: () => undefined } },
@@ -136,7 +136,11 @@ async function warnOfOtherFiles(
 async function mustBeTaken(context: CliContext, config: ClusterConfig, node: NodeConfig): Promise<void> {
   const problems = await refusedByPostgres(context, config, node);
   if (problems.length === 0) return;
-  throw new CommandFailed(EXIT.configuration, [...problems.map(formatProblem), "nothing was done"].join("\n"));
+  throw new CommandFailed(
+    EXIT.configuration,
+    "invalid_config",
+    [...problems.map(formatProblem), "nothing was done"].join("\n"),
+  );
 }
 
 async function reload(asked: Asked, whyStartsAnew: (node: NodeConfig) => Promise<string | null>): Promise<void> {
@@ -146,6 +150,7 @@ async function reload(asked: Asked, whyStartsAnew: (node: NodeConfig) => Promise
   if (before === undefined)
     throw new CommandFailed(
       EXIT.nobodyAnswered,
+      "no_sidecar_answered",
       `the sidecar of ${node.id} does not answer; it reads the file when it starts: systemctl start ${options.unit}`,
     );
   const refusal =

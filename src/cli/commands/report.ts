@@ -53,6 +53,7 @@ export function registerReport(program: Command, context: CliContext): void {
       if (["json", "text"].includes(options.output ?? ""))
         throw new CommandFailed(
           EXIT.usage,
+          "invalid_argument",
           `--output names the archive here; write --json for JSON, or ./${options.output} for a file of that name`,
         );
       const { config, missing } = await configOf(context, options);
@@ -99,7 +100,11 @@ async function configOf(context: CliContext, { config: file }: ReportOptions): P
       () => "gone",
     )) === "gone"
   )
-    throw new CommandFailed(EXIT.configuration, read.problems.map(({ message }) => message).join("\n"));
+    throw new CommandFailed(
+      EXIT.configuration,
+      "invalid_config",
+      read.problems.map(({ message }) => message).join("\n"),
+    );
   const next = `quorate config check ${file}`;
   const reason = `${file} is refused: ${places.join(", ")}`;
   return { config: null, missing: [{ what: "the cluster, and all logs", reason, next }] };
@@ -128,7 +133,11 @@ async function write(path: string, bytes: Buffer): Promise<void> {
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     const why = code === "EEXIST" ? `${path} is there already` : message;
-    throw new CommandFailed(EXIT.failed, `the report was not written: ${why}; name another file with --output FILE`);
+    throw new CommandFailed(
+      EXIT.failed,
+      "report_not_written",
+      `the report was not written: ${why}; name another file with --output FILE`,
+    );
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { CliContext } from "../context.js";
-import { CommandFailed } from "../context.js";
+import { CommandFailed, codeOf } from "../context.js";
 import { dataDirTrouble } from "../data_dir.js";
 import { EXIT } from "../exit_codes.js";
 import { endsItsContainer } from "../in_container.js";
@@ -59,14 +59,14 @@ export function registerRun(
       const silent = { ...context, stderr: { write: () => undefined } };
       const loaded = await requireConfig(silent, { config: options.config, secrets: "skip" });
       const foreign = self.getOptionValueSource("config") === "default" ? foreignFile(options.config) : null;
-      if (foreign !== null) throw new CommandFailed(EXIT.configuration, foreign);
+      if (foreign !== null) throw new CommandFailed(EXIT.configuration, "untrusted_config", foreign);
       const chosen = requireNode(context, loaded, options.node);
       const config = await requireConfig(context, { config: options.config, secrets: "read", node: chosen.id });
       const node = requireNode(context, config, chosen.id);
       const wanted = { record: options.record ?? null, version: context.version };
       const start = await prepare(config, node, wanted).catch(refuse);
       const trouble = await dataDirTrouble(node, config.file);
-      if (trouble !== null) throw new CommandFailed(EXIT.failed, trouble);
+      if (trouble !== null) throw new CommandFailed(EXIT.failed, "data_dir_unusable", trouble);
       const atTerm = options.stopPostgres === true || endsItsContainer() ? "hand_over" : "leave";
       await runUntilStopped(context, atTerm, start);
     });
@@ -74,7 +74,11 @@ export function registerRun(
 }
 
 function refuse(error: unknown): never {
-  throw new CommandFailed(EXIT.failed, error instanceof Error ? error.message : String(error));
+  throw new CommandFailed(
+    EXIT.failed,
+    codeOf(error, "start_failed"),
+    error instanceof Error ? error.message : String(error),
+  );
 }
 
 async function runUntilStopped(
@@ -96,11 +100,16 @@ async function runUntilStopped(
     const cause = "reason" in end ? ` The sidecar was stopping because ${end.reason}.` : "";
     throw new CommandFailed(
       EXIT.failed,
+      "shutdown_failed",
       `could not shut down cleanly: ${error.message}.${cause} Hint: check the disk of data_dir (dmesg).`,
     );
   });
   if ("reason" in end)
-    throw new CommandFailed(EXIT.failed, `the sidecar stopped, and fenced its Postgres: ${end.reason}`);
+    throw new CommandFailed(
+      EXIT.failed,
+      "sidecar_failed",
+      `the sidecar stopped, and fenced its Postgres: ${end.reason}`,
+    );
   context.exitWith(end.signal === "SIGINT" ? EXIT.interrupted : EXIT.done);
 }
 

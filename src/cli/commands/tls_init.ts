@@ -3,7 +3,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isNodeName, NAME_RULE } from "../../core/ruleset/node_names.js";
 import type { FolderResult, Written } from "../../tls/folder.js";
-import { type CliContext, CommandFailed } from "../context.js";
+import { type CliContext, CommandFailed, codeOf } from "../context.js";
 import { EXIT } from "../exit_codes.js";
 import { WHICH_CONFIG } from "../find_config.js";
 import { addOutputOption, type OutputFormat, requireConfig } from "../options.js";
@@ -72,7 +72,11 @@ async function tlsInit(context: CliContext, options: InitOptions): Promise<void>
   const { renew = false, days } = options;
   const result = await writeFolder({ dir, cluster, members, renew, days, nowMs: Date.now() }).catch(
     (error: unknown) => {
-      throw new CommandFailed(EXIT.failed, `tls init: ${error instanceof Error ? error.message : String(error)}`);
+      throw new CommandFailed(
+        EXIT.failed,
+        codeOf(error, "tls_init_failed"),
+        `tls init: ${error instanceof Error ? error.message : String(error)}`,
+      );
     },
   );
   if (options.output === "json") writeJson(context.stdout, describe(config, dir, result));
@@ -84,7 +88,11 @@ function membersOf(context: CliContext, config: ClusterConfig, named: readonly s
   const ids = named ?? config.nodes.map(({ id }) => id);
   const nodes = ids.map((id) => {
     if (!isNodeName(id))
-      throw new CommandFailed(EXIT.usage, `--node: ${JSON.stringify(id)} is not a node id; ${NAME_RULE}`);
+      throw new CommandFailed(
+        EXIT.usage,
+        "invalid_node_id",
+        `--node: ${JSON.stringify(id)} is not a node id; ${NAME_RULE}`,
+      );
     const host = config.nodes.find((node) => node.id === id)?.host;
     if (host === undefined) context.stderr.write(`${id} is not in ${config.file} yet; its certificate names no host\n`);
     return { identity: { kind: "node" as const, node: id }, hosts: host === undefined ? [] : [host] };

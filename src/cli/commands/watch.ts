@@ -63,12 +63,17 @@ export function registerWatch(terminal: Terminal): RegisterCommand {
 function intervalOf(text: string): number {
   const ms = parseDuration(text);
   if (ms !== undefined && ms >= INTERVAL_MS.min && ms <= INTERVAL_MS.max) return ms;
-  throw new CommandFailed(EXIT.usage, `--interval ${text}: a duration from 100ms to 60m, such as 500ms or 2s`);
+  throw new CommandFailed(
+    EXIT.usage,
+    "invalid_argument",
+    `--interval ${text}: a duration from 100ms to 60m, such as 500ms or 2s`,
+  );
 }
 
 function countOf(text: string | undefined): number {
   if (text === undefined) return Number.POSITIVE_INFINITY;
-  if (!/^[1-9]\d{0,8}$/.test(text)) throw new CommandFailed(EXIT.usage, `--count ${text}: a number, such as 5`);
+  if (!/^[1-9]\d{0,8}$/.test(text))
+    throw new CommandFailed(EXIT.usage, "invalid_argument", `--count ${text}: a number, such as 5`);
   return Number(text);
 }
 
