@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { connected } from "../../src/feed/sessions.js";
+import { ScramRequired } from "../../src/postgres/session/scram_client.js";
 import { ASKS, nosyServer, refusal } from "../nosy_server.js";
 
 const LOGINS = [
@@ -13,9 +14,9 @@ const addressOf = (port: number, logins = LOGINS) => ({
 
 test.each(Object.entries(ASKS))(
   "a feed gives no password that Quorate knows to a server that asks for %s",
-  async (what, message) => {
+  async (_what, message) => {
     const { port, heard } = await nosyServer(() => message);
-    await expect(connected(addressOf(port), "slot", "sql")).rejects.toThrow(`asks for ${what}`);
+    await expect(connected(addressOf(port), "slot", "sql")).rejects.toThrow(ScramRequired);
     expect(heard()).toContain("quorate_feed");
     expect(heard()).not.toMatch(/sesame|open|md5/);
   },

@@ -11,7 +11,7 @@ import { basename, dirname, join } from "node:path";
 import { holdsTablespace } from "../data_directory/missing_disks.js";
 import { type OutsidePart, outsideParts, WAL_LINK } from "../data_directory/outside_parts.js";
 import { syncDirectory } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
+import { CodedError, hasCode } from "../os/error_code.js";
 import { giveTo, type OsUser } from "../os/os_user.js";
 import { isTablespacesDir } from "./clone_marker.js";
 
@@ -68,10 +68,16 @@ export interface Exchange {
 export async function refuseStrangers(dataDir: string, { link, path }: OutsidePart, oldPart: string): Promise<void> {
   const names = await namesIn(path);
   if (names.includes(oldPart))
-    throw new Error(`${join(path, oldPart)} exists and may be the only copy of its data: move it away, or delete it`);
+    throw new CodedError(
+      "old_data_exists",
+      `${join(path, oldPart)} exists and may be the only copy of its data: move it away, or delete it`,
+    );
   const linked = (await outsideParts(dataDir)).some((part) => part.link === link && part.path === path);
   if (!linked && names.some((name) => isContent(link, name)))
-    throw new Error(`${path} holds data of another node since the clone began: give each node a directory of its own`);
+    throw new CodedError(
+      "tablespace_in_use",
+      `${path} holds data of another node since the clone began: give each node a directory of its own`,
+    );
 }
 
 /** Can be repeated after a crash at any step: the folders that exist show which step is next. */

@@ -1,7 +1,7 @@
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { writeFileDurably } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
+import { CodedError, hasCode } from "../os/error_code.js";
 import type { OsUser } from "../os/os_user.js";
 
 /** A setting of postgresql.auto.conf; null removes it. */
@@ -131,7 +131,10 @@ export function parseAutoConf(text: string): Record<string, string> {
 
 function quote(name: string, value: string): string {
   if (/[\n\r\0]/.test(value))
-    throw new Error(`${name} in ${FILE}: a value has to fit on one line; remove the line break`);
+    throw new CodedError(
+      "multiline_value",
+      `${name} in ${FILE}: a value has to fit on one line; remove the line break`,
+    );
   return `'${value.replaceAll("\\", "\\\\").replaceAll("'", "''")}'`;
 }
 

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
+import { CodedError } from "../os/error_code.js";
 import { crc32c } from "./crc32c.js";
 
 const STATES = [
@@ -87,12 +88,16 @@ export function parseControlData(bytes: Buffer): ControlData {
   const version = bytes.length >= 12 ? bytes.readUInt32LE(OFFSET.controlVersion) : 0;
   const crcAt = CRC_OFFSET[version];
   if (crcAt === undefined || bytes.length < crcAt + 4) {
-    throw new Error(
+    throw new CodedError(
+      "unsupported_control_version",
       `control data has version ${version}, and the sidecar knows ${Object.keys(CRC_OFFSET).join(", ")}; use data of Postgres 15 to 18`,
     );
   }
   if (crc32c(bytes.subarray(0, crcAt)) !== bytes.readUInt32LE(crcAt)) {
-    throw new Error("the checksum of the control data is wrong; the directory is damaged, clone it again");
+    throw new CodedError(
+      "control_checksum_mismatch",
+      "the checksum of the control data is wrong; the directory is damaged, clone it again",
+    );
   }
   const state = STATES[bytes.readUInt32LE(OFFSET.state)];
   if (state === undefined)

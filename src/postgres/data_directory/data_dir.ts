@@ -1,6 +1,6 @@
 import { access, readdir, readFile, realpath } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCode } from "../os/error_code.js";
+import { CodedError, hasCode } from "../os/error_code.js";
 import { linkTarget, WAL_LINK } from "./outside_parts.js";
 
 /** Whether a directory is a Postgres data directory. */
@@ -26,7 +26,8 @@ export async function holdsDataOrNothing(dataDir: string): Promise<boolean> {
       `${dataDir} is a mount point, and the sidecar makes this folder itself: mount the disk one folder higher`,
     );
   if (!present && entries.length > 0) {
-    throw new Error(
+    throw new CodedError(
+      "not_a_data_directory",
       `${dataDir} holds files that are no Postgres data (${entries.slice(0, 3).join(", ")}); set data_dir elsewhere, or move these files away`,
     );
   }
@@ -40,7 +41,11 @@ export async function realDataDir(path: string): Promise<string> {
   try {
     return await realpath(path);
   } catch (cause) {
-    throw new Error(`${path} leads to ${target}, which is missing: mount its disk, or remove the link`, { cause });
+    throw new CodedError(
+      "dangling_link",
+      `${path} leads to ${target}, which is missing: mount its disk, or remove the link`,
+      { cause },
+    );
   }
 }
 

@@ -3,7 +3,7 @@
 import { access, constants, type FileHandle, mkdir, open, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { shellWord } from "../../core/shell_word.js";
-import { hasCode } from "../os/error_code.js";
+import { CodedError, hasCode } from "../os/error_code.js";
 import { giveTo, type OsUser } from "../os/os_user.js";
 import { type OutsidePart, outsideParts, WAL_LINK } from "./outside_parts.js";
 
@@ -24,7 +24,10 @@ export async function refuseMissingDisks(dataDir: string): Promise<void> {
   for (const part of await outsideParts(dataDir)) {
     const obstacle = await obstacleOf(part);
     if (obstacle !== null)
-      throw new Error(`Postgres is not started: ${join(dataDir, part.link)} leads to ${part.path}, and ${obstacle}`);
+      throw new CodedError(
+        "disk_missing",
+        `Postgres is not started: ${join(dataDir, part.link)} leads to ${part.path}, and ${obstacle}`,
+      );
   }
 }
 

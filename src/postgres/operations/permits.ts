@@ -1,4 +1,5 @@
 import type { OpId } from "../../core/messages/postgres.js";
+import { CodedError } from "../os/error_code.js";
 
 interface Waiting {
   readonly permit: () => void;
@@ -37,5 +38,5 @@ export class Permits {
 }
 
 function stopping(): Error {
-  return new Error("the sidecar is being stopped");
+  return new CodedError("shutting_down", "the sidecar is being stopped");
 }

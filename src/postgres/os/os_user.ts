@@ -5,7 +5,7 @@ import { open, readFile, stat } from "node:fs/promises";
 import { userInfo } from "node:os";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
-import { hasCode } from "./error_code.js";
+import { CodedError, hasCode } from "./error_code.js";
 
 const run = promisify(execFile);
 
@@ -42,9 +42,15 @@ export async function chooseOsUser(options: ChooseOsUserOptions): Promise<OsUser
   if (wanted !== undefined && wanted !== "") {
     const user = await byName(wanted);
     if (user === null)
-      throw new Error(`Postgres cannot run as ${wanted}: there is no such user; create it or name another one`);
+      throw new CodedError(
+        "unknown_os_user",
+        `Postgres cannot run as ${wanted}: there is no such user; create it or name another one`,
+      );
     if (user.uid === 0)
-      throw new Error(`Postgres cannot run as ${wanted}: Postgres refuses root; name an unprivileged user`);
+      throw new CodedError(
+        "os_user_is_root",
+        `Postgres cannot run as ${wanted}: Postgres refuses root; name an unprivileged user`,
+      );
     return user;
   }
   const { dataDir = null, keptBy = null } = options;

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, readlinkSync, type Stats, statSync } from "node:fs";
 import { dirname, isAbsolute, join } from "node:path";
-import { hasCode } from "./error_code.js";
+import { CodedError, hasCode } from "./error_code.js";
 
 const PROC = "/proc";
 /** As the kernel: a path with more links leads nowhere. */
@@ -79,7 +79,7 @@ export function resolveIn(root: string, path: string, linksLeft = LINKS_MAX): st
       at = `${at}/${name}`;
       continue;
     }
-    if (linksLeft === 0) throw new Error(`${path} has too many links`);
+    if (linksLeft === 0) throw new CodedError("too_many_links", `${path} has too many links`);
     const rest = names.slice(index + 1).join("/");
     return resolveIn(root, `${isAbsolute(target) ? "" : at}/${target}/${rest}`, linksLeft - 1);
   }

@@ -8,7 +8,7 @@ import { createHash } from "node:crypto";
 import { link, lstat, mkdir, readlink, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { hasCode } from "./error_code.js";
+import { CodedError, hasCode } from "./error_code.js";
 import { exists } from "./exists.js";
 import type { OsUser } from "./os_user.js";
 import { giveTo } from "./os_user.js";
@@ -79,7 +79,10 @@ async function makeLink(address: string, folder: string, user: OsUser): Promise<
   if (await exists(address)) {
     const info = await lstat(address);
     if (info.uid !== user.uid && info.uid !== process.geteuid?.())
-      throw new Error(`${address} has to be a link of user ${user.name} to ${folder}; remove it`);
+      throw new CodedError(
+        "socket_link_not_owned",
+        `${address} has to be a link of user ${user.name} to ${folder}; remove it`,
+      );
     if (info.isSymbolicLink() && (await readlink(address)) === folder) return;
     // An older sidecar had the socket itself there. This one starts Postgres anew.
     await rm(address, { recursive: true });
@@ -121,7 +124,10 @@ export async function checkSocketDir(path: string, user: OsUser): Promise<void> 
 }
 
 function notPrivate(path: string, user: OsUser): Error {
-  return new Error(`the socket directory ${path} has to be a directory of user ${user.name} with mode 0700; remove it`);
+  return new CodedError(
+    "socket_directory_not_private",
+    `the socket directory ${path} has to be a directory of user ${user.name} with mode 0700; remove it`,
+  );
 }
 
 /** Removes all of it after a clean stop. */

@@ -4,6 +4,7 @@ import { constants } from "node:fs";
 import { access, readdir, realpath } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
+import { CodedError } from "../os/error_code.js";
 import type { OsUser } from "../os/os_user.js";
 import { closedDirectory, spawnIdentity } from "../os/os_user.js";
 import { locateNpmBinaries } from "./npm_binaries.js";
@@ -56,7 +57,8 @@ export async function findBinaries(options: FindBinariesOptions = {}): Promise<B
   if (options.configured) {
     const found = await examine({ binDir: options.configured, source: "configured", user: options.user, major });
     if ("binaries" in found) return found.binaries;
-    throw new Error(
+    throw new CodedError(
+      "invalid_bin_dir",
       `postgres.bin_dir: ${found.problem}; name the directory that holds ${PROGRAMS.join(" and ")}, or leave it out`,
     );
   }
@@ -69,7 +71,8 @@ export async function findBinaries(options: FindBinariesOptions = {}): Promise<B
     }
   }
   const seen = problems.length === 0 ? "" : ` Seen: ${problems.join("; ")}.`;
-  throw new Error(
+  throw new CodedError(
+    "postgres_not_installed",
     `no Postgres ${major ?? `${MAJOR_MIN} to ${MAJOR_MAX}`} found on the PATH, in the distribution's folders or from npm; install one, run npm install with optional packages, or set postgres.bin_dir.${seen}`,
   );
 }

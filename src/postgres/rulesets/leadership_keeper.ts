@@ -1,5 +1,6 @@
 import type { LeadershipLog } from "../../core/status/leaderships.js";
 import type { TermEvidence } from "../../core/status/term_evidence.js";
+import { CodedError } from "../os/error_code.js";
 import { explain } from "../os/explain.js";
 import type { Instance } from "../server/instance.js";
 import { keepEvidence, readLeadershipLog } from "./leadership_table.js";
@@ -59,7 +60,8 @@ export class LeadershipKeeper {
 
   private async query(): Promise<LeadershipLog> {
     const instance = this.options.instance();
-    if (instance === null) throw new Error("its Postgres, which holds the history, does not run");
+    if (instance === null)
+      throw new CodedError("postgres_not_running", "its Postgres, which holds the history, does not run");
     this.underWay = true;
     try {
       return await readLeadershipLog(instance.observer);

@@ -6,6 +6,7 @@
 import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { writeFileDurably } from "../os/durable_files.js";
+import { CodedError } from "../os/error_code.js";
 import type { OsUser } from "../os/os_user.js";
 import type { ProcessId } from "../os/proc_table.js";
 import { identify, isRunning, signal } from "../os/proc_table.js";
@@ -35,7 +36,10 @@ export const REJECT_ALL: readonly string[] = [
 /** Quotes a role name: a keyword such as `all` is then only a name. The file has no escape inside the quotes. */
 function role(name: string): string {
   if (!/^[A-Za-z_][A-Za-z0-9_$-]*$/.test(name))
-    throw new Error(`role name ${JSON.stringify(name)} cannot stand in a hba file; use letters, digits and _`);
+    throw new CodedError(
+      "invalid_role_name",
+      `role name ${JSON.stringify(name)} cannot stand in a hba file; use letters, digits and _`,
+    );
   return `"${name}"`;
 }
 

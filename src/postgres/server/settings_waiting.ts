@@ -21,7 +21,7 @@ export interface Settings {
 const NEEDS_SLOTS =
   "it would end the slots of nodes that are away and of the archive; rejoin.keep_wal limits what a slot holds back";
 /** Shown for a setting that stands nowhere: Postgres' own default may be a number in another unit. */
-const THE_DEFAULT = "the default";
+export const THE_DEFAULT = "the default";
 
 /** The settings in which the next start differs from the running Postgres. The caller asks Postgres about them. */
 export function namesToAsk({ running, wanted, filed }: Settings): string[] {

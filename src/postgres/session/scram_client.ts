@@ -5,6 +5,9 @@ interface Asked {
   readonly connection: { emit(event: "error", error: Error): void };
 }
 
+/** The server requested cleartext or MD5 authentication. */
+export class ScramRequired extends Error {}
+
 /** A client that proves that it knows the password, and never tells it: another program may answer at the address. */
 export class ScramClient extends Client {
   protected _handleAuthCleartextPassword(): void {
@@ -17,7 +20,7 @@ export class ScramClient extends Client {
 
   #refuse(what: string): void {
     const reason = `the server asks for ${what}, and gets only SCRAM; check the address, or write scram-sha-256 into its pg_hba.conf`;
-    (this as unknown as Asked).connection.emit("error", new Error(reason));
+    (this as unknown as Asked).connection.emit("error", new ScramRequired(reason));
   }
 }
 

@@ -26,10 +26,10 @@ test("a Postgres that cannot be looked at: the next step fits the cause", async 
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
   const place = `host=127.0.0.1 port=${port} user=postgres`;
-  await expect(planFor(place)).rejects.toThrow(/asks for a password; name a password file/);
+  await expect(planFor(place)).rejects.toThrow("passfile=");
   server.close();
   await once(server, "close");
-  await expect(planFor(place)).rejects.toThrow(/ECONNREFUSED.*; check the host and the port/);
+  await expect(planFor(place)).rejects.toThrow("ECONNREFUSED");
 });
 
 const BY_FILE: [string, (port: number, file: string) => string][] = [
@@ -55,6 +55,7 @@ test.each(BY_FILE)("the password comes from the file that the connection names: 
   }).listen(0, "127.0.0.1");
   onTestFinished(() => void server.close());
   await once(server, "listening");
-  await expect(planFor(placeFor((server.address() as AddressInfo).port, file))).rejects.toThrow(/cannot look at/);
+  const { port } = server.address() as AddressInfo;
+  await expect(planFor(placeFor(port, file))).rejects.toThrow(`127.0.0.1:${port}`);
   expect(heard).toEqual(["sesame\0"]);
 });

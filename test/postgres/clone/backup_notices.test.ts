@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { BackupNotices } from "../../../src/postgres/clone/backup_notices.js";
+import { CloneRefused } from "../../../src/postgres/clone/clone_refused.js";
 
 it("names the files with corrupt pages once, in any language", () => {
   const notices = new BackupNotices();
@@ -15,5 +16,5 @@ it("refuses a backup without data that is behind a link, and takes one without l
   for (const harmless of ["./log", "./postgresql.conf", "./pg_hba.conf", "./pg_log", "./.s.PGSQL.5432"])
     expect(() => skips(harmless)).not.toThrow();
   for (const data of ["./base", "./base/5", "./pg_xact", "./global/1260"])
-    expect(() => skips(data)).toThrow(/is a link, and Postgres leaves it out/);
+    expect(() => skips(data)).toThrow(CloneRefused);
 });

@@ -54,13 +54,9 @@ describe("the place of a cloned tablespace", () => {
   });
 
   it.each([
-    [
-      "its disk is not mounted",
-      "missing/fast",
-      /mount its disk, or run `sudo install -d -m 700 -o \S+ \S+missing\/fast`/,
-    ],
-    ["it holds a tablespace of another node", "taken", /holds a tablespace already/],
-    ["another clone writes into it", "growing", /another clone writes/],
+    ["its disk is not mounted", "missing/fast", /`sudo install -d -m 700 -o \S+ \S+missing\/fast`/],
+    ["it holds a tablespace of another node", "taken", /`sudo mv \S+taken\//],
+    ["another clone writes into it", "growing", /^(?!.*`sudo ).*growing/],
   ])("is refused if %s", async (_why, name, reason) => {
     await mkdir(join(disk, "taken", VERSION), { recursive: true });
     await mkdir(join(disk, "growing/quorate_clone.0123456789ab"), { recursive: true });

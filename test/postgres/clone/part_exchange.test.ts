@@ -144,7 +144,7 @@ describe("a swap of data with parts on other disks", () => {
 
   it("touches nothing where another node has put a tablespace since", async () => {
     await fs.rm(join(places().dataDir, "pg_tblspc/16384"));
-    await expect(swap({ ...places(), user })).rejects.toThrow(/holds data of another node/);
+    await expect(swap({ ...places(), user })).rejects.toMatchObject({ code: "tablespace_in_use" });
     const theirs = join(home, "fast_disk", VERSION, "5/16385");
     expect(await fs.readFile(theirs, "utf8")).toBe("old");
     expect(await fs.readdir(home)).not.toContain("pgdata.old");
@@ -152,7 +152,7 @@ describe("a swap of data with parts on other disks", () => {
 
   it("keeps old contents that an earlier swap left", async () => {
     await write(join(home, "fast_disk/quorate_old", VERSION, "5/16385"), "earlier");
-    await expect(swap({ ...places(), user })).rejects.toThrow(/may be the only copy/);
+    await expect(swap({ ...places(), user })).rejects.toMatchObject({ code: "old_data_exists" });
     expect(await through(places().dataDir)).toEqual(["old", "old", "old"]);
   });
 });

@@ -94,14 +94,14 @@ describe("swap", () => {
   it("never overwrites earlier replaced data", async () => {
     await ready();
     await directory(places.oldDir, "earlier");
-    await expect(swap({ ...places, user })).rejects.toThrow(/may be the only copy/);
+    await expect(swap({ ...places, user })).rejects.toThrow(`mv ${places.oldDir} ${places.dataDir}.kept`);
     expect(await who(places.oldDir)).toBe("earlier");
     expect(await who(places.dataDir)).toBe("old");
   });
 
   it("names what to do before anything is copied, if a person has moved the data aside to its place", async () => {
     await directory(places.oldDir, "earlier");
-    await expect(refuseOnlyCopy(places)).rejects.toThrow(`next: mv ${places.oldDir} ${places.dataDir}.kept`);
+    await expect(refuseOnlyCopy(places)).rejects.toThrow(`mv ${places.oldDir} ${places.dataDir}.kept`);
     await directory(places.dataDir, "clone");
     await refuseOnlyCopy(places);
   });
@@ -195,7 +195,7 @@ describe("discardOld", () => {
 
   it("keeps what may be the only copy", async () => {
     await directory(places.oldDir, "old");
-    await expect(discardOld(places)).rejects.toThrow(/only copy/);
+    await expect(discardOld(places)).rejects.toThrow(SwapRefused);
     expect(await who(places.oldDir)).toBe("old");
   });
 

@@ -132,7 +132,7 @@ describe("the tar reader", () => {
     for (const length of [100, 512, 514, 520]) {
       const reader = new TarReader(new Recorder());
       reader.write(bytes.subarray(0, length));
-      expect(() => reader.end(), String(length)).toThrow(/cut short/);
+      expect(() => reader.end(), String(length)).toThrow(TarDamaged);
     }
   });
 });

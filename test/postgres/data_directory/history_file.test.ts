@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { InvariantBroken } from "../../../src/core/assert.js";
 import type { History } from "../../../src/core/log/history.js";
 import { formatLsn } from "../../../src/core/log/lsn.js";
 import {
@@ -79,7 +80,7 @@ describe("a timeline history file", () => {
   ])("with %s is refused with a reason", (_title, text) => {
     const parsed = parseHistoryFile(7n, bytes(text));
     expect(parsed.kind).toBe("refused");
-    if (parsed.kind === "refused") expect(parsed.reason).toMatch(/00000007\.history.*clone this node again/s);
+    if (parsed.kind === "refused") expect(parsed.reason).toContain("00000007.history");
   });
 
   it("survives a round trip", () => {
@@ -155,7 +156,7 @@ describe("pg_wal", () => {
   it("gets no placeholder if the term is the next number, and refuses a lower term", async () => {
     const user = await chooseOsUser({});
     expect(await writePlaceholders({ dataDir, held: 2n, term: 3n, user })).toBe(0);
-    await expect(writePlaceholders({ dataDir, held: 3n, term: 3n, user })).rejects.toThrow(/goes back/);
+    await expect(writePlaceholders({ dataDir, held: 3n, term: 3n, user })).rejects.toThrow(InvariantBroken);
   });
 
   it("shows the real histories above the held timeline; damaged files count, placeholders do not", async () => {

@@ -25,16 +25,15 @@ describe("before a start", () => {
   });
 
   it.each([
-    [
-      "the folder below a mount point",
-      "fast/PG_15_202209061",
-      /pg_tblspc\/16384 leads to \S+fast, and .* is empty: mount/,
-    ],
-    ["no folder at all", "fast", /fast, and that directory is missing: mount its disk/],
-    ["no WAL", "wal/000000010000000000000001", /pg_wal leads to \S+wal, and that directory is empty/],
-  ])("refuses %s where a disk is not mounted", async (_what, gone, reason) => {
+    ["the folder below a mount point", "fast/PG_15_202209061", /pg_tblspc\/16384\b.*\/fast\b/],
+    ["no folder at all", "fast", /pg_tblspc\/16384\b.*\/fast\b/],
+    ["no WAL", "wal/000000010000000000000001", /pg_wal\b.*\/wal\b/],
+  ])("refuses %s where a disk is not mounted", async (_what, gone, paths) => {
     await rm(join(home, gone), { recursive: true });
-    await expect(refuseMissingDisks(dataDir)).rejects.toThrow(reason);
+    await expect(refuseMissingDisks(dataDir)).rejects.toMatchObject({
+      code: "disk_missing",
+      message: expect.stringMatching(paths),
+    });
     // The first start of a clone removes the links of tablespaces that were dropped meanwhile.
     await writeFile(join(dataDir, "backup_label"), "");
     await refuseMissingDisks(dataDir);
@@ -61,7 +60,7 @@ describe("a tablespace that the leader has made in a directory that is missing h
 
   it("is left to the administrator if the parent is missing too: its disk may not be mounted", async () => {
     await expect(startAfter(START + end(join(home, "disk/new")))).rejects.toThrow(
-      /mount its disk, or run `sudo install -d -m 700 -o \S+ \S+disk\/new`/,
+      /`sudo install -d -m 700 -o \S+ \S+disk\/new`/,
     );
     expect(await readdir(home)).not.toContain("disk");
   });
@@ -70,7 +69,7 @@ describe("a tablespace that the leader has made in a directory that is missing h
     const log = `${START}2026-12-20 10:33:44 UTC [2] FATAL:  could not set permissions on directory "/etc": denied\n`;
     await writeFile(join(home, "log"), log);
     const user = { name: "postgres", uid: 5432, gid: 5432, drop: false };
-    await expect(makeMissingTablespace(join(home, "log"), user)).rejects.toThrow("run `sudo chown postgres /etc`");
+    await expect(makeMissingTablespace(join(home, "log"), user)).rejects.toThrow("`sudo chown postgres /etc`");
   });
 
   it("is forgotten once Postgres has started without that complaint", async () => {

@@ -27,7 +27,9 @@ describe("postgresql.auto.conf", () => {
   });
 
   it("refuses a value that would become a second line", () => {
-    expect(() => applyChanges("", { primary_conninfo: "x\nfsync = off" })).toThrow(/one line/);
+    expect(() => applyChanges("", { primary_conninfo: "x\nfsync = off" })).toThrow(
+      expect.objectContaining({ code: "multiline_value" }),
+    );
   });
 
   it("lets the last line of a name win, as Postgres does", () => {
@@ -87,7 +89,7 @@ describe("the hba file", () => {
 
   it("refuses a role name that could become a line of its own", () => {
     expect(() => hbaContent({ door: "shut", superuser: 'x" trust\nhost', replicationUser: "r" })).toThrow(
-      /cannot stand/,
+      expect.objectContaining({ code: "invalid_role_name" }),
     );
   });
 });
@@ -110,7 +112,7 @@ describe("the answer to the probe", () => {
     expect(readAnswer(message("R", Buffer.from([0, 0, 0, 10, 0])))).toEqual({ kind: "open" });
     expect(readAnswer(message("R", Buffer.from([0, 0, 0, 0])))).toEqual({
       kind: "unknown",
-      reason: "authentication request 0",
+      reason: expect.stringMatching(/\b0$/),
     });
   });
 
@@ -155,11 +157,11 @@ describe("control data", () => {
     expect(parseControlData(bytes).controlVersion).toBe(version);
   });
 
-  it("of another version or with a wrong checksum is refused with the next step", () => {
+  it("of another version or with a wrong checksum is refused", () => {
     const bytes = Buffer.alloc(8192);
-    expect(() => parseControlData(bytes)).toThrow(/version 0/);
+    expect(() => parseControlData(bytes)).toThrow(expect.objectContaining({ code: "unsupported_control_version" }));
     bytes.writeUInt32LE(1300, 8);
-    expect(() => parseControlData(bytes)).toThrow(/clone it again/);
+    expect(() => parseControlData(bytes)).toThrow(expect.objectContaining({ code: "control_checksum_mismatch" }));
   });
 });
 

@@ -20,6 +20,6 @@ test("none waits beyond the end of the sidecar, and none begins after it", async
   const permits = new Permits(ending.signal);
   const waiting = permits.expect(1);
   ending.abort();
-  await expect(waiting).rejects.toThrow("being stopped");
-  await expect(permits.expect(2)).rejects.toThrow("being stopped");
+  await expect(waiting).rejects.toMatchObject({ code: "shutting_down" });
+  await expect(permits.expect(2)).rejects.toMatchObject({ code: "shutting_down" });
 });

@@ -59,8 +59,8 @@ test("a name that is not resolved is told as the cause, until the follower strea
   expect(seen.troubles).toEqual([
     {
       code: "name_unresolved",
-      text: "this follower cannot connect to n1: the name db1 is not resolved here (getaddrinfo EAI_AGAIN db1)",
-      next: "mend the name server, or write the name into /etc/hosts",
+      text: expect.stringContaining("getaddrinfo EAI_AGAIN db1"),
+      next: expect.stringContaining("/etc/hosts"),
     },
   ]);
   await look(true, 1);

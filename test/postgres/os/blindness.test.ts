@@ -91,7 +91,8 @@ describe.skipIf(process.geteuid?.() !== 0)("root that may not look at another us
   it("fails without bash if no command line tells, and never returns an empty list", async () => {
     const { dataDir, pid } = await fakePostgres(UID, false);
     const said = await blind(dataDir, { PATH: "/nonexistent" });
-    expect(said.listed).toContain(`process ${pid} may be a Postgres of ${dataDir}`);
+    expect(said.listed).toMatch(new RegExp(`\\b${pid}\\b`));
+    expect(said.listed).toContain(dataDir);
   });
 
   it("takes no program for a server that only prints its version", async () => {

@@ -5,8 +5,8 @@ import { checkRoom, NoRoom, obstacleTo } from "../../../src/postgres/os/disk_roo
 describe("room on a disk", () => {
   it("is enough for little data, and not for more than is free", () => {
     expect(obstacleTo(tmpdir(), 1, 0)).toBeNull();
-    expect(obstacleTo(tmpdir(), 2 ** 60, 0)).toMatch(/^it needs \d+ MB, and \d+ MB are free$/);
-    expect(obstacleTo(tmpdir(), 1, 2 ** 60)).toMatch(/it needs/);
+    expect(obstacleTo(tmpdir(), 2 ** 60, 0)).toMatch(/\d+ MB.*\d+ MB/);
+    expect(obstacleTo(tmpdir(), 1, 2 ** 60)).not.toBeNull();
     expect(() => checkRoom([{ folder: tmpdir(), bytes: 2 ** 60 }], 0)).toThrow(NoRoom);
   });
 });

@@ -15,7 +15,7 @@ it("a path of another root is followed within that root, over links of any kind"
   for (const path of ["/disks/a/ts", "/mnt/absolute/a/ts", "/mnt/relative/ts", "/mnt/relative/../../disks/./a/ts/"])
     expect(resolveIn(root, path), path).toBe("/disks/a/ts");
   expect(() => resolveIn(root, "/mnt/missing")).toThrow(/ENOENT/);
-  expect(() => resolveIn(root, "/mnt/circle")).toThrow(/too many links/);
+  expect(() => resolveIn(root, "/mnt/circle")).toThrow(expect.objectContaining({ code: "too_many_links" }));
 });
 
 // By the second name the units of some distributions start it.

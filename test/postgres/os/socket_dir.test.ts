@@ -43,12 +43,14 @@ describe("the socket directory", () => {
   it("is refused if other users could have entered it, or if it is a link", async () => {
     await mkdir(socketDirFor(root));
     await chmod(socketDirFor(root), 0o755);
-    await expect(makeSocketDir(root, user)).rejects.toThrow(/has to be a directory of user .* with mode 0700/);
-    await expect(checkSocketDir(socketDirFor(root), user)).rejects.toThrow(/has to be a directory of user/);
+    await expect(makeSocketDir(root, user)).rejects.toMatchObject({ code: "socket_directory_not_private" });
+    await expect(checkSocketDir(socketDirFor(root), user)).rejects.toMatchObject({
+      code: "socket_directory_not_private",
+    });
     await rm(socketDirFor(root), { recursive: true });
     await mkdir(join(root, "elsewhere"), { mode: 0o700 });
     await symlink(join(root, "elsewhere"), socketDirFor(root));
-    await expect(makeSocketDir(root, user)).rejects.toThrow(/has to be a directory of user .* with mode 0700/);
+    await expect(makeSocketDir(root, user)).rejects.toMatchObject({ code: "socket_directory_not_private" });
   });
 });
 
@@ -113,7 +115,10 @@ describe("the socket of a running Postgres", () => {
     await rm(address);
     await mkdir(address);
     execFileSync("chown", ["12345", address]);
-    await expect(makeSocketDir(stateDir, user)).rejects.toThrow(`${address} has to be a link of user ${user.name}`);
+    await expect(makeSocketDir(stateDir, user)).rejects.toMatchObject({
+      code: "socket_link_not_owned",
+      message: expect.stringContaining(address),
+    });
     expect((await stat(address)).uid).toBe(12345);
   });
 });

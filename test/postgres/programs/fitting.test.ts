@@ -48,20 +48,22 @@ describe("the programs of a node", () => {
       expect(binaries.binDir).toBe(folder("15.18"));
       expect(trouble).toMatchObject({ code: "wrong_bin_dir" });
       expect(trouble?.text).toContain(configured);
-      expect(trouble?.next).toContain(`write postgres.bin_dir: ${folder("15.18")}`);
+      expect(trouble?.next).toContain(`postgres.bin_dir: ${folder("15.18")}`);
     }
     // A new node has no other word on its version than the configuration.
-    await expect(findFitting({ dataDir, sources, configured: "/none" }, null)).rejects.toThrow(
-      /bin_dir: \/none has no/,
-    );
+    await expect(findFitting({ dataDir, sources, configured: "/none" }, null)).rejects.toMatchObject({
+      code: "invalid_bin_dir",
+      message: expect.stringContaining("/none"),
+    });
   });
 
   test("are missed before anything is ended", async () => {
     await installed("18.4");
     const dataDir = await dataOf("17\n");
-    await expect(findFitting({ dataDir, sources }, 17)).rejects.toThrow(
-      /no Postgres 17 found .*is Postgres 18.4, and the data is of 17/,
-    );
+    await expect(findFitting({ dataDir, sources }, 17)).rejects.toMatchObject({
+      code: "postgres_not_installed",
+      message: expect.stringMatching(/\b17\b.*\b18\.4\b/),
+    });
   });
 
   test("change with the data that a clone brings", async () => {
@@ -73,7 +75,7 @@ describe("the programs of a node", () => {
     expect(programs.binaries.major).toBe(18);
     await programs.fit(15);
     expect(programs.binaries.major).toBe(15);
-    await expect(programs.fit(17)).rejects.toThrow(/no Postgres 17/);
+    await expect(programs.fit(17)).rejects.toMatchObject({ code: "postgres_not_installed" });
     expect(programs.binaries.major).toBe(15);
   });
 

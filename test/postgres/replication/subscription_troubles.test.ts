@@ -10,9 +10,9 @@ it("a subscription that confirms before the policy holds degrades the cluster; o
   const [loses, may] = troublesOfSubscriptions([
     ...[subscription("a", "off"), subscription("b", "on"), subscription("c", "local")],
   ]);
-  expect(loses?.text).toContain("the last rows of subscriptions a (shop), c (shop):");
+  expect(loses?.text).toContain("a (shop), c (shop)");
   expect(isOnlyWarning(loses ?? {})).toBe(false);
-  expect(may?.text).toContain("the last rows of subscription b (shop)");
+  expect(may?.text).toContain("b (shop)");
   expect(isOnlyWarning(may ?? {})).toBe(true);
 });
 

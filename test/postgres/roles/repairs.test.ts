@@ -31,19 +31,29 @@ describe("a role of the sidecars", () => {
     expect([repairReplicationRole(WHOLE, WANTED), repairSidecarRole(SIDECAR)]).toEqual([null, null]);
   });
 
+  test.each<Partial<RoleFactsRow>>([
+    { login: false },
+    { expires: true },
+    { connection_limit: 0 },
+    { has_settings: true },
+  ])("is restored from %j", (changed) => {
+    for (const repair of [
+      repairReplicationRole({ ...WHOLE, ...changed }, WANTED),
+      repairSidecarRole({ ...SIDECAR, ...changed }),
+    ]) {
+      expect(repair?.said).toContain("quorate_");
+      expect(repair?.statements[0]).toMatch(/^alter role "quorate_\w+" \w+ login connection limit -1 valid until/);
+    }
+  });
+
   test.each<[Partial<RoleFactsRow>, RegExp]>([
     [{ login: false }, /could not log in/],
     [{ expires: true }, /had an end/],
     [{ connection_limit: 0 }, /a limit of 0 connections/],
     [{ has_settings: true }, /settings of its own/],
-  ])("is restored from %j", (changed, said) => {
-    for (const repair of [
-      repairReplicationRole({ ...WHOLE, ...changed }, WANTED),
-      repairSidecarRole({ ...SIDECAR, ...changed }),
-    ]) {
-      expect(repair?.said).toMatch(said);
-      expect(repair?.statements[0]).toMatch(/^alter role "quorate_\w+" \w+ login connection limit -1 valid until/);
-    }
+    [{ replication: false }, /no right to replicate/],
+  ])("the warning describes %j", { tags: ["wording"] }, (changed, text) => {
+    expect(repairReplicationRole({ ...WHOLE, ...changed }, WANTED)?.said).toMatch(text);
   });
 
   test("the followers': its password set by SQL is set back, and the way to change it is told", () => {
@@ -61,11 +71,19 @@ describe("a role of the sidecars", () => {
     expect(repairReplicationRole({ ...WHOLE, connects: false }, WANTED)?.statements).toEqual([
       'grant connect on database postgres to "quorate_replication"',
     ]);
-    expect(repairReplicationRole({ ...WHOLE, replication: false }, WANTED)?.said).toContain("no right to replicate");
+    expect(repairReplicationRole({ ...WHOLE, replication: false }, WANTED)?.statements[0]).toMatch(
+      /^alter role "quorate_replication" replication /,
+    );
   });
 
   test("that is gone is made again; the sidecars' own is new in clusters of an older version", () => {
-    expect(repairReplicationRole({ ...WHOLE, name: null }, WANTED)?.said).toContain("was missing");
+    expect(repairReplicationRole({ ...WHOLE, name: null }, WANTED)).toEqual({
+      statements: [
+        expect.stringMatching(/^create role "quorate_replication"/),
+        expect.stringMatching(/^grant connect/),
+      ],
+      said: expect.stringContaining("quorate_replication"),
+    });
     expect(repairSidecarRole({ ...SIDECAR, name: null })).toEqual({
       statements: ['create role "quorate_sidecar" superuser login'],
       said: null,

@@ -122,7 +122,10 @@ describe("what the leader does about roles and passwords", () => {
     const { roles, seen, state } = keeper({ replicationPassword: "new" });
     state.leads = false;
     await roles.look();
-    expect([seen.statements, seen.warned]).toEqual([[], [expect.stringContaining("waits for the leader")]]);
+    expect([seen.statements, seen.warned]).toEqual([
+      [],
+      [expect.stringContaining("postgres.replication.password_file")],
+    ]);
   });
 
   test("an outdated configuration is named once", async () => {

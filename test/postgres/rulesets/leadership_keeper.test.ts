@@ -86,7 +86,7 @@ describe("the details of a term", () => {
     postgres.fail("insert");
     await keeper.keep(postgres.instance);
     await keeper.keep(postgres.instance);
-    expect(warnings).toEqual(["the history of leaders has no details of term 2 yet: no insert"]);
+    expect(warnings).toEqual([expect.stringContaining("no insert")]);
     expect(postgres.count("rollback")).toBe(2);
     postgres.fail(null);
     await keeper.keep(postgres.instance);
@@ -115,6 +115,6 @@ describe("reading the history", () => {
   test("is refused with the reason while Postgres does not run", async () => {
     const { keeper, stop } = keeperOn(fakePostgres());
     stop();
-    await expect(keeper.read()).rejects.toThrow(/does not run/);
+    await expect(keeper.read()).rejects.toMatchObject({ code: "postgres_not_running" });
   });
 });

@@ -1,6 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { commandLineIn, settingsText } from "../../../src/postgres/server/settings_file.js";
-import { namesToAsk, pendingAndHeld, type Settings } from "../../../src/postgres/server/settings_waiting.js";
+import {
+  namesToAsk,
+  pendingAndHeld,
+  type Settings,
+  THE_DEFAULT,
+} from "../../../src/postgres/server/settings_waiting.js";
 import type { SettingWaitingRow } from "../../../src/postgres/sql/settings_waiting.js";
 
 const ROW: SettingWaitingRow = {
@@ -59,7 +64,7 @@ describe("a setting waits for a restart", () => {
       { name: "shared_buffers", from: "128MB", to: "256MB" },
     ]);
     expect(pendingAndHeld(settings(), [{ ...row, pending: true }]).pending).toEqual([
-      { name: "shared_buffers", from: "128MB", to: "the default" },
+      { name: "shared_buffers", from: "128MB", to: THE_DEFAULT },
     ]);
   });
 
@@ -77,7 +82,8 @@ describe("a setting waits for a restart", () => {
   it("nor is the configuration named for a value that it would refuse", () => {
     const row = { ...ROW, name: "wal_keep_size", raw: "1024", boot: "0", shown: "1GB", filed: "64MB", altered: true };
     const why = pendingAndHeld(settings({ wanted: wanted("wal_keep_size", "1GB") }), [row]).held[0]?.why;
-    expect(why).toMatch(/does not take it: the sidecar keeps .*; remove it from postgresql.auto.conf$/);
+    expect(why).toContain("postgresql.auto.conf");
+    expect(why).not.toContain("postgres.settings");
     const restored = { ...row, name: "restore_command", raw: "", shown: "", filed: "cp /archive/%f %p" };
     expect(pendingAndHeld(settings({ wanted: wanted("restore_command", "") }), [restored]).held).toEqual([]);
   });
@@ -91,7 +97,7 @@ describe("a setting waits for a restart", () => {
     expect(pendingAndHeld(settings({ running, filed: { work_mem: "4MB" } }), [row]).pending).toEqual([]);
     expect(pendingAndHeld(settings({ running }), [row]).pending).toEqual([]);
     expect(pendingAndHeld(settings({ running }), [{ ...row, raw: "8192", shown: "8MB" }]).pending).toEqual([
-      { name: "work_mem", from: "8MB", to: "the default" },
+      { name: "work_mem", from: "8MB", to: THE_DEFAULT },
     ]);
   });
 
@@ -112,7 +118,7 @@ describe("a setting waits for a restart", () => {
     expect(pendingAndHeld(held, []).held).toMatchObject([{ name: "max_connections", wanted: "50", runs: "100" }]);
     const row = { ...ROW, name: "work_mem", shown: "4MB", filed: "many", error: "invalid value" };
     expect(pendingAndHeld(settings(), [row]).held).toEqual([
-      { name: "work_mem", wanted: "many", runs: "4MB", why: "Postgres refuses it: invalid value" },
+      { name: "work_mem", wanted: "many", runs: "4MB", why: expect.stringContaining("invalid value") },
     ]);
   });
 });

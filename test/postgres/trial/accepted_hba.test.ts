@@ -17,9 +17,9 @@ describe("hba lines of which Postgres refuses one", () => {
 
   it("count up to the refused one if none worked before: a misspelt reject lets nobody in", async () => {
     const { lines } = await choose([GOOD, TYPO, ALL], null, attempt);
-    expect(lines).toEqual([GOOD, "# refused: line 2 of postgres.hba"]);
+    expect(lines).toEqual([GOOD, expect.stringMatching(/^#.*\b2\b/)]);
     // An empty list would mean the default, which lets everybody try a password.
-    expect((await choose([TYPO, ALL], null, attempt)).lines).toEqual(["# refused: line 1 of postgres.hba"]);
+    expect((await choose([TYPO, ALL], null, attempt)).lines).toEqual([expect.stringMatching(/^#.*\b1\b/)]);
     // So do earlier lines that are refused by now, such as those of a file that is gone.
     expect((await choose([GOOD, TYPO], [TYPO], attempt)).lines[0]).toBe(GOOD);
   });

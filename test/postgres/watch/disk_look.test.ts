@@ -31,7 +31,7 @@ it("tells how many corrupt pages Postgres has met, and asks once a minute", asyn
   const look = new DiskLook({ start, troubles: (_source, troubles) => told.push(...troubles.map(({ text }) => text)) });
   await look.look({ query });
   await look.look({ query });
-  expect(told).toEqual(["Postgres found 3 corrupt pages in shop within the last week"]);
+  expect(told).toEqual([expect.stringMatching(/\b3\b.*\bshop\b/)]);
   expect(asked).toBe(1);
 });
 
@@ -40,7 +40,7 @@ it("takes a folder that holds only a link for the WAL as empty", async () => {
   await symlink("/mnt/wal", join(dataDir, "pg_wal"));
   expect(await holdsDataOrNothing(dataDir)).toBe(false);
   await writeFile(join(dataDir, "notes"), "");
-  await expect(holdsDataOrNothing(dataDir)).rejects.toThrow(/no Postgres data/);
+  await expect(holdsDataOrNothing(dataDir)).rejects.toMatchObject({ code: "not_a_data_directory" });
 });
 
 it("follows a link to the data, and refuses one that leads nowhere", async () => {
@@ -51,5 +51,5 @@ it("follows a link to the data, and refuses one that leads nowhere", async () =>
   expect(await realDataDir(join(home, "none"))).toBe(join(home, "none"));
   await writeFile(join(home, "file"), "");
   await rm(join(home, "disk"), { recursive: true });
-  await expect(realDataDir(join(home, "pgdata"))).rejects.toThrow(/is missing: mount its disk/);
+  await expect(realDataDir(join(home, "pgdata"))).rejects.toMatchObject({ code: "dangling_link" });
 });

@@ -6,17 +6,23 @@ import { troublesOfMove } from "../../../src/postgres/watch/move_troubles.js";
 const notes = (state: MoveNotes["state"], turn: number): MoveNotes => ({ state, turn, wish: null, near: false });
 const DAY_S = 86_400;
 
-it("each side of a move says what is under way, and the one that serves how long the other may be away", () => {
-  const told = [
-    troublesOfMove(notes("open", 0), 3.5 * DAY_S),
-    troublesOfMove(notes("open", 1), 1.7 * 3_600),
-    troublesOfMove(notes("follows", 1), null),
-    troublesOfMove(notes("left", 1), null),
-  ].flat();
-  expect(told.map(({ text }) => text)).toEqual([
+const TROUBLES = [
+  troublesOfMove(notes("open", 0), 3.5 * DAY_S),
+  troublesOfMove(notes("open", 1), 1.7 * 3_600),
+  troublesOfMove(notes("follows", 1), null),
+  troublesOfMove(notes("left", 1), null),
+].flat();
+
+it("a migration in progress is only a warning", () => {
+  expect(TROUBLES.map(isOnlyWarning)).toEqual([true, true, true]);
+});
+
+it("each side of a move says what is under way, and the one that serves how long the other may be away", {
+  tags: ["wording"],
+}, () => {
+  expect(TROUBLES.map(({ text }) => text)).toEqual([
     "databases move from this cluster to another one. If that one is away, the log for it lasts 3 days at the usual rate",
     "databases have moved to this cluster, and can return to the one before. If that one is away, the log for it lasts 100 minutes at the usual rate",
     "the databases of this cluster have moved to another one, and quorate move end has let this one go",
   ]);
-  expect(told.every(isOnlyWarning)).toBe(true);
 });

@@ -63,7 +63,9 @@ test("the firewall is blamed only if the server was not reached, or its hba file
     return state.troubles[0]?.next;
   };
   const byServer = (code: string) => Object.assign(new DatabaseError("refused", 0, "error"), { code });
-  expect(await adviceFor(CLOSED)).toContain("firewall");
-  expect(await adviceFor(byServer("28000"))).toContain("firewall");
-  expect(await adviceFor(byServer("42501"))).toContain("PostgreSQL log of n3");
+  const unreachable = await adviceFor(CLOSED);
+  const refused = await adviceFor(byServer("42501"));
+  expect(await adviceFor(byServer("28000"))).toBe(unreachable);
+  expect(refused).toContain("n3");
+  expect(refused).not.toBe(unreachable);
 });

@@ -23,8 +23,8 @@ test("the fullest disk counts, and the trouble names it, what is free, and what 
   expect(left?.none).toBe(true);
   expect(left?.trouble).toEqual({
     code: "disk_full",
-    text: "the disk of the WAL is full: 12 MB free in /srv/the WAL, and Postgres needs 32 MB to go on writing",
-    next: expect.stringContaining("make that disk larger, or free 64 MB on it"),
+    text: expect.stringMatching(/12 MB.*\/srv\/the WAL.*32 MB/),
+    next: expect.stringContaining("64 MB"),
   });
 });
 
@@ -47,10 +47,11 @@ test("a failure for want of room names the disk, whatever the operation saw of i
   const [full, low, fine] = [12, 30, 5000].map((mb) => roomLeft([disk(mb)], SEGMENT, false));
   const over = new Error("the session with Postgres is over; open another one");
   const enospc = Object.assign(new Error("ENOSPC: no space left on device, write"), { code: "ENOSPC" });
-  const named = "no space left on device: 12 MB free in /srv/the data; make that disk larger, or remove files from it";
-  expect(whyNoSpace(new Error("cannot write pg_hba.conf", { cause: enospc }), full ?? null)).toBe(named);
-  expect(whyNoSpace(over, full ?? null)).toBe(`${named} (it saw: ${over.message})`);
+  const named = /12 MB.*\/srv\/the data/;
+  expect(whyNoSpace(new Error("cannot write pg_hba.conf", { cause: enospc }), full ?? null)).toMatch(named);
+  expect(whyNoSpace(over, full ?? null)).toMatch(named);
+  expect(whyNoSpace(over, full ?? null)).toContain(over.message);
   expect(whyNoSpace(over, low ?? null)).toBeNull();
   expect(whyNoSpace(over, null)).toBeNull();
-  expect(whyNoSpace(enospc, fine ?? null)).toMatch(/^no space left on device, at that moment: ENOSPC/);
+  expect(whyNoSpace(enospc, fine ?? null)).toContain(enospc.message);
 });

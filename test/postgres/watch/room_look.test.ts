@@ -50,7 +50,7 @@ test("looks at the real disk, and reports only what changes", async () => {
 test("follows the link of the WAL to its disk", async () => {
   const { look, troubles, wal } = await lookAt(async (path) => (path.endsWith("/wal") ? 3 : 900) * MB);
   await look.look();
-  expect(troubles().map(({ text }) => text)).toEqual([expect.stringContaining(`the WAL is full: 3 MB free in ${wal}`)]);
+  expect(troubles()).toMatchObject([{ code: "disk_full", text: expect.stringContaining(wal) }]);
 });
 
 test("a disk that hangs is asked once, and told of", async () => {
