@@ -1,58 +1,63 @@
-import { defineConfig } from "vitest/config";
+import { availableParallelism } from "node:os";
+import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
+import { ResumingSequencer } from "./test/setup/resume.js";
+import { SummaryReporter } from "./test/setup/summary.js";
 
-/** Real Postgres takes its time on a busy machine; waits inside the tests have deadlines of their own. */
+/** A backstop against a hang. The waits inside the tests have their own deadlines. */
 const PG_TIMEOUT_MS = 600_000;
 const UNIT_TIMEOUT_MS = 20_000;
+const CPUS = availableParallelism();
 
-const tags = [{ name: "wording", description: "The subject of the test is the text of a message." }];
+const tags = [
+  { name: "wording", description: "The subject of the test is the text of a message." },
+  { name: "gate", description: "A real-PostgreSQL test that runs for every change." },
+];
+
+type Options = NonNullable<TestProjectInlineConfiguration["test"]>;
+
+const withoutPostgres: Options = {
+  tags,
+  setupFiles: ["test/setup/seed.ts"],
+  testTimeout: UNIT_TIMEOUT_MS,
+  expect: { poll: { timeout: UNIT_TIMEOUT_MS } },
+  maxWorkers: CPUS,
+};
+const withPostgres: Options = {
+  tags,
+  globalSetup: ["test/setup/postgres.ts"],
+  testTimeout: PG_TIMEOUT_MS,
+  hookTimeout: PG_TIMEOUT_MS,
+};
+
+/** The suffix of a test file selects its project. Projects run one after the other, in this order. */
+const PROJECTS: readonly Options[] = [
+  {
+    ...withoutPostgres,
+    name: "unit",
+    include: ["test/**/*.test.ts"],
+    exclude: ["test/**/*.{smoke,long,pg,alone,container}.test.ts"],
+  },
+  { ...withPostgres, name: "smoke", include: ["test/**/*.smoke.test.ts"] },
+  { ...withoutPostgres, name: "long", include: ["test/**/*.long.test.ts"] },
+  // These tests wait for timeouts much of the time.
+  { ...withPostgres, name: "pg", include: ["test/**/*.pg.test.ts"], maxWorkers: 2 * CPUS },
+  // These compare failover times within one run, or limit the CPU, so nothing else may run beside them.
+  { ...withPostgres, name: "alone", include: ["test/**/*.alone.test.ts"], maxWorkers: 1 },
+  {
+    ...withPostgres,
+    name: "containers",
+    include: ["test/**/*.container.test.ts"],
+    maxWorkers: 1,
+    // The tests remove what they create. Ryuk would do so too, but its image may be unavailable.
+    env: { TESTCONTAINERS_RYUK_DISABLED: "true" },
+  },
+];
 
 export default defineConfig({
   test: {
-    projects: [
-      {
-        test: {
-          name: "unit",
-          tags,
-          include: ["test/**/*.test.ts"],
-          exclude: ["test/pg/**", "test/**/*.long.test.ts", "test/**/*.container.test.ts"],
-          setupFiles: ["test/one_seed.ts"],
-          testTimeout: UNIT_TIMEOUT_MS,
-          expect: { poll: { timeout: UNIT_TIMEOUT_MS } },
-        },
-      },
-      {
-        // What needs no Postgres either, but minutes: whole state spaces, mutants, walks.
-        test: {
-          name: "long",
-          tags,
-          include: ["test/**/*.long.test.ts"],
-          setupFiles: ["test/one_seed.ts"],
-          testTimeout: UNIT_TIMEOUT_MS,
-        },
-      },
-      {
-        test: {
-          name: "pg",
-          tags,
-          include: ["test/pg/**/*.pg.test.ts"],
-          // Clusters compete for two cores: one file at a time, or timings say nothing.
-          fileParallelism: false,
-          testTimeout: PG_TIMEOUT_MS,
-          hookTimeout: PG_TIMEOUT_MS,
-        },
-      },
-      {
-        // Needs a Docker engine: docs/testing.md.
-        test: {
-          name: "containers",
-          tags,
-          include: ["test/containers/**/*.container.test.ts"],
-          // The tests remove all that they make. The library would do so with an image that may be out of reach.
-          env: { TESTCONTAINERS_RYUK_DISABLED: "true" },
-          testTimeout: PG_TIMEOUT_MS,
-          hookTimeout: PG_TIMEOUT_MS,
-        },
-      },
-    ],
+    projects: PROJECTS.map((options, index) => ({ test: { ...options, sequence: { groupOrder: index + 1 } } })),
+    reporters: ["default", new SummaryReporter()],
+    sequence: { sequencer: ResumingSequencer },
+    experimental: { fsModuleCache: true },
   },
 });

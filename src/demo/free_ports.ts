@@ -1,11 +1,19 @@
 import { randomInt } from "node:crypto";
+import { createSocket, type Socket } from "node:dgram";
 import { readFile } from "node:fs/promises";
-import { createServer, type Server } from "node:net";
+import { createServer } from "node:net";
 
 const HOST = "127.0.0.1";
 const LOWEST = 10_240;
 const EPHEMERAL_DEFAULT = 32_768;
 const TRIES_PER_PORT = 100;
+const RESERVATIONS_MAX = 256;
+
+/**
+ * The UDP ports with the numbers that this process has handed out, oldest first. A TCP port is free while its node is down, and
+ * the reservation keeps another local cluster, in any process, from taking it.
+ */
+const reservations: Socket[] = [];
 
 /**
  * Free ports of loopback, below the range that the system uses for outgoing connections. In that range, a client that keeps
@@ -13,20 +21,15 @@ const TRIES_PER_PORT = 100;
  */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const highest = await lowestEphemeral();
-  const held: { readonly port: number; readonly server: Server }[] = [];
-  try {
-    for (let tries = 0; held.length < count; tries++) {
-      if (tries > count * TRIES_PER_PORT)
-        throw new Error(`no ${count} free ports of ${HOST} between ${LOWEST} and ${highest}; see what listens there`);
-      const port = randomInt(LOWEST, highest);
-      const server = await listen(port);
-      if (server !== null) held.push({ port, server });
-    }
-    return held.map(({ port }) => port);
-  } finally {
-    // The ports stay taken until all are found, so that none is found twice.
-    await Promise.all(held.map(({ server }) => new Promise((closed) => server.close(closed))));
+  const ports: number[] = [];
+  for (let tries = 0; ports.length < count; tries++) {
+    if (tries > count * TRIES_PER_PORT)
+      throw new Error(`no ${count} free ports of ${HOST} between ${LOWEST} and ${highest}; see what listens there`);
+    const port = randomInt(LOWEST, highest);
+    // The reservation comes first: the test of the TCP port could make another cluster's node fail to bind it.
+    if ((await reserve(port)) && (await isFree(port))) ports.push(port);
   }
+  return ports;
 }
 
 async function lowestEphemeral(): Promise<number> {
@@ -35,10 +38,21 @@ async function lowestEphemeral(): Promise<number> {
   return lowest > LOWEST + 1000 ? lowest : EPHEMERAL_DEFAULT;
 }
 
-function listen(port: number): Promise<Server | null> {
+function reserve(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = createSocket("udp4").unref();
+    socket.once("error", () => socket.close(() => resolve(false)));
+    socket.bind({ address: HOST, port, exclusive: true }, () => {
+      if (reservations.push(socket) > RESERVATIONS_MAX) reservations.shift()?.close();
+      resolve(true);
+    });
+  });
+}
+
+function isFree(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer();
-    server.once("error", () => resolve(null));
-    server.listen({ host: HOST, port, exclusive: true }, () => resolve(server));
+    server.once("error", () => resolve(false));
+    server.listen({ host: HOST, port, exclusive: true }, () => server.close(() => resolve(true)));
   });
 }

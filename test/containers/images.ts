@@ -32,7 +32,7 @@ async function buildReleasedImage(): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), "quorate-released-image-"));
   const context = join(folder, "context");
   try {
-    const source = join(await buildReleased(folder, FIRST_RELEASED), "../..");
+    const source = join(await buildReleased(FIRST_RELEASED), "../..");
     for (const name of ["dist", "proto", "package.json"])
       await cp(join(source, name), join(context, name), { recursive: true });
     await cp(join(import.meta.dirname, "released.Dockerfile"), join(context, "Dockerfile"));

@@ -16,7 +16,7 @@ describe("a second failure before the first is healed", () => {
 
   test("the new leader's postmaster, while the first victim is still coming back: heals by itself", async () => {
     const cluster = shared();
-    const load = await loadOn(cluster);
+    const load = await loadOn(cluster, "saturating");
     const first = await cluster.leader();
     await killAndWaitForCommits(cluster, load, first);
     const second = await cluster.untilLed();
@@ -26,7 +26,7 @@ describe("a second failure before the first is healed", () => {
 
   test("the new leader's node: either it is not needed, or it is named as missing; started again, all heals", async () => {
     const cluster = shared();
-    const load = await loadOn(cluster);
+    const load = await loadOn(cluster, "saturating");
     const first = await cluster.leader();
     await killAndWaitForCommits(cluster, load, first);
     const second = await cluster.untilLed();
@@ -42,7 +42,7 @@ describe("a second failure before the first is healed", () => {
 
   test("two nodes at once: the one that is left does nothing and names them; with one of them it goes on", async () => {
     const cluster = shared();
-    const load = await loadOn(cluster);
+    const load = await loadOn(cluster, "saturating");
     const first = await cluster.leader();
     const [second = "", left = ""] = cluster.others(first);
     await cluster.killNodes([first, second]);
@@ -62,7 +62,7 @@ describe("a second failure before the first is healed", () => {
 
   test("a follower's sidecar is frozen during a suspicion, and wakes up in the election of another node", async () => {
     const cluster = shared();
-    const load = await loadOn(cluster);
+    const load = await loadOn(cluster, "saturating");
     const { leader, term } = await cluster.healed();
     const [sleeper = ""] = cluster.others(leader);
     const sidecar = cluster.sidecarOf(sleeper);
@@ -77,7 +77,7 @@ describe("a second failure before the first is healed", () => {
 
   test("both followers suspect at the same moment: one of them leads", async () => {
     const cluster = shared();
-    const load = await loadOn(cluster);
+    const load = await loadOn(cluster, "saturating");
     const { leader: victim, term } = await cluster.healed();
     const coordinators = cluster.others(victim).map((id) => cluster.sidecarOf(id));
     for (const sidecar of coordinators) sendSignal(sidecar, "SIGSTOP");
@@ -89,7 +89,7 @@ describe("a second failure before the first is healed", () => {
 
   test("each new leader's postmaster as soon as it leads, five times: heals by itself", async () => {
     const cluster = shared();
-    const load = await loadOn(cluster);
+    const load = await loadOn(cluster, "saturating");
     for (let kill = 0; kill < KILLS_IN_A_ROW; kill++) {
       const { leader, term } = await cluster.untilStatus(
         "an established leader",
@@ -104,7 +104,7 @@ describe("a second failure before the first is healed", () => {
 
   test("all three nodes at once, started again in any order: they come back by themselves", async () => {
     const cluster = shared();
-    const load = await loadOn(cluster);
+    const load = await loadOn(cluster, "saturating");
     const { system_identifier } = await cluster.healed();
     await cluster.killNodes(cluster.ids);
     for (const id of [...cluster.ids].reverse()) cluster.start(id);

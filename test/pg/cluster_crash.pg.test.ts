@@ -10,7 +10,7 @@ describe("a process or a node dies under load", () => {
 
   test("the leader's postmaster: another one leads, and it comes back by itself", async () => {
     const cluster = shared();
-    const load = await loadOn(cluster);
+    const load = await loadOn(cluster, "saturating");
     const victim = await cluster.leader();
     await cluster.killPostmaster(victim);
     const successor = await cluster.untilLed([victim]);
@@ -20,7 +20,7 @@ describe("a process or a node dies under load", () => {
 
   test("the leader's node: another one leads, and it comes back when it is started again", async () => {
     const cluster = shared();
-    const load = await loadOn(cluster);
+    const load = await loadOn(cluster, "saturating");
     const victim = await cluster.leader();
     await cluster.killNode(victim);
     await cluster.untilLed([victim]);
@@ -31,7 +31,7 @@ describe("a process or a node dies under load", () => {
 
   test("a follower's Postgres: it comes back by itself, under the same leader", async ({ expect }) => {
     const cluster = shared();
-    const load = await loadOn(cluster);
+    const load = await loadOn(cluster, "saturating");
     const { leader, term } = await cluster.healed();
     const [victim = ""] = cluster.others(leader);
     const [before] = cluster.postgresOf(victim);
@@ -44,7 +44,7 @@ describe("a process or a node dies under load", () => {
 
   test("a follower's node: commits go on, and it comes back when it is started again", async ({ expect }) => {
     const cluster = shared();
-    const load = await loadOn(cluster);
+    const load = await loadOn(cluster, "saturating");
     const { leader, term } = await cluster.healed();
     const [victim = ""] = cluster.others(leader);
     await cluster.killNode(victim);
@@ -61,7 +61,7 @@ describe("a process or a node dies under load", () => {
 
   test("the leader's sidecar alone: the others elect, and started again it fences what it finds", async () => {
     const cluster = shared();
-    const load = await loadOn(cluster);
+    const load = await loadOn(cluster, "saturating");
     const victim = await cluster.leader();
     const orphaned = cluster.postgresOf(victim);
     await cluster.killSidecar(victim);
@@ -74,7 +74,7 @@ describe("a process or a node dies under load", () => {
 
   test("the leader's sidecar alone, started again at once, before another node suspects it", async () => {
     const cluster = shared();
-    const load = await loadOn(cluster);
+    const load = await loadOn(cluster, "saturating");
     const victim = await cluster.leader();
     const orphaned = cluster.postgresOf(victim);
     await cluster.killSidecar(victim);
@@ -87,7 +87,7 @@ describe("a process or a node dies under load", () => {
     expect,
   }) => {
     const cluster = shared();
-    const load = await loadOn(cluster);
+    const load = await loadOn(cluster, "saturating");
     const victim = await cluster.leader();
     await cluster.killNode(victim);
     const pgdata = join(cluster.node(victim).dataDir, "pgdata");
@@ -111,7 +111,7 @@ describe("a process or a node dies under load", () => {
     expect,
   }) => {
     const cluster = shared();
-    const load = await loadOn(cluster);
+    const load = await loadOn(cluster, "saturating");
     const { leader, term } = await cluster.healed();
     const [victim = ""] = cluster.others(leader);
     await cluster.killSidecar(victim);

@@ -34,7 +34,7 @@ test("all nodes lose power under load, seconds after the bootstrap: no acknowled
   const cluster = await ownCluster(context);
   const cutPower = await onLoopDisks(cluster);
   cluster.startAll();
-  const load = await loadOn(cluster);
+  const load = await loadOn(cluster, "saturating");
   await load.goesOn();
   await cutPower(cluster.ids);
   cluster.startAll();

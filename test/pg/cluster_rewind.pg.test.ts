@@ -1,31 +1,20 @@
 import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { rewindMarkerPath } from "../../src/postgres/data_directory/rewind_marker.js";
-import { chooseOsUser } from "../../src/postgres/os/os_user.js";
-import { findBinaries } from "../../src/postgres/programs/binaries.js";
+import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { diverge } from "./cluster/diverge.js";
 import { freezeAt } from "./cluster/freeze.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
-/** npm's Postgres has no pg_rewind, so this cluster uses the system's. It rewinds even the smallest data. */
-const ENVIRONMENT = { QUORATE_TEST_POSTGRES: "system", QUORATE_REWIND_FROM_MB: "0" };
-const before = Object.keys(ENVIRONMENT).map((name) => [name, process.env[name]] as const);
-Object.assign(process.env, ENVIRONMENT);
-afterAll(() => {
-  for (const [name, value] of before) {
-    if (value === undefined) delete process.env[name];
-    else process.env[name] = value;
-  }
-});
+// Rewind even the smallest data directory.
+vi.stubEnv("QUORATE_REWIND_FROM_MB", "0");
 
 async function canRewind(): Promise<boolean> {
-  const sources = ["path", "distribution"] as const;
-  const found = await findBinaries({ sources, user: await chooseOsUser({}) }).catch(() => null);
-  return found !== null && existsSync(join(found.binDir, "pg_rewind"));
+  return existsSync(join((await clusterBinaries()).binDir, "pg_rewind"));
 }
 
 async function historiesOf(cluster: TestCluster, id: string): Promise<string[]> {

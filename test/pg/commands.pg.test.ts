@@ -9,6 +9,7 @@ import { reloadShape } from "../../src/cli/order_schemas.js";
 import { statusShape } from "../../src/cli/schemas.js";
 import type { TestCluster } from "../../src/testing/api.js";
 import { startCluster } from "../../src/testing/index.js";
+import { testingPostgres } from "./cluster/binaries.js";
 
 /** Small commands, typed as people do, on a real cluster. */
 
@@ -16,7 +17,7 @@ const COMMAND = join(import.meta.dirname, "..", "..", "bin", "quorate.js");
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await startCluster({ postgres: process.env.QUORATE_TEST_POSTGRES === "system" ? "system" : "npm" });
+  cluster = await startCluster({ postgres: await testingPostgres() });
 });
 afterAll(() => cluster?.stop());
 

@@ -2,6 +2,7 @@
  * A dump of all databases sets the superuser's password in its first lines, and then connects anew: what
  * docs/administration.md#load-a-dump says, typed on a real cluster that asks for passwords.
  */
+
 import { spawn } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -11,10 +12,11 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { statusShape } from "../../src/cli/schemas.js";
 import type { TestCluster } from "../../src/testing/api.js";
 import { startCluster } from "../../src/testing/index.js";
+import { testingPostgres } from "./cluster/binaries.js";
 
 const COMMAND = join(import.meta.dirname, "..", "..", "bin", "quorate.js");
 /** Only the distribution has psql and pg_dumpall. */
-const HAS_PROGRAMS = process.env.QUORATE_TEST_POSTGRES === "system";
+const HAS_PROGRAMS = (await testingPostgres()) === "system";
 /** These are in every cluster, and keep what the sidecars need. */
 const EXPECTED = /ERROR: {2}role "(postgres|quorate_\w+)" already exists/;
 

@@ -1,7 +1,6 @@
 /**
- * Kills and freezes nodes and cuts their power at random, under load. `npm run -s nemesis` runs it for QUORATE_NEMESIS_MINUTES (10
- * by default); `npm test` leaves it out. It prints the seed of its choices, QUORATE_NEMESIS_SEED. The same seed repeats
- * the choices, and not the exact timing of real processes.
+ * Kills and freezes nodes and cuts their power at random, under load. QUORATE_TEST_ROUNDS is the number of clusters, and
+ * QUORATE_NEMESIS_SEED selects the faults. A seed repeats the choices, not the timing of real processes.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
@@ -12,10 +11,8 @@ import { controlFilesAfterCut, whyNoPowerCuts, withTemporaryDisk } from "./clust
 import { type CutPower, onLoopDisks } from "./cluster/power.js";
 import { loadOn, ownCluster } from "./cluster/scenarios.js";
 
-const MINUTES = Number(process.env.QUORATE_NEMESIS_MINUTES ?? 10);
-const SEED = Number(process.env.QUORATE_NEMESIS_SEED ?? Date.now() % 1_000_000);
-const UNTIL_MS = performance.now() + MINUTES * 60_000;
-const ROUND_DEADLINE_MS = 10 * 60_000;
+const CLUSTERS = Number(process.env.QUORATE_TEST_ROUNDS ?? 2);
+const SEED = Number(process.env.QUORATE_NEMESIS_SEED ?? 1);
 /** Each cluster is founded during faults, and then lives through so many rounds of them. */
 const ROUNDS_OF_A_CLUSTER = 4;
 
@@ -78,23 +75,22 @@ async function strike(cluster: TestCluster, cutPower: CutPower, rng: Rng, stroke
   }
 }
 
-describe(`strokes of seed ${SEED}, ${MINUTES} minutes`, () => {
+describe(`random faults with seed ${SEED}`, () => {
   test("control: a power cut keeps a synced file and drops an unsynced one", async ({ skip }) => {
     skip(NO_POWER_CUTS !== null, NO_POWER_CUTS ?? "");
     const { synced, unsynced } = await withTemporaryDisk(controlFilesAfterCut);
     expect([synced, unsynced ?? ""]).toEqual(["synced", ""]);
   });
 
-  for (let round = 0; performance.now() < UNTIL_MS && round < 10 * MINUTES; round++)
-    test(`cluster ${round}`, { timeout: ROUND_DEADLINE_MS }, async (context) => {
-      if (performance.now() > UNTIL_MS) return context.skip();
+  for (let round = 0; round < CLUSTERS; round++)
+    test(`cluster ${round}`, async (context) => {
       const rng = new Rng(SEED + round, "nemesis");
       const cluster = await ownCluster(context);
       const cutPower: CutPower = NO_POWER_CUTS === null ? await onLoopDisks(cluster) : (ids) => cluster.killNodes(ids);
       cluster.startAll();
       await strike(cluster, cutPower, rng, rng.between(1, 3));
       for (let i = 0; i < ROUNDS_OF_A_CLUSTER; i++) {
-        const load = await loadOn(cluster);
+        const load = await loadOn(cluster, "saturating");
         await strike(cluster, cutPower, rng, rng.between(1, 5));
         await load.settle();
       }

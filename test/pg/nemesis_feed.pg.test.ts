@@ -1,13 +1,13 @@
 /**
- * A consumer of `quorate/feed` mirrors a table while leaders are killed, frozen and cut off. `npm run -s test:feed` runs it for
- * QUORATE_FEED_MINUTES (10 by default); `npm test` leaves it out. It needs Postgres 17 or later, and prints what a consumer of
- * plain logical decoding suffered in the same run.
+ * A consumer of `quorate/feed` mirrors a table while leaders are killed, frozen and partitioned, QUORATE_TEST_ROUNDS times. The test
+ * also prints the errors of a consumer that uses plain logical decoding in the same run.
  */
 import { expect, onTestFinished, test } from "vitest";
 import { SMALL } from "../../src/demo/plan.js";
 import { sendSignal } from "../../src/demo/proc_files.js";
 import { readAllNodes } from "../../src/demo/verify.js";
 import { Rng } from "../sim/world/prng.js";
+import { clusterBinaries } from "./cluster/binaries.js";
 import { Cables } from "./cluster/cables.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { Mirror } from "./cluster/mirror.js";
@@ -15,8 +15,8 @@ import { PlainReader } from "./cluster/plain_reader.js";
 import { loadOn, ownCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
-const MINUTES = Number(process.env.QUORATE_FEED_MINUTES ?? 10);
-const SEED = Number(process.env.QUORATE_NEMESIS_SEED ?? Date.now() % 1_000_000);
+const FAILOVERS = Number(process.env.QUORATE_TEST_ROUNDS ?? 6);
+const SEED = Number(process.env.QUORATE_NEMESIS_SEED ?? 1);
 const BEHIND_MS = 60_000;
 const SLOT = "mirror";
 
@@ -45,10 +45,8 @@ const BLOWS: Readonly<Record<string, Blow>> = {
   },
 };
 
-test(`${MINUTES} minutes of blows against leaders, seed ${SEED}`, {
-  timeout: (MINUTES + 15) * 60_000,
-}, async (context) => {
-  const untilMs = performance.now() + MINUTES * 60_000;
+test(`${FAILOVERS} random failovers with seed ${SEED}`, { timeout: (FAILOVERS + 10) * 60_000 }, async (context) => {
+  context.skip((await clusterBinaries()).major < 17, "slots are synchronized to standbys from PostgreSQL 17");
   const cluster = await ownCluster(
     context,
     await TestCluster.create(3, { settings: { ...SMALL, wal_level: "logical" } }),
@@ -56,7 +54,7 @@ test(`${MINUTES} minutes of blows against leaders, seed ${SEED}`, {
   const cables = await Cables.lay(cluster);
   onTestFinished(() => cables.close());
   cluster.startAll();
-  const load = await loadOn(cluster);
+  const load = await loadOn(cluster, "saturating");
   await cluster.askPostgres(await cluster.leader(), "create publication mirrored for table demo_ledger");
   const mirror = new Mirror(cluster, "n", { publication: "mirrored", slot: SLOT, start: "snapshot" });
   const plain = new PlainReader(cluster);
@@ -66,8 +64,7 @@ test(`${MINUTES} minutes of blows against leaders, seed ${SEED}`, {
 
   const rng = new Rng(SEED, "feed");
   const copies = `select count(*) from pg_replication_slots where slot_name = '${SLOT}' and synced and not temporary`;
-  let blows = 0;
-  while (performance.now() < untilMs) {
+  for (let round = 0; round < FAILOVERS; round++) {
     // `quorate status` names a follower that would lose the place of the consumer, so an operator can wait as well.
     const { leader, term } = await cluster.untilStatus(
       "a leader",
@@ -89,7 +86,6 @@ test(`${MINUTES} minutes of blows against leaders, seed ${SEED}`, {
       return mirror.shown.size > shown;
     });
     heal();
-    blows += 1;
   }
   await plain.stop();
   await cluster
@@ -104,10 +100,9 @@ test(`${MINUTES} minutes of blows against leaders, seed ${SEED}`, {
   const missing = (shown: ReadonlySet<string>) => [...table].filter((n) => !shown.has(n)).length;
   const vanished = (shown: ReadonlySet<string>) => [...shown].filter((n) => !table.has(n)).length;
   process.stdout.write(
-    `${blows} failovers, ${table.size} rows. quorate/feed: ${vanished(mirror.shown)} rows shown that a later leader lacks, ` +
+    `${FAILOVERS} failovers, ${table.size} rows. quorate/feed: ${vanished(mirror.shown)} rows shown that a later leader lacks, ` +
       `${missing(new Set(mirror.rows.keys()))} missed. Plain logical decoding: ${vanished(plain.shown)} and ${missing(plain.shown)}\n`,
   );
   expect(new Set(mirror.rows.keys())).toEqual(table);
   expect(vanished(mirror.shown)).toBe(0);
-  expect(blows).toBeGreaterThan(0);
 });

@@ -1,39 +1,23 @@
 import { spawn } from "node:child_process";
 import { chmod, cp, mkdir, mkdtemp, rename, rm } from "node:fs/promises";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { chooseOsUser, giveTo, type OsUser } from "../../src/postgres/os/os_user.js";
-import { type Binaries, type BinariesSource, findBinaries } from "../../src/postgres/programs/binaries.js";
-import { initdb } from "../../src/postgres/server/initdb.js";
+import type { Binaries } from "../../src/postgres/programs/binaries.js";
+import { clusterBinaries } from "./cluster/binaries.js";
+import { copyOfInitdb } from "./harness/initdb_template.js";
+import { freePort } from "./harness/instance.js";
 
-import { Node, SUPERUSER } from "./replication_node.js";
+import { Node } from "./replication_node.js";
 /**
  * Plain Postgres nodes without a sidecar, so that a test can show a trap with and without our defence. All files lie in
  * one temporary directory, which `destroy` removes.
  */
 export interface Installation {
   readonly title: string;
-  readonly source: BinariesSource;
 }
 
-const KNOWN: readonly Installation[] = [
-  { title: "Postgres of the distribution", source: "distribution" },
-  { title: "Postgres from npm", source: "npm" },
-];
-/** QUORATE_TEST_POSTGRES restricts the tests to the `system` or the `npm` installation. */
-const CHOSEN = { system: "distribution", npm: "npm" }[process.env.QUORATE_TEST_POSTGRES ?? ""];
-
-export const INSTALLATIONS = KNOWN.filter(({ source }) => CHOSEN === undefined || source === CHOSEN);
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((done) => server.listen(0, "127.0.0.1", done));
-  const address = server.address();
-  await new Promise<unknown>((done) => server.close(done));
-  if (address === null || typeof address === "string") throw new Error("no free port");
-  return address.port;
-}
+export const INSTALLATIONS: readonly Installation[] = [{ title: (await clusterBinaries()).version }];
 
 export class Cluster {
   readonly nodes: Node[] = [];
@@ -45,15 +29,13 @@ export class Cluster {
     readonly template: string,
   ) {}
 
-  static async create(installation: Installation): Promise<Cluster> {
+  static async create(_installation: Installation): Promise<Cluster> {
     const user = await chooseOsUser({});
     const dir = await mkdtemp(join(tmpdir(), "quorate-test-"));
     await chmod(dir, 0o711);
-    const cacheDir = join(dir, "binaries");
-    await mkdir(cacheDir);
-    const binaries = await findBinaries({ sources: [installation.source], user, cacheDir });
+    const binaries = await clusterBinaries();
     const template = join(dir, "template");
-    await initdb({ binaries, user, dataDir: template, superuser: SUPERUSER, walSegmentSizeMb: 1 });
+    await copyOfInitdb({ binaries, user, dataDir: template, walSegmentSizeMb: 1 });
     return new Cluster(dir, binaries, user, template);
   }
 

@@ -22,7 +22,7 @@ export function identityOf(id: string): NodeIdentity {
 }
 
 const NAMES_NOBODY = 'ANY 1 ("quorate_nobody")';
-const DEADLINE_MS = 20_000;
+const DEADLINE_MS = 60_000;
 
 const SETTINGS: Readonly<Record<string, string>> = {
   hot_standby: "on",

@@ -10,6 +10,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { homeAt } from "../../src/demo/home.js";
 import { listDemoProcesses } from "../../src/demo/processes.js";
 import { startCluster } from "../../src/testing/index.js";
+import { testingPostgres } from "./cluster/binaries.js";
 
 const ROOT = join(import.meta.dirname, "..", "..");
 const PACKAGES = ["pg", "vitest", "@types/node", "@types/pg", "typescript"];
@@ -85,7 +86,7 @@ test("a setting that Postgres refuses ends the start", async () => {
 });
 
 test("a leader is frozen, hands over and is killed: each time another node takes writes at the same address", async () => {
-  const postgres = process.env.QUORATE_TEST_POSTGRES === "system" ? "system" : "npm";
+  const postgres = await testingPostgres();
   let dir = "";
   {
     await using cluster = await startCluster({ postgres, settings: { max_connections: 177 }, detect: "600ms" });

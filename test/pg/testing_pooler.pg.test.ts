@@ -1,12 +1,13 @@
 import pg from "pg";
 import { expect, test } from "vitest";
 import { startCluster } from "../../src/testing/index.js";
+import { testingPostgres } from "./cluster/binaries.js";
 import { PGBOUNCER } from "./cluster/bouncer.js";
 
 test.skipIf(PGBOUNCER === null)(
   "a client behind PgBouncer writes without an error while the leader hands over",
   async () => {
-    const postgres = process.env.QUORATE_TEST_POSTGRES === "system" ? "system" : "npm";
+    const postgres = await testingPostgres();
     await using cluster = await startCluster({ postgres, pooler: true });
     const client = new pg.Client(cluster.poolerUri);
     await client.connect();

@@ -2,7 +2,6 @@
  * `npm run test:year`: a cluster under load lives through what its administrators do in a year, in the order of a seed, and
  * loses its leader after each act. docs/testing.md has the options. The last line is `N passed, N failed`.
  */
-import { existsSync } from "node:fs";
 import { CALENDAR, QUICK } from "./calendar.js";
 import { messageOf } from "./deadline.js";
 import type { Entry } from "./entry.js";
@@ -10,9 +9,6 @@ import { readOptions, type YearOptions } from "./options.js";
 import { planYear } from "./schedule.js";
 import { renderYear } from "./table.js";
 import { Year } from "./year.js";
-
-// The distribution's Postgres has the programs that some acts need.
-process.env.QUORATE_TEST_POSTGRES ??= existsSync("/usr/lib/postgresql") ? "system" : "npm";
 
 const startedAt = performance.now();
 const say = (text: string): void =>

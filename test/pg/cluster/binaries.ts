@@ -1,19 +1,39 @@
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { delimiter, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { chooseOsUser } from "../../../src/postgres/os/os_user.js";
 import { type Binaries, findBinaries } from "../../../src/postgres/programs/binaries.js";
 
-/** The root of the repository, from which npm's Postgres is resolved. */
+/** The root of the repository, from which npm's PostgreSQL is resolved. */
 const PACKAGE_ROOT = fileURLToPath(new URL("../../../", import.meta.url));
+/** For files that are expensive to create, and that later runs can use again. */
+export const CACHE = process.env.QUORATE_TEST_CACHE ?? join(tmpdir(), "quorate-test-cache");
 
-/** The Postgres of the clusters in this run: npm's, or the system's with QUORATE_TEST_POSTGRES=system. */
-export async function clusterBinaries(): Promise<Binaries> {
-  const system = process.env.QUORATE_TEST_POSTGRES === "system";
-  return findBinaries({
-    sources: system ? ["path", "distribution"] : ["npm"],
-    packageRoot: PACKAGE_ROOT,
-    user: await chooseOsUser({}),
-    cacheDir: join(tmpdir(), "quorate-test-cache"),
-  });
+const found = new Map<string, Promise<Binaries>>();
+
+/**
+ * The PostgreSQL of this run. QUORATE_TEST_POSTGRES is `system`, `npm` or a bin directory. By default it is the installation that
+ * a sidecar would find.
+ */
+export function clusterBinaries(): Promise<Binaries> {
+  const choice = process.env.QUORATE_TEST_POSTGRES ?? "";
+  const binaries = found.get(choice) ?? find(choice);
+  found.set(choice, binaries);
+  return binaries;
+}
+
+/** The same choice as the option `postgres` of `quorate/testing`. */
+export async function testingPostgres(): Promise<"system" | "npm"> {
+  return (await clusterBinaries()).source === "npm" ? "npm" : "system";
+}
+
+async function find(choice: string): Promise<Binaries> {
+  const options = { packageRoot: PACKAGE_ROOT, user: await chooseOsUser({}), cacheDir: CACHE };
+  if (choice === "") return findBinaries(options);
+  if (choice === "npm") return findBinaries({ ...options, sources: ["npm"] });
+  if (choice === "system") return findBinaries({ ...options, sources: ["path", "distribution"] });
+  const binaries = await findBinaries({ ...options, configured: resolve(choice) });
+  // Commands under test search the PATH for PostgreSQL and for its client programs.
+  process.env.PATH = [binaries.binDir, process.env.PATH].join(delimiter);
+  return binaries;
 }

@@ -31,6 +31,9 @@ export type Seated = (planned: readonly NodePlan[]) => readonly NodePlan[];
 /** Far longer than any step takes: the deadline catches a hang, and measures nothing. */
 export const HEAL_MS = 180_000;
 const STORY_LINES = 80;
+/** A poll opens a connection to each sidecar, and the command starts a process: neither should compete with the cluster. */
+const POLL_MS = 100;
+const COMMAND_POLL_MS = 500;
 
 /** A cluster of real sidecars, run by the built command, each with its Postgres, in a temporary directory. */
 export class TestCluster {
@@ -246,10 +249,15 @@ export class TestCluster {
   async untilStatus(what: string, wanted: (status: DemoStatus) => boolean): Promise<DemoStatus> {
     let last: DemoStatus | null = null;
     const describe = () => `${what}: ${trouble(last)}`;
-    return waitForValue(describe, HEAL_MS, async () => {
-      last = await this.status();
-      return last !== null && wanted(last) ? last : null;
-    });
+    return waitForValue(
+      describe,
+      HEAL_MS,
+      async () => {
+        last = await this.status();
+        return last !== null && wanted(last) ? last : null;
+      },
+      POLL_MS,
+    );
   }
 
   /** Waits for an established leader other than these nodes. Followers may not stream yet. */
@@ -296,6 +304,7 @@ export class TestCluster {
         last = troublesIn(stdout) || stderr || stdout;
         return code === 0 ? (JSON.parse(stdout) as DemoStatus) : null;
       },
+      COMMAND_POLL_MS,
     );
     const { leader, term } = status;
     if (leader === null) throw new Error("`quorate status` ended with 0 and names no leader");

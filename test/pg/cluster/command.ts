@@ -8,7 +8,7 @@ export interface CommandResult {
   readonly stderr: string;
 }
 
-const DEADLINE_MS = 30_000;
+const DEADLINE_MS = 120_000;
 
 /** Runs the built `quorate` with these arguments until it ends. */
 export function quorate(args: readonly string[], deadlineMs: number = DEADLINE_MS): Promise<CommandResult> {

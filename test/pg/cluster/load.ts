@@ -12,6 +12,15 @@ import { Readers } from "./readers.js";
 import { waitFor } from "./waiting.js";
 
 const CLIENTS = 3;
+/** Each attempt to connect starts a process on a server that rejects it. */
+const RETRY_MS = 50;
+
+/**
+ * `steady` leaves the CPU to the cluster. `saturating` is for tests of durability: each client always has a commit in progress, and
+ * readers follow closely.
+ */
+export type Pace = "steady" | "saturating";
+const PACES = { steady: { writer: { pauseMs: 25 }, readMs: 100 }, saturating: { writer: {}, readMs: 10 } } as const;
 
 /**
  * Clients that write and read numbers. At the end it checks whether the rows of all nodes fit what the clients have
@@ -25,21 +34,22 @@ export class Load {
   private constructor(
     readonly cluster: TestCluster,
     readonly ledger: Ledger,
+    pace: Pace,
   ) {
     const places = withData(cluster.plan.nodes).map(({ pgPort }) => ({ host: HOST, port: pgPort }));
-    this.#writer = new Writer({ places, ledger, clients: CLIENTS });
-    this.readers = new Readers(() => ledger.get("unknown"));
+    this.#writer = new Writer({ places, ledger, clients: CLIENTS, retryMs: RETRY_MS, ...PACES[pace].writer });
+    this.readers = new Readers(() => ledger.get("unknown"), PACES[pace].readMs);
   }
 
   /** Starts on a healthy cluster, and returns after the first acknowledgement. */
-  static async start(cluster: TestCluster): Promise<Load> {
-    return Load.startOn(cluster, await cluster.leader());
+  static async start(cluster: TestCluster, pace?: Pace): Promise<Load> {
+    return Load.startOn(cluster, await cluster.leader(), pace);
   }
 
   /** The same on a primary that no sidecar leads yet. */
-  static async startOn(cluster: TestCluster, leader: string): Promise<Load> {
+  static async startOn(cluster: TestCluster, leader: string, pace: Pace = "steady"): Promise<Load> {
     await emptyTable(cluster, leader);
-    const load = new Load(cluster, new Ledger(join(cluster.home.dir, `ledger-${randomUUID()}.jsonl`)));
+    const load = new Load(cluster, new Ledger(join(cluster.home.dir, `ledger-${randomUUID()}.jsonl`)), pace);
     const began = wallMs();
     load.readers.start(withData(cluster.plan.nodes));
     load.#writer.start();
@@ -78,11 +88,13 @@ export class Load {
 
   /** As `settle`, for a cluster in which some nodes cannot come back. */
   async settleOn(ids: readonly string[], leader: string): Promise<void> {
+    const nodes = withData(this.cluster.plan.nodes).filter(({ id }) => ids.includes(id));
+    const isRead = () => this.readers.shownByLeaders.size > 0 && nodes.every(({ id }) => this.readers.reads(id) > 0);
+    await waitFor("a read on every node, and a row on a leader", HEAL_MS, isRead);
     this.#stopped = true;
     await this.#writer.stop();
     await this.readers.stop();
     await this.ledger.close();
-    const nodes = withData(this.cluster.plan.nodes).filter(({ id }) => ids.includes(id));
     this.check(await readAllNodes(nodes, leader, AbortSignal.timeout(HEAL_MS)));
   }
 

@@ -10,7 +10,7 @@ import { HOST } from "../../../src/demo/plan.js";
 import { giveTo, spawnIdentity } from "../../../src/postgres/os/os_user.js";
 import { type Binaries, findBinaries } from "../../../src/postgres/programs/binaries.js";
 import { fence } from "../../../src/postgres/server/fence.js";
-import { initdb } from "../../../src/postgres/server/initdb.js";
+import { copyOfInitdb } from "../harness/initdb_template.js";
 import { testUser } from "../harness/instance.js";
 import { clusterBinaries } from "./binaries.js";
 
@@ -26,6 +26,10 @@ const CONF = [
 ];
 
 const HBA = `host all all ${HOST}/32 trust\nhost replication all ${HOST}/32 trust\n`;
+
+/** So many servers in a row have different system identifiers. */
+const LINEAGES = 4;
+let started = 0;
 
 interface Wishes {
   readonly of?: Binaries;
@@ -48,7 +52,7 @@ export class OldSide {
     await giveTo(testUser, home);
     const [port = 0] = await freePorts(1);
     const dataDir = join(home, "pgdata");
-    await initdb({ binaries, user: testUser, dataDir, superuser: "postgres", sync: false });
+    await copyOfInitdb({ binaries, user: testUser, dataDir, walSegmentSizeMb: 16 }, started++ % LINEAGES);
     const more = [`port = ${port}`, `unix_socket_directories = '${home}'`, ""];
     await writeFile(join(dataDir, "postgresql.conf"), [...CONF, ...conf, ...more].join("\n"));
     await writeFile(join(dataDir, "pg_hba.conf"), HBA);

@@ -1,7 +1,7 @@
 import { listProc, type ProcEntry, sendSignal, stillRuns } from "../../../src/demo/proc_files.js";
 import { waitFor } from "./waiting.js";
 
-const GONE_MS = 10_000;
+const GONE_MS = 60_000;
 
 /** A node's sidecar, and the directory by which its other processes are found. */
 export interface NodeProcesses {

@@ -3,7 +3,6 @@ import type pg from "pg";
 import { connect, hangUp } from "../../../src/demo/client.js";
 import { HOST, type NodePlan } from "../../../src/demo/plan.js";
 
-const PAUSE_MS = 10;
 const ROWS = `select n, pg_is_in_recovery() as standby from (
   (select n from public.demo_ledger order by n desc limit 200)
   union select n from public.demo_ledger where n = any ($1::bigint[])) shown`;
@@ -23,7 +22,10 @@ export class Readers {
   #loops: readonly Promise<void>[] = [];
 
   /** @param watched rows that the readers ask for by number, however old they are. */
-  constructor(watched: () => readonly number[]) {
+  constructor(
+    watched: () => readonly number[],
+    private readonly pauseMs = 10,
+  ) {
     this.#watched = watched;
   }
 
@@ -76,7 +78,7 @@ export class Readers {
         client = null;
         last = [];
       }
-      await delay(PAUSE_MS);
+      await delay(this.pauseMs);
     }
     keep();
     if (client !== null) hangUp(client);

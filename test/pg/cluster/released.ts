@@ -1,16 +1,17 @@
 import { execFile } from "node:child_process";
-import { mkdir, mkdtemp, rm, symlink } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { existsSync } from "node:fs";
+import { mkdir, mkdtemp, readFile, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { afterAll, beforeAll } from "vitest";
+import { beforeAll } from "vitest";
 
 const run = promisify(execFile);
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
+const BUILDS = join(ROOT, "node_modules", ".cache", "quorate-released");
 
-/** The versions whose clusters every later one goes on with (state file format 3, protocol 1), the first one first. */
-export const RELEASED = ["a56dacf", "af13072"] as const;
+/** The versions that every later one must run beside and upgrade from, oldest first. */
+export const RELEASED = ["a56dacf", "af13072", "ae7a391f"] as const;
 export type Released = (typeof RELEASED)[number];
 export const FIRST_RELEASED = RELEASED[0];
 
@@ -22,17 +23,12 @@ export async function hasReleased(): Promise<boolean> {
   );
 }
 
-const BUILD_MS = 300_000;
-
-/** Builds these versions before the tests of this file, and removes them after them. @returns the main.js of each. */
+/** Builds these versions before the tests of this file. @returns the main.js of each. */
 export function releasedPrograms(known: boolean, versions: readonly Released[] = RELEASED): (of: Released) => string {
-  let folder = "";
   const programs = new Map<Released, string>();
   beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), "quorate-released-"));
-    if (known) for (const version of versions) programs.set(version, await buildReleased(folder, version));
-  }, BUILD_MS);
-  afterAll(() => rm(folder, { recursive: true, force: true }));
+    if (known) for (const version of versions) programs.set(version, await buildReleased(version));
+  });
   return (version) => {
     const program = programs.get(version);
     if (program === undefined) throw new Error(`${version} was not built`);
@@ -40,19 +36,39 @@ export function releasedPrograms(known: boolean, versions: readonly Released[] =
   };
 }
 
-/** Extracts a commit below `folder`, with the packages of this checkout. @returns its directory. */
-export async function extractCommit(folder: string, commit: string): Promise<string> {
-  const place = join(folder, commit);
-  await mkdir(place);
-  await run("sh", ["-c", 'git -C "$1" archive "$2" | tar -x -C "$3"', "sh", ROOT, commit, place]);
-  await symlink(join(ROOT, "node_modules"), join(place, "node_modules"));
-  return place;
+/** Extracts a commit below `parent`, with the packages of this checkout. @returns its directory. */
+export async function extractCommit(parent: string, commit: string): Promise<string> {
+  const directory = join(parent, commit);
+  await mkdir(directory);
+  await run("sh", ["-c", 'git -C "$1" archive "$2" | tar -x -C "$3"', "sh", ROOT, commit, directory]);
+  await symlink(join(ROOT, "node_modules"), join(directory, "node_modules"));
+  return directory;
 }
 
-/** Builds a version below `folder`. @returns its main.js. */
-export async function buildReleased(folder: string, version: Released): Promise<string> {
-  const place = await extractCommit(folder, version);
-  // Its types were checked when it was released, and what it generates from the .proto files is in its history.
-  await run(join(ROOT, "node_modules/.bin/tsc"), ["-p", "tsconfig.build.json", "--noCheck"], { cwd: place });
-  return join(place, "dist", "main.js");
+/** Builds a version, once for each installation of the packages. @returns its main.js. */
+export async function buildReleased(version: Released): Promise<string> {
+  const program = join(BUILDS, version, "dist", "main.js");
+  if (existsSync(program)) return program;
+  await mkdir(BUILDS, { recursive: true });
+  const scratch = await mkdtemp(join(BUILDS, "building-"));
+  try {
+    const directory = await extractCommit(scratch, version);
+    await compile(directory, version);
+    await rename(directory, join(BUILDS, version)).catch((error: unknown) => {
+      // Another test file may have built the same version meanwhile.
+      if (!existsSync(program)) throw error;
+    });
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+  }
+  return program;
+}
+
+/** Compiles without the type check, which the version passed when it was released. */
+async function compile(cwd: string, version: Released): Promise<void> {
+  const path = join(cwd, "tsconfig.build.json");
+  const config = JSON.parse(await readFile(path, "utf8"));
+  await writeFile(path, JSON.stringify({ ...config, compilerOptions: { ...config.compilerOptions, noCheck: true } }));
+  const isBundled = RELEASED.indexOf(version) >= RELEASED.indexOf("ae7a391f");
+  await run(process.execPath, isBundled ? ["build.js"] : ["node_modules/typescript/bin/tsc", "-p", path], { cwd });
 }

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, onTestFinished, type TestContext } from "vitest";
 import type { ClusterPlan } from "../../../src/demo/plan.js";
 import { type Seated, TestCluster } from "./cluster.js";
-import { Load } from "./load.js";
+import { Load, type Pace } from "./load.js";
 import { expectReplayed } from "./records.js";
 
 /** A cluster for one test, removed at its end. A failure prints the logs of its sidecars. */
@@ -36,8 +36,8 @@ export function sharedCluster(more: Partial<ClusterPlan> = {}, seated?: Seated):
 }
 
 /** Starts a load that the test ends by `settle`. If the test fails before that, the load is abandoned. */
-export async function loadOn(cluster: TestCluster): Promise<Load> {
-  const load = await Load.start(cluster);
+export async function loadOn(cluster: TestCluster, pace?: Pace): Promise<Load> {
+  const load = await Load.start(cluster, pace);
   onTestFinished(() => load.abandon());
   return load;
 }

@@ -1,7 +1,7 @@
 import { until } from "../../../src/demo/waiting.js";
 
 const NEVER = new AbortController().signal;
-const EVERY_MS = 20;
+const EVERY_MS = 50;
 
 /** Waits for a condition, never for a fixed time. At the deadline it says what did not happen. */
 export async function waitFor(

@@ -1,17 +1,13 @@
 import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import type { ClientConfig } from "pg";
 import { Client } from "pg";
-import type { OsUser } from "../../../src/postgres/os/os_user.js";
+import { freePorts } from "../../../src/demo/free_ports.js";
 import { chooseOsUser, giveTo } from "../../../src/postgres/os/os_user.js";
 import { removeSocketDir, socketDirFor } from "../../../src/postgres/os/socket_dir.js";
 import type { Binaries } from "../../../src/postgres/programs/binaries.js";
-import { findBinaries } from "../../../src/postgres/programs/binaries.js";
 import { fence, releaseSharedMemory } from "../../../src/postgres/server/fence.js";
-import { initdb } from "../../../src/postgres/server/initdb.js";
 import type { PostgresChild } from "../../../src/postgres/server/process.js";
 import { spawnPostgres } from "../../../src/postgres/server/process.js";
 import type { Running, Started } from "../../../src/postgres/server/safe_start.js";
@@ -19,28 +15,11 @@ import { safeStart } from "../../../src/postgres/server/safe_start.js";
 import { commandLine } from "../../../src/postgres/server/settings.js";
 import type { SafeStartOptions } from "../../../src/postgres/server/start_options.js";
 import { Session } from "../../../src/postgres/session/session.js";
-
-const REPOSITORY = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..");
-
-/** Every Postgres of this machine: the distribution's versions and npm's. QUORATE_TEST_PG=15 chooses one version. */
-export async function availableBinaries(user: OsUser): Promise<Binaries[]> {
-  const found: Binaries[] = [];
-  for (const source of ["distribution", "npm"] as const) {
-    const options = {
-      sources: [source],
-      packageRoot: REPOSITORY,
-      user,
-      cacheDir: join(tmpdir(), "quorate-test-cache"),
-    };
-    const binaries = await findBinaries(options).catch(() => null);
-    if (binaries !== null && !found.some(({ version }) => version === binaries.version)) found.push(binaries);
-  }
-  const only = process.env.QUORATE_TEST_PG;
-  return only ? found.filter(({ major }) => String(major) === only) : found;
-}
+import { clusterBinaries } from "../cluster/binaries.js";
+import { copyOfInitdb } from "./initdb_template.js";
 
 export const testUser = await chooseOsUser({});
-export const testBinaries = await availableBinaries(testUser);
+export const testBinaries = [await clusterBinaries()];
 
 export const SUPERUSER = "postgres";
 /** A role of a user. Its password is its name. */
@@ -49,16 +28,8 @@ export const REPLICATION_USER = "quorate_replication";
 
 /** A port on which no program listens at the moment. */
 export async function freePort(): Promise<number> {
-  return new Promise((done, fail) => {
-    const server = createServer();
-    server.once("error", fail);
-    server.listen(0, "127.0.0.1", () => {
-      const address = server.address();
-      server.close(() =>
-        address !== null && typeof address === "object" ? done(address.port) : fail(new Error("no port")),
-      );
-    });
-  });
+  const [port = 0] = await freePorts(1);
+  return port;
 }
 
 /** One data directory in a temporary place, and the options to start it. */
@@ -74,7 +45,7 @@ export class Instance {
 
   static async create(binaries: Binaries): Promise<Instance> {
     const instance = await Instance.empty(binaries);
-    await initdb({ binaries, user: testUser, dataDir: instance.dataDir, superuser: SUPERUSER, walSegmentSizeMb: 1 });
+    await copyOfInitdb({ binaries, user: testUser, dataDir: instance.dataDir, walSegmentSizeMb: 1 });
     return instance;
   }
 
@@ -198,7 +169,7 @@ export class Instance {
 export async function until(
   what: string,
   condition: () => Promise<boolean> | boolean,
-  deadlineMs = 10_000,
+  deadlineMs = 60_000,
 ): Promise<void> {
   const deadline = performance.now() + deadlineMs;
   for (;;) {

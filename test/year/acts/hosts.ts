@@ -3,8 +3,9 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { readEntry, sendSignal } from "../../../src/demo/proc_files.js";
 import { chooseOsUser } from "../../../src/postgres/os/os_user.js";
+import { findBinaries } from "../../../src/postgres/programs/binaries.js";
+import { CACHE } from "../../pg/cluster/binaries.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
-import { availableBinaries } from "../../pg/harness/instance.js";
 import type { Act } from "../act.js";
 import type { YearCluster } from "../cluster.js";
 
@@ -49,8 +50,12 @@ async function restartWith(cluster: YearCluster, variables: Readonly<Record<stri
 
 /** The programs of a Postgres of another major version than this; null if there is none. */
 async function otherVersion(major: number): Promise<string | null> {
-  const found = await availableBinaries(await chooseOsUser({}));
-  return found.find((binaries) => binaries.major !== major)?.binDir ?? null;
+  const user = await chooseOsUser({});
+  for (const source of ["distribution", "npm"] as const) {
+    const binaries = await findBinaries({ sources: [source], user, cacheDir: CACHE }).catch(() => null);
+    if (binaries !== null && binaries.major !== major) return binaries.binDir;
+  }
+  return null;
 }
 
 /** What happens to a host beside its database. */
