@@ -15,7 +15,8 @@ import { leftText, megabytes } from "./rejoin_text.js";
 import { writeJson, writeLines } from "./render.js";
 
 const REDRAW_MS = 100;
-const PLAIN_EVERY_MS = 5_000;
+/** Less than the silence after which a command reports what it waits for. */
+const PLAIN_EVERY_MS = 1_000;
 const CLEAR_LINE = "\r\u001b[K";
 
 type Stderr = Output & { readonly isTTY?: boolean; readonly columns?: number };
@@ -39,7 +40,7 @@ export async function runVerify(
   else writeLines(context.stdout, verifiedText(result));
 }
 
-/** Redraws one line on a terminal. Otherwise it prints a line every few seconds. */
+/** Redraws one line on a terminal. Otherwise it prints a line every second. */
 export async function withProgress<T>(
   stderr: Stderr,
   work: (options: Required<Pick<VerifyOptions, "report" | "progress">>) => Promise<T>,

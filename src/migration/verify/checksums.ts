@@ -42,7 +42,7 @@ interface Group {
 const differs = ({ rows, difference }: Group) => rows[0] !== rows[1] || difference !== 0n;
 const byFirstKey = (a: Group, b: Group) => (a.first < b.first ? -1 : 1);
 
-/** @param advance receives each fraction of the first copy that has been read. */
+/** @param advance receives each fraction of the work. Both copies count: the target may be much slower than the source. */
 export async function compareCopies(copies: Both<Copy>, advance: (fraction: number) => void): Promise<Comparison> {
   const format = new RowFormat(copies);
   const whole = (await sumGroups(copies, format, { key: "''", group: "''" }, advance)).get("");
@@ -117,7 +117,7 @@ async function sumGroups(
         if (known === undefined) groups.set(id, part);
         else add(known, part);
       }
-      if (i === 0) advance?.(fraction);
+      advance?.(fraction / copies.length);
     }
   });
   // Both sessions must be idle before the next table, also after an error.
