@@ -86,6 +86,12 @@ describe("plan", () => {
     expect(new Set(ports).size).toBe(21);
     for (const port of ports) expect(port).toBeGreaterThan(1024);
   });
+
+  test("a port is not handed out again while nothing listens on it", async () => {
+    // Without reservations, 250 draws from 22,000 ports repeat one in three of four runs.
+    const ports = (await Promise.all(Array.from({ length: 50 }, () => freePorts(5)))).flat();
+    expect(new Set(ports).size).toBe(250);
+  });
 });
 
 test("the table of shared memory", () => {

@@ -1,0 +1,18 @@
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+
+const DEADLINE_MS = 30_000;
+
+function succeeds(program: string, ...args: string[]): Promise<boolean> {
+  return promisify(execFile)(program, args, { timeout: DEADLINE_MS }).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** The reason to skip the container tests. Null if the environment provides a Docker engine and Compose. */
+export async function whyNoDocker(): Promise<string | null> {
+  if (!(await succeeds("docker", "version"))) return "no Docker engine responds; start one, or set DOCKER_HOST";
+  const hasCompose = (await succeeds("docker", "compose", "version")) || (await succeeds("docker-compose", "version"));
+  return hasCompose ? null : "Docker Compose is not installed";
+}
