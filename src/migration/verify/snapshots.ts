@@ -68,6 +68,8 @@ interface Sessions {
   readonly to: Client;
 }
 
+type Connect = (end: keyof Sessions, protocol?: Protocol) => Promise<Client>;
+
 /** Leaves both `readers` in repeatable read transactions that see the same replicated transactions. */
 export async function beginMatchingSnapshots(
   request: VerifyRequest,
@@ -77,15 +79,22 @@ export async function beginMatchingSnapshots(
   const untilMs = performance.now() + (request.waitMs ?? Number.POSITIVE_INFINITY);
   let cause = "";
   for (let i = 0; i < ATTEMPTS; i++) {
-    const attempt = new Attempt(request, database, untilMs);
+    const clients: Client[] = [];
+    const connect: Connect = async (end, protocol = "sql") => {
+      const client = await connectPrimary(request[end], database.name, "migration", protocol);
+      clients.push(client);
+      return client;
+    };
     try {
-      if (await attempt.run(readers)) return;
+      const control = { from: await connect("from"), to: await connect("to") };
+      const attempt = new Attempt(request, database, untilMs, control, connect);
+      if (await attempt.run(readers).finally(() => attempt.terminateWalsender())) return;
       cause = "the apply worker had already passed the snapshot";
     } catch (error) {
       if (!hasCode(error, LOCK_NOT_AVAILABLE) && !hasCode(error, DEADLOCK)) throw error;
       cause = `another session locks a replicated table on ${request.to.name}: ${messageOf(error)}`;
     } finally {
-      await attempt.close();
+      for (const client of clients) hangUp(client);
     }
     await readers.from.query("rollback");
   }
@@ -115,10 +124,8 @@ function settled(work: Promise<unknown>): () => Promise<boolean> {
 }
 
 class Attempt {
-  private readonly clients: Client[] = [];
   private readonly subscription: string;
   private readonly slot = `quorate_verify_${randomBytes(8).toString("hex")}`;
-  private control!: Sessions;
   /** Idle in a transaction, and kept from their timeout by a heartbeat. */
   private idle: readonly Holder[] = [];
   private walsenderPid: string | null = null;
@@ -128,13 +135,14 @@ class Attempt {
     private readonly request: VerifyRequest,
     private readonly database: MigratedDatabase,
     private readonly untilMs: number,
+    private readonly control: Sessions,
+    private readonly connect: Connect,
   ) {
     this.subscription = slotOf(database);
   }
 
   /** @returns false if the worker was released beyond the snapshot of the publisher. */
   async run(readers: Sessions): Promise<boolean> {
-    this.control = { from: await this.connect("from"), to: await this.connect("to") };
     const { from, to } = this.control;
     await to.query("set idle_session_timeout = '10s'");
     await this.until(
@@ -175,14 +183,10 @@ class Attempt {
     return true;
   }
 
-  async close(): Promise<void> {
-    try {
-      // A walsender that waits for a transaction does not notice a closed connection, and would keep its slot.
-      if (this.walsenderPid !== null)
-        await this.control.from.query("select pg_terminate_backend($1)", [this.walsenderPid]);
-    } finally {
-      for (const client of this.clients) hangUp(client);
-    }
+  /** A walsender that waits for a transaction does not notice a closed connection, and would keep its slot. */
+  async terminateWalsender(): Promise<void> {
+    if (this.walsenderPid !== null)
+      await this.control.from.query("select pg_terminate_backend($1)", [this.walsenderPid]);
   }
 
   /** After a failover that lost commits, the publisher skips new ones up to the subscriber's LSN, and markers too. */
@@ -300,11 +304,5 @@ class Attempt {
       `${HOLDER_TIMEOUTS}; set client_min_messages = error; set application_name = ${VERIFY_LOCK_HOLDER}`,
     );
     return { client, pid: (await firstValue(client, "select pg_backend_pid()")) ?? "" };
-  }
-
-  private async connect(end: keyof Sessions, protocol: Protocol = "sql"): Promise<Client> {
-    const client = await connectPrimary(this.request[end], this.database.name, "migration", protocol);
-    this.clients.push(client);
-    return client;
   }
 }
