@@ -59,7 +59,7 @@ import {
 import { upgradeMigration } from "./upgrade.js";
 
 interface Work extends StartRequest {
-  readonly copying: SchemaCopy;
+  readonly schemaCopy: SchemaCopy;
   readonly publisher: Publisher;
   readonly state: { readonly from: Client; readonly to: Client };
 }
@@ -104,7 +104,7 @@ export async function start(request: StartRequest): Promise<StartResult> {
       const leader = await beginSubscribing(to, request.resync || copies.size === 0);
       const work = await workOf(request, { from: onSource, to: onTarget }, databases, copies.size > 0);
       report("copying roles");
-      const withPasswords = await copyRoles(work.copying, onTarget);
+      const withPasswords = await copyRoles(work.schemaCopy, onTarget);
       await copyDatabases(work, migrated, ofTarget);
       await recordLeader(to, leader);
       await withdrawStart(onTarget);
@@ -146,11 +146,11 @@ async function workOf(
       );
     await state.to.query("update quorate_move.door set converts = true");
   }
-  const [copying, publisher] = [
+  const [schemaCopy, publisher] = [
     await schemaCopyOf({ from: request.source, to: request.target, binDirs: request.binDirs }, state),
     await preparePublisher({ ...request, publisher: request.source, subscriber: request.target, databases }),
   ];
-  return { ...request, convert: request.convert || converted, state, copying, publisher };
+  return { ...request, convert: request.convert || converted, state, schemaCopy, publisher };
 }
 
 /** A database of the same name may be the only copy of something. */
@@ -196,19 +196,20 @@ async function copyDatabases(
   for (const database of created) await copyRows(work, database);
   for (const database of migrated) {
     if (!created.includes(database)) await resume(work, database);
-    await copyDatabaseSettings(work.copying, state.to, database);
+    await copyDatabaseSettings(work.schemaCopy, state.to, database);
     await completeCopy(work, database);
   }
 }
 
 /** Also gives a migration that was started without write block triggers its triggers. */
-async function completeCopy({ source, target, state, report }: Work, database: MigratedDatabase): Promise<void> {
-  const say = (line: string) => report(`${database.name}: ${line}`);
+async function completeCopy(work: Work, database: MigratedDatabase): Promise<void> {
+  const { source, target, state } = work;
+  const report = (line: string) => work.report(`${database.name}: ${line}`);
   await withSession(source, database.name, (from) =>
     withSession(target, database.name, async (to) => {
       await excludeCutover(state, to);
-      await blockWrites(to, say);
-      await copyUnreplicated(state, { database, from, to }, say);
+      await blockWrites(to, report);
+      await copyUnreplicated(state, { database, from, to }, report);
     }),
   );
 }
@@ -228,7 +229,7 @@ async function copySchema(work: Work, database: MigratedDatabase, from: Client):
     await terminateSessions(state.to, [database.name], [], performance.now() + SESSIONS_END_WITHIN_MS);
   }
   await recordPublisher(work.target, database, await leadershipOf(work.source));
-  await createDatabase(work.copying, database.name, work.convert);
+  await createDatabase(work.schemaCopy, database.name, work.convert);
   await withSession(work.target, database.name, async (to) => {
     await installDdlApply(to, shapes);
     await blockWrites(to, work.report);
@@ -237,7 +238,7 @@ async function copySchema(work: Work, database: MigratedDatabase, from: Client):
     work.report(`${database.name}: creating the subscription and its replication slot`);
     await subscribe(to, database, { publisher, after: null });
     // DDL is applied in order only once its own table is copied, which must not queue behind the largest tables.
-    await requireCatchUp({ database, from, to, say: (line) => work.report(`${database.name}: ${line}`) });
+    await requireCatchUp({ database, from, to, report: (line) => work.report(`${database.name}: ${line}`) });
   });
 }
 
@@ -258,10 +259,10 @@ async function isSubscribed(to: Endpoint, database: MigratedDatabase): Promise<b
 
 /** Applies the schema changes since the last start, repairs what a worker cannot get past, and verifies that changes arrive. */
 async function resume(work: Work, database: MigratedDatabase): Promise<void> {
-  const say = (line: string) => work.report(`${database.name}: ${line}`);
+  const report = (line: string) => work.report(`${database.name}: ${line}`);
   await withSession(work.source, database.name, (from) =>
     withSession(work.target, database.name, async (to) => {
-      const pair = { database, from, to, say };
+      const pair = { database, from, to, report };
       // The migration may have been started by a version without them.
       await installTruncateFunctions(to);
       await announceTruncates(from);
@@ -279,24 +280,24 @@ async function resume(work: Work, database: MigratedDatabase): Promise<void> {
 }
 
 /** The schema synchronization that follows restores what this removes. @returns whether it has changed anything. */
-async function repair({ state }: Work, { to, say }: CatchUp, { cause, worker }: WorkerFailure): Promise<boolean> {
+async function repair({ state }: Work, { to, report }: CatchUp, { cause, worker }: WorkerFailure): Promise<boolean> {
   if (cause !== "truncate" && worker !== "table_sync") return false;
   await excludeCutover(state, to);
   if (cause !== "truncate") return abandonTableSyncs(to);
-  say("dropping foreign keys on the target until a TRUNCATE has been applied");
+  report("dropping foreign keys on the target until a TRUNCATE has been applied");
   return dropBlockingForeignKeys(to);
 }
 
 async function synchronizeIfChanged(work: Work, pair: CatchUp): Promise<void> {
   const { state, binDirs } = work;
-  const { database, from, to, say } = pair;
+  const { database, from, to, report } = pair;
   if ((await schemaDifferences(state, pair, work.source)).length === 0) return;
   await excludeCutover(state, to);
-  say("comparing the schemas");
+  report("comparing the schemas");
   // An older pg_dump cannot read the target.
   const major = await majorOf(to);
-  const copying = { ...work.copying, folder: await findPrograms(binDirs, major, major) };
-  await applySchemaChanges({ database, side: work.target, from, to, notes: state, copying, say });
+  const schemaCopy = { ...work.schemaCopy, binDir: await findPrograms(binDirs, major, major) };
+  await applySchemaChanges({ database, from, to, state, schemaCopy, report });
 }
 
 /** Makes a running cutover fail, unless it has already blocked writes. @param client in a database of the target. */

@@ -7,7 +7,7 @@ import { tablesStillCopying } from "./subscription.js";
 import { WorkerFailed, WorkerWatch, workerFailure } from "./worker_failure.js";
 
 export interface CatchUp extends Pick<Pair, "database" | "from" | "to"> {
-  readonly say: (line: string) => void;
+  readonly report: (line: string) => void;
 }
 
 /** *Changes:* the apply worker. *Everything:* also the initial copies of all tables. */
@@ -52,7 +52,7 @@ async function awaitRecovery({ database, to }: Pick<Pair, "database" | "to">): P
 }
 
 /** @returns null once everything that is committed by now has arrived. */
-async function awaitCatchUp({ database, from, to, say: report }: CatchUp, scope: Scope): Promise<WorkerFailure | null> {
+async function awaitCatchUp({ database, from, to, report }: CatchUp, scope: Scope): Promise<WorkerFailure | null> {
   const [marker, copies] = [await writeMarker(from), scope === "everything"];
   const watch = new WorkerWatch(to, database, copies);
   let reported = { tables: -1, atMs: performance.now() };

@@ -1,7 +1,6 @@
 /** Applies to the target the schema changes that one source database has had since its copy began. */
 
 import { type Client, escapeLiteral } from "pg";
-import type { Endpoint } from "../api.js";
 import { blockWrites } from "../cutover/write_triggers.js";
 import { MigrationRefused } from "../error.js";
 import { catchesUp, requireCatchUp } from "../replication/catch_up.js";
@@ -19,18 +18,17 @@ import { type SchemaSync, synchronizeSchema } from "./synchronize.js";
 
 export interface SchemaChanges {
   readonly database: MigratedDatabase;
-  readonly side: Endpoint;
   readonly from: Client;
   /** Holds the migration lock: a cutover terminates this session before it begins. */
   readonly to: Client;
-  readonly notes: { readonly from: Client; readonly to: Client };
-  readonly copying: SchemaCopy;
-  readonly say: (line: string) => void;
+  readonly state: { readonly from: Client; readonly to: Client };
+  readonly schemaCopy: SchemaCopy;
+  readonly report: (line: string) => void;
 }
 
 export async function applySchemaChanges(work: SchemaChanges): Promise<void> {
-  const { database, from, to, notes, copying, say } = work;
-  await setReplicaIdentities(notes.from, from, database);
+  const { database, from, to, state, schemaCopy, report } = work;
+  await setReplicaIdentities(state.from, from, database);
   const fingerprints = await fingerprintsOf(from);
   const [shapes, tables, fresh] = [
     await captureTableShapes(from),
@@ -39,7 +37,7 @@ export async function applySchemaChanges(work: SchemaChanges): Promise<void> {
   ];
   await catchUp(work, shapes);
   const dumpTarget = async () => {
-    const { objects } = await dumpSchema(copying.folder, copying.to, database.name);
+    const { objects } = await dumpSchema(schemaCopy.binDir, schemaCopy.to, database.name);
     const again = differing(fingerprints, await fingerprintsOf(from));
     if (again.length === 0) return objects;
     throw new MigrationRefused(
@@ -48,10 +46,10 @@ export async function applySchemaChanges(work: SchemaChanges): Promise<void> {
       "schema_changed_again",
     );
   };
-  const sync = { client: to, dumpTarget, report: say, ...(await expectedSchema(work)) };
+  const sync = { client: to, dumpTarget, report, ...(await expectedSchema(work)) };
   // A cutover is refused until the end, even if the source returns to its former schema.
   await recordFingerprints(
-    notes.from,
+    state.from,
     database,
     new Map([...fingerprints, ["objects of an unfinished quorate move start", ""]]),
   );
@@ -63,15 +61,15 @@ export async function applySchemaChanges(work: SchemaChanges): Promise<void> {
   );
   await recordSynchronized(to, shapes);
   // Before the initial copies lock the new tables.
-  await blockWrites(to, say);
+  await blockWrites(to, report);
   await setPublished(from, tables);
   await to.query(`alter subscription ${slotOf(database)} refresh publication`);
   if (keys.length > 0) {
     await requireCatchUp(work);
     await synchronizeSchema(sync, () => false);
   }
-  await recordFingerprints(notes.to, database, await fingerprintsOf(to));
-  await recordFingerprints(notes.from, database, fingerprints);
+  await recordFingerprints(state.to, database, await fingerprintsOf(to));
+  await recordFingerprints(state.from, database, fingerprints);
   // The apply errors that the schema changes caused are resolved.
   await to.query("select pg_stat_reset_subscription_stats(oid) from pg_subscription where subname = $1", [
     slotOf(database),
@@ -84,7 +82,7 @@ async function catchUp(work: SchemaChanges, shapes: string): Promise<void> {
   await catchesUp(work, "changes");
   await applyTableShapes(work.to, shapes);
   await requireCatchUp(work, () => abandonTableSyncs(work.to));
-  await dropCopySlots(work.notes, work.database);
+  await dropCopySlots(work.state, work.database);
 }
 
 const scratchOf = (database: MigratedDatabase) => `${slotOf(database)}_wanted`;
@@ -96,21 +94,21 @@ export async function dropScratchDatabase(client: Client, database: MigratedData
 
 /** The source's schema, as the target's version prints it. */
 async function expectedSchema(work: SchemaChanges): Promise<Pick<SchemaSync, "entries" | "properties">> {
-  const { database, to, notes, copying: copy } = work;
+  const { database, to, state, schemaCopy } = work;
   const scratch = scratchOf(database);
   const encoding = escapeLiteral((await firstValue(to, "show server_encoding")) ?? "");
-  await dropScratchDatabase(notes.to, database);
-  await notes.to.query(
+  await dropScratchDatabase(state.to, database);
+  await state.to.query(
     `create database ${scratch} template template0 encoding ${encoding} locale_provider libc locale 'C'`,
   );
   try {
-    const { objects } = await dumpSchema(copy.folder, copy.from, database.name);
-    const properties = await withSession(copy.target, scratch, async (client) => {
+    const { objects } = await dumpSchema(schemaCopy.binDir, schemaCopy.from, database.name);
+    const properties = await withSession(schemaCopy.target, scratch, async (client) => {
       requireNoErrors(`database ${database.name}`, await restoreEntries(client, objects));
       return propertiesOf(client);
     });
-    return { entries: (await dumpSchema(copy.folder, copy.to, scratch)).objects, properties };
+    return { entries: (await dumpSchema(schemaCopy.binDir, schemaCopy.to, scratch)).objects, properties };
   } finally {
-    await dropScratchDatabase(notes.to, database);
+    await dropScratchDatabase(state.to, database);
   }
 }

@@ -16,7 +16,7 @@ import { matchSql, NAME, rewrite, statementsOf } from "./sql_lexer.js";
 
 export interface SchemaCopy {
   /** The directory with pg_dump and pg_dumpall. */
-  readonly folder: string;
+  readonly binDir: string;
   readonly source: Endpoint;
   readonly target: Endpoint;
   readonly from: Login;
@@ -28,7 +28,7 @@ export async function schemaCopyOf(
   sessions: { readonly from: Client; readonly to: Client },
 ): Promise<SchemaCopy> {
   return {
-    folder: await findPrograms(binDirs, await majorOf(sessions.from), await majorOf(sessions.to)),
+    binDir: await findPrograms(binDirs, await majorOf(sessions.from), await majorOf(sessions.to)),
     source: from,
     target: to,
     from: await loginOf(sessions.from, from.uri),
@@ -88,7 +88,7 @@ export function databaseStatements({ database }: Dump): readonly string[] {
 
 /** @param convert whether the database gets the target cluster's encoding and locale. */
 export async function createDatabase(copy: SchemaCopy, name: string, convert: boolean): Promise<void> {
-  const schema = await dumpSchema(copy.folder, copy.from, name);
+  const schema = await dumpSchema(copy.binDir, copy.from, name);
   const subject = `database ${name}`;
   if (name !== "postgres")
     await withSession(copy.target, STATE_DATABASE, async (client) => {
@@ -130,7 +130,7 @@ const DENIED = "42501";
  * role of the same name as the database stands in for all that are not superusers. `dropTrial` removes both.
  */
 export async function restoreTrial(copy: SchemaCopy, name: string, trial: string): Promise<readonly SqlError[]> {
-  const { objects } = await dumpSchema(copy.folder, copy.from, name);
+  const { objects } = await dumpSchema(copy.binDir, copy.from, name);
   const superusers = await withSession(copy.source, name, async (client) =>
     (await rowsOf(client, "select rolname from pg_catalog.pg_roles where rolsuper")).map(({ rolname }) => rolname),
   );

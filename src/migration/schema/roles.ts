@@ -24,7 +24,7 @@ const ROLE_DEFINITION = new RegExp(`^(?:CREATE|ALTER) ROLE (${NAME})( SET )?`);
  * @param state a session in the target's state database. @returns whether the source provided the passwords too.
  */
 export async function copyRoles(copy: SchemaCopy, state: Client): Promise<boolean> {
-  const request = { directory: copy.folder, program: "pg_dumpall", from: copy.from } as const;
+  const request = { directory: copy.binDir, program: "pg_dumpall", from: copy.from } as const;
   const args = ["--roles-only"];
   const [script, withPasswords] = await dump({ ...request, args }).then(
     (output) => [output, true] as const,
@@ -63,7 +63,7 @@ export async function copyDatabaseSettings(copy: SchemaCopy, state: Client, { na
 }
 
 async function settingsOf(copy: SchemaCopy, database: string): Promise<readonly string[]> {
-  const schema = await dumpSchema(copy.folder, copy.from, database, ["--exclude-schema=*"]);
+  const schema = await dumpSchema(copy.binDir, copy.from, database, ["--exclude-schema=*"]);
   return databaseStatements(schema).filter((statement) => matchSql(statement, OWNER_SETTING_OR_GRANT) !== null);
 }
 
