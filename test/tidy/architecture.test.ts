@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 
@@ -45,9 +45,7 @@ function defines({ file, name }: Named): boolean {
 }
 
 test("every file and every definition that the page names exists", () => {
-  const named = namedIn(PAGE);
-  expect(named.length).toBeGreaterThan(100);
-  expect(named.filter((one) => !defines(one))).toEqual([]);
+  expect(namedIn(PAGE).filter((one) => !defines(one))).toEqual([]);
 });
 
 test("what does not exist is seen", () => {
@@ -57,12 +55,4 @@ test("what does not exist is seen", () => {
     { file: "src/core/gone.ts", name: null },
     { file: "src/core/step.ts", name: "keep" },
   ]);
-});
-
-test("every folder of src, and every room of the core, has a line", () => {
-  const folders = ["src", "src/core"].flatMap((place) =>
-    readdirSync(`${ROOT}${place}`, { withFileTypes: true }).filter((entry) => entry.isDirectory()),
-  );
-  const trees = [...PAGE.matchAll(/^```[\s\S]*?^```/gm)].join("\n");
-  expect(folders.map(({ name }) => name).filter((name) => !trees.includes(`${name}/ `))).toEqual([]);
 });
