@@ -3,8 +3,9 @@ import { sourcesBelow } from "./sources.js";
 import { wordingAssertions } from "./wording.js";
 
 const prefixes = process.argv.length > 2 ? process.argv.slice(2) : ["test/"];
-const tests = sourcesBelow("test").filter(({ path }) => prefixes.some((prefix) => path.startsWith(prefix)));
-const found = wordingAssertions(sourcesBelow("src"), tests);
+const found = wordingAssertions(sourcesBelow("src"), sourcesBelow("test")).filter(({ path }) =>
+  prefixes.some((prefix) => path.startsWith(prefix)),
+);
 for (const { path, line, phrase } of found)
   process.stderr.write(`${path}:${line}: matches the message text "${phrase}"\n`);
 if (found.length > 0) {

@@ -1,4 +1,6 @@
+import { posix } from "node:path";
 import ts from "typescript";
+import { literalsOf, TAG } from "./literal_uses.js";
 import type { Source } from "./sources.js";
 
 /** An assertion that matches the English text of one of our messages. */
@@ -8,30 +10,42 @@ export interface WordingAssertion {
   readonly phrase: string;
 }
 
-/** The vitest tag of a test whose subject is the text of a message. Such a test may assert that text. */
-const TAG = "wording";
-const MATCHER = /^(to[A-Z]\w*|stringContaining|stringMatching|includes|startsWith|endsWith|indexOf|split)$/;
-const TITLED = /^(it|test|describe|expect|waitFor\w*|until)\b/;
 /** Two or more words. Identifiers, options and paths end a phrase. */
 const PHRASE = /(?<![\w\\./-])[A-Za-z][a-z']*(?:,? [a-z][a-z']*(?![\w/-]|\.\w))+/g;
+/** A message is put together from parts and values, so this many consecutive words of a longer phrase count too. */
+const RUN_WORDS = 3;
 /** SQL and pg_hba.conf rules are PostgreSQL's syntax, not our wording. */
-const SQL =
-  /^\/?\^?\s*(?:(?:select|insert|alter|create|drop|grant|revoke) |(?:host|hostssl|local) +(?:all|replication))|\b(?:SELECT|WHERE|CREATE|ALTER)\b/;
-/** A command line is an interface, so a test may assert it. */
-const COMMAND = /^(?:quorate|systemctl|sudo|docker|npm) /;
+const SQL = /^\/?\^?\s*(?:select|insert|alter|create|drop|grant|revoke|comment on)\s|\b(?:SELECT|WHERE|CREATE|ALTER)\b/;
+const HBA = /^(?:host|hostssl|local) +(?:all\b|replication\b|.* (?:trust|reject|peer|md5|scram-sha-256)$)/;
+/** Text that a test may assert, because it is an interface or because another program wrote it. */
+const NOT_WORDING = [
+  /\\[bdnsSw]/g,
+  /\b(?:quorate|systemctl|docker|npm|patronictl|echo)(?: [a-z][\w-]*){1,2}|\bsudo(?: [\w-]+)+/g,
+  /<\w+ \w+/g,
+  /\bexit code\b|no space left on device|no space left|no such file or directory|permission denied|connection refused/gi,
+  /password authentication failed/g,
+];
 
-/** Finds the phrases that `tests` match outside of tests tagged `wording`, and that a string in `sources` contains. */
+/**
+ * Finds the phrases that `tests` match outside of tests tagged `wording`, and that a string in `sources` contains. A test may
+ * expect to get back a text that it, or one of the `tests` that it imports, has supplied.
+ */
 export function wordingAssertions(sources: readonly Source[], tests: readonly Source[]): readonly WordingAssertion[] {
-  const messages = sources.flatMap(proseOf).join("\n");
-  return tests.flatMap((test) => {
-    if (test.text.includes(`@module-tag ${TAG}`)) return [];
-    const file = parse(test);
-    const { matched, inputs } = literalsOf(file);
-    const isOurs = (words: string) => !COMMAND.test(words) && messages.includes(words) && !inputs.includes(words);
-    return matched.flatMap((literal) => {
-      const phrase = literal.text.match(PHRASE)?.find(isOurs);
-      if (phrase === undefined || SQL.test(literal.text)) return [];
-      return [{ path: test.path, line: file.getLineAndCharacterOfPosition(literal.getStart()).line + 1, phrase }];
+  const messages = wordsOf(sources.flatMap((source) => literalsOf(parse(source)).supplied.filter(isProse).map(textOf)));
+  const files = tests.filter(({ text }) => !text.includes(`@module-tag ${TAG}`)).map(parse);
+  const literals = new Map(files.map((file) => [file.fileName, literalsOf(file)]));
+  return files.flatMap((file) => {
+    const { fileName: path } = file;
+    const supplied = wordsOf(
+      [path, ...importsOf(file)].flatMap((each) => literals.get(each)?.supplied ?? []).map(textOf),
+    );
+    return (literals.get(path)?.matched ?? []).filter(isProse).flatMap((literal) => {
+      const phrase = phrasesOf(literal.text)
+        .filter((words) => !supplied.includes(wordsOf([words])))
+        .flatMap((words) => [words, ...runsOf(words)])
+        .find((words) => messages.includes(wordsOf([words])) && !supplied.includes(wordsOf([words])));
+      if (phrase === undefined) return [];
+      return [{ path, line: file.getLineAndCharacterOfPosition(literal.getStart()).line + 1, phrase }];
     });
   });
 }
@@ -40,49 +54,39 @@ function parse({ path, text }: Source): ts.SourceFile {
   return ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
 }
 
-function isText(node: ts.Node): node is ts.LiteralLikeNode {
-  return ts.isStringLiteral(node) || ts.isTemplateLiteralToken(node);
+function importsOf(file: ts.SourceFile): readonly string[] {
+  return file.statements
+    .filter(ts.isImportDeclaration)
+    .map(({ moduleSpecifier }) => moduleSpecifier.getText().slice(1, -1).replace(/\.js$/, ".ts"))
+    .map((specifier) => posix.join(posix.dirname(file.fileName), specifier));
 }
 
-function proseOf(source: Source): readonly string[] {
-  const found: string[] = [];
-  const visit = (node: ts.Node): void => {
-    if (isText(node) && node.text.includes(" ") && !SQL.test(node.text)) found.push(node.text);
-    ts.forEachChild(node, visit);
-  };
-  visit(parse(source));
-  return found;
+/** Surrounds each word with spaces, so that `includes` finds whole words only. */
+function wordsOf(texts: readonly string[]): string {
+  return texts.map((text) => ` ${text.split(/([^\w' -])/).join(" ")} `).join("\n");
 }
 
-/**
- * `matched`: regular expressions, and strings that are passed to a matcher or compared. `inputs`: the text of the other strings,
- * without titles. A test may expect to get back the text that it supplied.
- */
-function literalsOf(file: ts.SourceFile): { readonly matched: readonly ts.LiteralLikeNode[]; readonly inputs: string } {
-  const matched: ts.LiteralLikeNode[] = [];
-  const inputs: string[] = [];
-  const visit = (node: ts.Node, isMatched: boolean): void => {
-    if (ts.isRegularExpressionLiteral(node) || (isMatched && isText(node))) matched.push(node);
-    else if (isText(node)) inputs.push(node.text);
-    if (!ts.isCallExpression(node)) {
-      const compares = ts.isBinaryExpression(node) && /^[!=]==$/.test(node.operatorToken.getText());
-      ts.forEachChild(node, (child) => visit(child, isMatched || compares));
-    } else if (!node.arguments.some(hasTag)) {
-      const { expression } = node;
-      const matches = ts.isPropertyAccessExpression(expression) && MATCHER.test(expression.name.text);
-      const isTitled = TITLED.test(expression.getText());
-      visit(expression, false);
-      for (const argument of node.arguments) if (!(isTitled && isText(argument))) visit(argument, matches);
-    }
-  };
-  visit(file, false);
-  return { matched, inputs: inputs.join("\n") };
+function textOf({ text }: ts.LiteralLikeNode): string {
+  return text;
 }
 
-/** Whether this argument of `it` or `describe` is an options object with the tag. */
-function hasTag(argument: ts.Expression): boolean {
-  if (!ts.isObjectLiteralExpression(argument)) return false;
-  return argument.properties.some(
-    (option) => option.name?.getText() === "tags" && option.getText().includes(`"${TAG}"`),
+/** A part of a template is judged by the whole template. */
+function isProse(literal: ts.LiteralLikeNode): boolean {
+  const whole = ts.isTemplateSpan(literal.parent) ? literal.parent.parent : literal.parent;
+  const text = ts.isTemplateExpression(whole) ? whole.getText().slice(1, -1) : literal.text;
+  return !SQL.test(text) && !HBA.test(text);
+}
+
+function phrasesOf(text: string): readonly string[] {
+  return NOT_WORDING.reduce((rest, pattern) => rest.replaceAll(pattern, "|"), text).match(PHRASE) ?? [];
+}
+
+function runsOf(phrase: string): readonly string[] {
+  const words = phrase.split(" ");
+  return words.slice(RUN_WORDS - 1).map((_, i) =>
+    words
+      .slice(i, i + RUN_WORDS)
+      .join(" ")
+      .replace(/,$/, ""),
   );
 }
