@@ -134,6 +134,7 @@ export class Agent {
     if (gaveUp && !before.gaveUp)
       this.options.log.warn(
         `no leader since ${this.options.holdMs / 1000} s: clients get errors until one serves; next: quorate explain says why there is none`,
+        "hold_expired",
       );
     const { single } = this.holder;
     const moved = single?.left === true ? { movedFrom: single } : {};

@@ -22,8 +22,9 @@ export interface Wish {
 }
 
 export interface PoolerLog {
-  info(text: string): void;
-  warn(text: string): void;
+  /** @param mark the name of the log event. */
+  info(text: string, mark?: string): void;
+  warn(text: string, mark?: string): void;
 }
 
 export interface BouncerOptions {
@@ -200,7 +201,7 @@ export class Bouncer {
     const before = this.led;
     this.led = `${targets.leader.host}:${targets.leader.port}`;
     this.options.led?.();
-    this.options.log.info(`clients go to ${this.led}${this.readsGo(targets)}`);
+    this.options.log.info(`clients go to ${this.led}${this.readsGo(targets)}`, "route_loaded");
     // What an agent finds at its start may lead to the same leader under another name.
     if (before !== this.led && (before !== null || this.pause !== null)) await this.endStuck(console);
     this.onFollowers = new Set(targets.readers.length === 0 ? [] : this.options.reads.map(({ name }) => name));
@@ -253,7 +254,7 @@ export class Bouncer {
     this.changes++;
     guard?.hold(holdMs / 1000);
     await pause.begin();
-    log.info("holds the clients");
+    log.info("holds the clients", "clients_paused");
   }
 
   private async endPause(pause: Pause): Promise<void> {
@@ -264,7 +265,7 @@ export class Bouncer {
     const resumed = await pause.end(logInFirst).finally(() => pause.close());
     this.spare.keep();
     this.guard?.free();
-    if (resumed) this.options.log.info("lets the clients go on");
+    if (resumed) this.options.log.info("lets the clients go on", "clients_resumed");
     else
       this.options.log.warn(
         "could not resume PgBouncer: it began to shut down while it was paused; next: send it a second SIGTERM, so that its clients reconnect",

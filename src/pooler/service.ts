@@ -13,7 +13,10 @@ export function startAgent(options: Omit<AgentOptions, "log" | "led">): Pick<Age
   const { env, pid } = process;
   const base = { cluster: options.config.cluster, pooler: options.name };
   const { logger } = createLog({ level: "info", base, prefixed: isJournal(env.JOURNAL_STREAM, STDERR) });
-  const log = { info: (text: string) => logger.info(text), warn: (text: string) => logger.warn(text) };
+  const log = {
+    info: (text: string, mark?: string) => logger.info({ mark }, text),
+    warn: (text: string, mark?: string) => logger.warn({ mark }, text),
+  };
   let isReady = false;
   // Before, a PgBouncer that is new knows no database, and what systemd starts after this service would not find its own.
   const ready = () => {
@@ -22,9 +25,13 @@ export function startAgent(options: Omit<AgentOptions, "log" | "led">): Pick<Age
     void manager.send({ READY: "1", STATUS: agent.does });
   };
   const agent = new Agent({ ...options, log, led: ready });
-  const manager = new ServiceManager({ env, pid, warn: log.warn });
+  const manager = new ServiceManager({ env, pid, warn: (text) => log.warn(text) });
   // All that the agent does begins in the event loop, as this answer does.
-  const watchdog = new Watchdog(manager, () => Promise.resolve(agent.does), log.warn);
+  const watchdog = new Watchdog(
+    manager,
+    () => Promise.resolve(agent.does),
+    (text) => log.warn(text),
+  );
   setTimeout(ready, LED_WITHIN_MS).unref();
   watchdog.start();
   return {

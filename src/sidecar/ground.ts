@@ -75,7 +75,7 @@ function configuredPasswords(node: NodeConfig): Partial<Credentials> {
 export function logStart(node: NodeConfig, { programs, user }: Ground, log: Log): void {
   if (programs === null) {
     log.logger.info({ mark: "started", os_user: user.name, pid: process.pid }, `sidecar of ${node.id}, a witness`);
-    tellSignalBy((text) => log.logger.info(text));
+    tellSignalBy((text) => log.logger.info({ mark: "signal_ignored" }, text));
     return;
   }
   const { binaries } = programs;
@@ -83,7 +83,7 @@ export function logStart(node: NodeConfig, { programs, user }: Ground, log: Log)
     { mark: "started", postgres: binaries.version, source: binaries.source, os_user: user.name, pid: process.pid },
     `sidecar of ${node.id} with Postgres ${binaries.version} (${binaries.source})`,
   );
-  tellSignalBy((text) => log.logger.info(text));
+  tellSignalBy((text) => log.logger.info({ mark: "signal_ignored" }, text));
   if (binaries.source === "npm" && process.env.QUORATE_DEMO_HOME === undefined)
     log.logger.warn(
       { mark: "postgres_from_npm" },
