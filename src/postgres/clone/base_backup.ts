@@ -54,6 +54,14 @@ export class CloneFailed extends Error {
   override readonly name = "CloneFailed";
   /** Postgres has found corrupt pages: another node may have them whole. */
   sourceIsCorrupt = false;
+
+  constructor(
+    message: string,
+    options?: ErrorOptions,
+    readonly code = "clone_failed",
+  ) {
+    super(message, options);
+  }
 }
 
 const CONNECT_TIMEOUT_MS = 5_000;
@@ -112,7 +120,11 @@ export async function discardClone(dir: string): Promise<void> {
       throw new CloneFailed(marker.reason);
     case "none":
       if (await exists(cloneDir))
-        throw new CloneFailed(`${cloneDir} is in the way, and no sidecar made it: move it away`);
+        throw new CloneFailed(
+          `${cloneDir} is in the way, and no sidecar made it: move it away`,
+          {},
+          "foreign_directory",
+        );
       return;
     case "incomplete":
     case "complete":
@@ -123,7 +135,7 @@ export async function discardClone(dir: string): Promise<void> {
 async function removeLeftover(cloneDir: string): Promise<void> {
   const marker = await readCloneMarker(cloneDir);
   if (marker.kind === "complete")
-    throw new CloneFailed(`${cloneDir} is a complete clone: swap it in or discard it first`);
+    throw new CloneFailed(`${cloneDir} is a complete clone: swap it in or discard it first`, {}, "clone_exists");
   await discardClone(cloneDir);
 }
 
@@ -240,8 +252,10 @@ function watchChild(child: ChildProcess, options: BaseBackupOptions): Promise<Ba
 }
 
 function failed(...of: Parameters<typeof failure>): CloneFailed {
-  const [last] = of;
-  const error = new CloneFailed(failure(...of));
+  const [last, , , { signal }] = of;
+  const isFull = last?.kind === "failed" && last.code === "ENOSPC";
+  const code = signal?.aborted ? "clone_cancelled" : isFull ? "disk_full" : undefined;
+  const error = new CloneFailed(failure(...of), {}, code);
   error.sourceIsCorrupt = last?.kind === "failed" && last.code === DATA_CORRUPTED;
   return error;
 }

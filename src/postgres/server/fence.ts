@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { findPostmaster, PID_FILE, readPostmasterPid } from "../data_directory/postmaster_pid.js";
+import { CodedError } from "../os/error_code.js";
 import { knownPostmaster } from "../os/known_postmaster.js";
 import type { DataDirProcess, ProcessId } from "../os/proc_table.js";
 import { isRunning, listByDataDir, listChildren, signal } from "../os/proc_table.js";
@@ -127,7 +128,10 @@ function stuck(options: FenceOptions, alive: readonly ProcessId[]): Error {
 export async function sweepOrphans(options: FenceOptions): Promise<FenceReport> {
   const postmaster = await findPostmaster(options.dataDir);
   if (postmaster !== null) {
-    throw new Error(`Postgres ${postmaster.pid} already runs on ${options.dataDir}; stop it first`);
+    throw new CodedError(
+      "postgres_running",
+      `Postgres ${postmaster.pid} already runs on ${options.dataDir}; stop it first`,
+    );
   }
   const report = await fence(options);
   await rm(join(options.dataDir, PID_FILE), { force: true });

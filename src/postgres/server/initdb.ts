@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { syncDirectory } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
+import { CodedError, hasCode } from "../os/error_code.js";
 import type { OsUser } from "../os/os_user.js";
 import { closedDirectory, giveTo, spawnIdentity } from "../os/os_user.js";
 import { programEnvironment } from "../os/program_environment.js";
@@ -66,7 +66,8 @@ async function refuseUnlessEmpty(dataDir: string): Promise<void> {
     throw error;
   });
   if (entries.length > 0) {
-    throw new Error(
+    throw new CodedError(
+      "data_dir_not_empty",
       `initdb: ${dataDir} is not empty (${entries.slice(0, 3).join(", ")}), and the sidecar overwrites no data; move these files away`,
     );
   }

@@ -10,6 +10,7 @@ import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { isRewindIncomplete } from "../data_directory/rewind_marker.js";
 import { checkpointDamage, DamagedWal, recoveryRangeDamage } from "../data_directory/wal_damage.js";
 import { syncDirectory } from "../os/durable_files.js";
+import { CodedError } from "../os/error_code.js";
 import type { OsUser } from "../os/os_user.js";
 import { closedDirectory, giveTo } from "../os/os_user.js";
 import { portTaken } from "../os/port_taken.js";
@@ -65,7 +66,8 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   const dataDir = resolve(options.dataDir);
   await checkVersion(dataDir, options.binaries);
   if (options.receive === undefined && (await isRewindIncomplete(dataDir)))
-    throw new Error(
+    throw new CodedError(
+      "rewind_incomplete",
       `a rewind of ${dataDir} was interrupted, and Postgres must not start on what it left: replace it by a clone`,
     );
   const closed = await closedDirectory(options.user, dataDir);
@@ -130,10 +132,13 @@ function undiagnosed(): null {
 /** Runs before the directory is touched, and says more clearly than Postgres what is wrong. */
 async function checkVersion(dataDir: string, binaries: Binaries): Promise<void> {
   const text = await readFile(join(dataDir, "PG_VERSION"), "utf8").catch((cause: unknown) => {
-    throw new Error(`${dataDir} holds no Postgres cluster; initialise or clone it first`, { cause });
+    throw new CodedError("not_a_data_directory", `${dataDir} holds no Postgres cluster; initialise or clone it first`, {
+      cause,
+    });
   });
   if (Number(text) === binaries.major) return;
-  throw new Error(
+  throw new CodedError(
+    "major_version_mismatch",
     `${dataDir} holds data of Postgres ${text.trim()}, but ${binaries.binDir} has Postgres ${binaries.version}; set postgres.bin_dir`,
   );
 }
