@@ -37,7 +37,7 @@ export async function handOverFirst({
   const request = {
     to: null,
     deadlineMs: CAUGHT_UP_WITHIN_MS,
-    cause: `the sidecar and the Postgres of ${self} are being stopped`,
+    cause: shutdownCause(self),
     force: true,
   };
   loop.deliver({ kind: "switchover", call, request });
@@ -59,4 +59,9 @@ async function standsAgain(loop: Loop, clock: SystemClock): Promise<void> {
     return process === "running" && op === null;
   };
   while (!stands() && clock.nowMs() < giveUpMs) await delay(LOOK_MS);
+}
+
+/** The cause of the next term, as `quorate history` reports it. */
+export function shutdownCause(node: string): string {
+  return `the sidecar and the Postgres of ${node} are being stopped`;
 }

@@ -226,7 +226,9 @@ function tooFewCopies({ config }: State, holders: readonly NodeId[]): readonly O
   ];
 }
 
-function severalPrimaries(primaries: readonly NodeId[]): Obstacle {
+export const DIVERGED = "has another log than the primary: it was started by itself once, or is ahead";
+
+export function severalPrimaries(primaries: readonly NodeId[]): Obstacle {
   const names = primaries.join(" and ");
   const next = "choose the one whose data is right, and move the data of the others aside: they clone";
   return obstacle("not_adoptable", primaries, `${names} each hold a primary`, next);
@@ -255,7 +257,7 @@ function notOfThePrimary(primary: Unadopted, id: NodeId, theirs: Unadopted): rea
     case "same":
       return [];
     case "differs":
-      return against("has another log than the primary: it was started by itself once, or is ahead");
+      return against(DIVERGED);
     case "gone":
       return against(
         "has replayed no part of the log that the primary still has: it is behind, or cannot go on",

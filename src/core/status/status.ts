@@ -175,6 +175,9 @@ function troublesOf(state: State): readonly Trouble[] {
   return own.length === 0 ? troubles : [...own, ...troubles];
 }
 
+export const DATA_DIRECTORY_LOST =
+  "its data directory is gone: bring it back, or remove its state directory as well, and it joins as a new node";
+
 function whyNot(state: State): string | null {
   if (state.durable.givenUp === true) return `an operator gave it up, so it takes part in nothing: ${GIVEN_UP_ADVICE}`;
   if (state.volatile.postgres.data === "wrong_system_id") return state.volatile.postgres.fault;
@@ -182,8 +185,7 @@ function whyNot(state: State): string | null {
   const { data, unadopted, walDamage } = state.volatile.postgres;
   if (data === "wal_damaged" && walDamage !== null) return whyWalDamaged(state, walDamage);
   if (unadopted !== null) return whyUntouched(unadopted, foundsNothing(state));
-  if (hasLostItsData(state))
-    return "its data directory is gone: bring it back, or remove its state directory as well, and it joins as a new node";
+  if (hasLostItsData(state)) return DATA_DIRECTORY_LOST;
   if (isCopied(state)) return whyCopied(state);
   if (state.durable.nonVoter)
     return "it was restored from a snapshot, rewound or re-cloned, and may lack what it acknowledged: it votes again once it has caught up with a leader";

@@ -64,12 +64,16 @@ export async function synchronizeSchema(
     due.sort((a, b) => LAST.indexOf(a.type) - LAST.indexOf(b.type));
     const createErrors = await errorsOf(due, async (entry) => {
       if (differing.has(entry.title)) return replaceEntry(client, entry);
-      if (entry.oid !== "0") report(`creating ${entry.title}`);
+      if (entry.oid !== "0") report(creatingText(entry.title));
       return restoreEntry(client, entry);
     });
     const changes = changesInPlace(await propertiesOf(client), properties);
     errors = [...dropErrors, ...createErrors, ...(await errorsOf(changes, (change) => runAsOwner(client, change)))];
   }
+}
+
+export function creatingText(title: string): string {
+  return `creating ${title}`;
 }
 
 function without(these: readonly Entry[], those: readonly Entry[]): Entry[] {

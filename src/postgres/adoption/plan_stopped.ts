@@ -21,7 +21,7 @@ export interface FilesTell {
   readonly notes: readonly string[];
 }
 
-const NOT_KNOWN =
+export const NOT_KNOWN =
   "It does not run. Only a running one tells of these: its standbys (name them below nodes), clients that come by the local socket, unlogged tables with rows, and lines of pg_hba.conf that Postgres refuses. Start it and run this again to see them.";
 
 /** @throws with the reason, and what to do. */
