@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, onTestFailed, test } from "vitest";
+import { shutdownCause } from "../../src/sidecar/hand_over.js";
 import { FIRST_RELEASED, hasReleased } from "../pg/cluster/released.js";
 import { ContainerCluster } from "./cluster.js";
 import { buildImages, RELEASED_IMAGE, TODAY } from "./images.js";
@@ -9,14 +10,16 @@ import { ContainerLoad } from "./load.js";
 /** An upgrade needs a second image, and a cluster of that. For each change it is left out. */
 const wanted = process.env.QUORATE_TEST_CONTAINERS !== "short";
 const released = wanted && (await hasReleased());
-if (wanted && !released)
-  process.stdout.write(
-    `the upgrade is not tested: this clone has no commit ${FIRST_RELEASED} (git fetch --unshallow)\n`,
-  );
+const NO_UPGRADE = wanted
+  ? `the git history lacks commit ${FIRST_RELEASED} (git fetch --unshallow)`
+  : "QUORATE_TEST_CONTAINERS=short";
 
 const startedAt = performance.now();
 const say = (what: string) =>
   process.stdout.write(`${((performance.now() - startedAt) / 1000).toFixed(0).padStart(4)} s  ${what}\n`);
+
+/** As `pg_controldata` prints them. */
+const CLEAN_STATES = ["shut down", "shut down in recovery"];
 
 let cluster: ContainerCluster;
 let load: ContainerLoad;
@@ -48,8 +51,9 @@ async function expectAllIsWell(): Promise<void> {
 let failed: string | null = null;
 
 /** A test that fails shows what the nodes had to say. Those after it would find a cluster that is not healthy. */
-function story(name: string, act: () => Promise<void>, possible = true): void {
-  test.skipIf(!possible)(name, async ({ skip }) => {
+function story(name: string, act: () => Promise<void>, skipped: string | null = null): void {
+  test(name, async ({ skip }) => {
+    skip(skipped !== null, skipped ?? "");
     skip(failed !== null, `the cluster is left as it was after "${failed}"`);
     onTestFailed(async () => {
       failed = name;
@@ -77,15 +81,16 @@ story(
       await expectAllIsWell();
     }
   },
-  released,
+  released ? null : NO_UPGRADE,
 );
 
 story("`docker stop` of the leader hands over, and its Postgres ends cleanly", async () => {
   const { leader } = await cluster.healthy();
   expect(await cluster.stop(leader), "its exit code; 137 if Docker had to kill it").toBe(0);
-  expect(await cluster.controlData(leader)).toMatch(/^Database cluster state: +shut down( in recovery)?\s*$/m);
+  const [, state] = /^Database cluster state: +(.*?)\s*$/m.exec(await cluster.controlData(leader)) ?? [];
+  expect(CLEAN_STATES).toContain(state);
   const successor = await successorOf(leader);
-  expect(await cluster.causeOfTerm(successor)).toMatch(/being stopped/);
+  expect(await cluster.causeOfTerm(successor)).toContain(shutdownCause(leader));
   await cluster.start(leader);
 });
 

@@ -99,8 +99,8 @@ const reloaded: Scene = {
     const before = await leaderOf(cluster);
     for (const [id, host] of cluster.nodes) {
       await host.run(`echo 'postgres: { settings: { work_mem: ${WORK_MEM} } }' >>/etc/quorate/quorate.yaml`);
-      const { code, out } = await host.ask("quorate reload");
-      if (code !== 0 || !out.includes("its Postgres ran on"))
+      const { code, out } = await host.ask("quorate reload -o json");
+      if (code !== 0 || !/"postgres_restarted": ?false/.test(out))
         throw new Error(`reload on ${id} ended with ${code}: ${out}`);
       const shown = await host.run(`quorate psql --node ${id} -- -XAtc 'show work_mem'`);
       if (shown.trim() !== WORK_MEM) throw new Error(`work_mem of ${id} is ${shown}`);

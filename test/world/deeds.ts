@@ -44,9 +44,9 @@ async function leave({ cluster, leader }: Scene): Promise<void> {
   const { tested } = cluster;
   await cluster.done("pause");
   const ended = await tested.stopSidecar(leader, "SIGTERM");
-  if (ended !== "exit code 0") throw new Error(`the sidecar of ${leader} ended with ${ended}`);
+  if (!/\b0$/.test(ended)) throw new Error(`the sidecar of ${leader} ended with ${ended}`);
   const { next_steps } = leaveShape.parse(JSON.parse(await cluster.done("leave", leader, "--yes", "-o", "json")));
-  const [, command] = /^start Postgres: sudo -u \S+ (.+)$/m.exec(next_steps.join("\n")) ?? [];
+  const [, command] = /sudo -u \S+ (.+ start)$/m.exec(next_steps.join("\n")) ?? [];
   if (command === undefined) throw new Error(`quorate leave names no command: ${next_steps.join("; ")}`);
   await promisify(exec)(command, { ...spawnIdentity(testUser), cwd: "/" });
 }

@@ -2,6 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type pg from "pg";
 import { registerStatus } from "../../src/cli/commands/status.js";
+import { settingLines, troubleLines } from "../../src/cli/pending_settings.js";
 import type { StatusJson } from "../../src/cli/schemas.js";
 import { CONNECT_PATIENTLY_MS, connect, hangUp, type Login } from "../../src/demo/client.js";
 import { HOST } from "../../src/demo/plan.js";
@@ -27,14 +28,15 @@ const LOOK_EVERY_MS = 200;
 const DOOR_MS = 30_000;
 const DOOR_SHUT = "28000";
 const LOG_LINES = 3;
-const PLAIN = { NO_COLOR: "1" };
 
 /** What `quorate status` said. */
 export interface Said {
   /** 0: healthy. */
   readonly code: number;
-  /** The same text that a person sees. */
+  /** All that the status reports as wrong, one line for each. */
   readonly text: string;
+  /** The problems of nodes that leave the cluster healthy. */
+  readonly warnings: string;
   readonly leader: string | null;
 }
 
@@ -84,9 +86,11 @@ export class YearCluster {
 
   /** `quorate status`, in this process: it is asked several times a second. */
   async status(): Promise<Said> {
-    const { code, stdout, stderr } = await cli(["status", "-c", this.config], [registerStatus], PLAIN);
-    const leader = /^leader +(\S+), term/m.exec(stdout)?.[1] ?? null;
-    return { code, text: stdout + stderr, leader };
+    const { code, stdout, stderr } = await cli(["status", "-o", "json", "-c", this.config], [registerStatus]);
+    if (stdout === "") return { code, text: stderr, warnings: "", leader: null };
+    const status = JSON.parse(stdout) as StatusJson;
+    const warnings = troubleLines(status, "warning").join("\n");
+    return { code, text: problemsOf(status).join("\n"), warnings, leader: status.leader };
   }
 
   async statusJson(): Promise<StatusJson> {
@@ -105,7 +109,7 @@ export class YearCluster {
     const look = async () => {
       last = await this.status();
       const green = last.code === 0 && (named === undefined || orGreen === true);
-      const asked = green || (last.code === 1 && named?.test(toldIn(last.text)) === true);
+      const asked = green || (last.code === 1 && named?.test(last.text) === true);
       return asked && (await this.allServe()) ? last.leader : null;
     };
     return waitForValue(why, deadlineMs, look, LOOK_EVERY_MS);
@@ -187,28 +191,19 @@ export class YearCluster {
   }
 }
 
-/** The lines of `quorate status` that tell of something wrong, without those of the nodes. */
-export function toldIn(text: string): string {
-  return text
-    .split("\n")
-    .filter((line) => /^(trouble|warning|blocked|next|PAUSED|n\d .*pending)/.test(line))
-    .join("\n");
+function problemsOf(status: StatusJson): readonly string[] {
+  const { paused, blocked, warnings = [] } = status;
+  return [
+    ...(paused ? ["PAUSED"] : []),
+    ...(blocked === null ? [] : [blocked.reason, blocked.next_step]),
+    ...troubleLines(status, "trouble"),
+    ...settingLines(status),
+    ...troubleLines(status, "warning"),
+    ...warnings,
+  ];
 }
 
-/** The same in one line, with the state of the cluster and of nodes that are not well. */
+/** The text of a status in one line. */
 export function troubleIn(text: string): string {
-  const state = /^cluster +\S+ +(.+)$/m.exec(text)?.[1] ?? "";
-  const nodes = text
-    .split("\n")
-    .filter((line) => /^n\d +\w+.* B +\S|^n\d .* (none|stopped|failed|cloning) /.test(line));
-  const lines = [state, ...nodes, toldIn(text)].filter((line) => line !== "");
-  return lines.join(" | ").replaceAll(/\s+/g, " ").slice(0, 900);
-}
-
-/** What nodes warn of, although the cluster is healthy. */
-export function warningsIn(text: string): string {
-  return text
-    .split("\n")
-    .filter((line) => /^warning: n\d: /.test(line))
-    .join("\n");
+  return text.replaceAll("\n", " | ").slice(0, 900);
 }

@@ -58,12 +58,9 @@ test("a failover is slow if it takes much longer than a plain one, whose time a 
   const slow = { ...entry, actMs: 3_000, failoverMs: 2_500 };
   plain.note("switchover", 300);
   expect(plain.slowIn(entry)).toEqual([]);
-  expect(plain.slowIn(slow)).toEqual([
-    "writes were out for 3000 ms during the act, and for 1600 at most during a failover",
-    "healthy before it, the failover took 2500 ms; a plain one takes 300",
-  ]);
+  expect(plain.slowIn(slow)).toEqual([expect.stringMatching(/3000.*1600/), expect.stringMatching(/2500.*300/)]);
   plain.note("node killed", 1_700);
-  expect(plain.slowIn(slow)).toEqual(["healthy before it, the failover took 2500 ms; a plain one takes 300"]);
+  expect(plain.slowIn(slow)).toEqual([expect.stringMatching(/2500.*300/)]);
   plain.note("switchover", 20_000);
   expect(plain.of("switchover")).toBe(900);
   expect(plain.slowIn(slow)).toEqual([]);

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { expectReplayed } from "../pg/cluster/records.js";
 import type { Aftermath, Scene } from "./act.js";
-import { warningsIn, type YearCluster } from "./cluster.js";
+import type { YearCluster } from "./cluster.js";
 import { messageOf, within } from "./deadline.js";
 import type { Entry } from "./entry.js";
 import { failOver } from "./failovers.js";
@@ -127,8 +127,8 @@ export class Year {
       entry.faults.push(messageOf(error));
       return {};
     }
-    const { code, text } = await cluster.status();
-    const warned = code === 0 && named.test(warningsIn(text));
+    const { code, warnings } = await cluster.status();
+    const warned = code === 0 && named.test(warnings);
     if (orGreen === true && code === 0 && !warned) return { ...aftermath, named: undefined };
     entry.said = warned ? "warned" : "degraded";
     if (orGreen !== true) return aftermath;

@@ -123,6 +123,6 @@ export function drawHabits(rng: Rng, count: number): readonly Part[] {
 
 /** An event trigger may be named in the place of the habit. */
 function excusesOf(what: string): readonly string[] {
-  if (what.startsWith("the database postgres")) return ["in its database postgres"];
+  if (what.startsWith("the database postgres")) return ["database postgres"];
   return what.startsWith("an event trigger") ? ["event trigger", "no DDL outside"] : [];
 }

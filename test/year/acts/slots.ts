@@ -44,7 +44,7 @@ export const SLOTS_OF_OTHERS: readonly Act[] = [
         orGreen: true,
         async holds(moment) {
           await expectSlot(cluster, "warehouse");
-          if (moment === "before the failover") return;
+          if (moment.startsWith("before")) return;
           const leader = await cluster.settled("followers without a slot that holds back WAL");
           const column = cluster.major >= 17 ? "not synced" : "true";
           const left = `${SLOTS("warehouse")} and ${column}`;
