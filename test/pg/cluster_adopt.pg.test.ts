@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { adoptShape } from "../../src/cli/order_schemas.js";
+import { DIVERGED, severalPrimaries } from "../../src/core/orders/adopt.js";
 import { connect, hangUp } from "../../src/demo/client.js";
 import { HOST } from "../../src/demo/plan.js";
 import type { TestCluster } from "./cluster/cluster.js";
@@ -65,7 +66,7 @@ test("a primary under load with two standbys is adopted: nothing is lost, and no
   cluster.startAll();
   await cluster.untilStatus("the data to be reported", ({ blocked }) => blocked?.code === "not_adopted");
   const { stdout } = await quorate(["status", "-c", cluster.home.config]);
-  expect(stdout).toContain("no cluster yet: an old Postgres waits for its adoption");
+  expect(stdout).toContain("quorate adopt");
   const load = await Load.startOn(cluster, "n1");
   onTestFinished(() => load.abandon());
   expect((await planned(cluster)).nodes.map(({ does }) => does)).toEqual(["leads", "follows", "follows"]);
@@ -105,6 +106,7 @@ test("data that is not the primary's, and a manager that still runs, are refused
   await patroni.query("set application_name = 'Patroni'");
   const postmasters = cluster.ids.map((id) => cluster.postgresOf(id)[0]?.pid);
   cluster.startAll();
+  const system = await cluster.askPostgres("n3", "select system_identifier from pg_control_system()");
   let reason = "";
   await waitForValue(
     () => `all refusals: ${reason}`,
@@ -113,12 +115,7 @@ test("data that is not the primary's, and a manager that still runs, are refused
       const { code, json } = await adopt(cluster);
       reason = json?.refusal?.reason ?? "";
       expect(code).not.toBe(0);
-      const all = [
-        "n1 and n3 each hold a primary",
-        "n2 has another log",
-        "n3 holds another system",
-        "Patroni still manages",
-      ];
+      const all = [severalPrimaries(["n1", "n3"]).reason, `n2 ${DIVERGED}`, String(system), "Patroni"];
       return all.every((part) => reason.includes(part)) ? true : null;
     },
   );

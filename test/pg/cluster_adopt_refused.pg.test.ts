@@ -23,31 +23,30 @@ async function adopt(cluster: TestCluster, ...more: string[]) {
 }
 
 // From 17 on no event trigger fires in a session of the sidecar.
-test.runIf(major < 17)(
-  "a primary whose event trigger refuses the first record is not stopped, and is adopted once the trigger lets it",
-  async (context) => {
-    const cluster = await ownCluster(context, await TestCluster.create(2));
-    await plainWithStandbys(cluster, []);
-    for (const statement of FORBIDS) await cluster.askPostgres("n1", statement);
-    const postmaster = cluster.postgresOf("n1")[0]?.pid;
-    cluster.startAll();
-    await cluster.untilStatus("the data to be reported", ({ blocked }) => blocked?.code === "not_adopted");
-    for (const how of ["--dry-run", "--yes"]) {
-      const { code, json } = await adopt(cluster, how);
-      expect(code).toBe(4);
-      expect(json.refusal).toMatchObject({
-        code: "not_adoptable",
-        reason: "n1: its event trigger no_ddl refuses the first statements of a leader: ask the DBA",
-        next_step: expect.stringContaining("ALTER EVENT TRIGGER no_ddl ENABLE"),
-      });
-    }
-    expect(cluster.postgresOf("n1")[0]?.pid).toBe(postmaster);
-    await cluster.askPostgres("n1", "alter event trigger no_ddl enable");
-    // Each order looks anew, so this one needs no pause.
-    const { code, json, stderr } = await adopt(cluster, "--yes");
-    expect(code, stderr).toBe(0);
-    expect(json).toMatchObject({ ok: true, leader: "n1" });
-    await cluster.healed();
-    expect(await cluster.askPostgres("n1", "select count(*) from kept")).toBe("1000");
-  },
-);
+test("a primary whose event trigger refuses the first record is not stopped, and is adopted once the trigger lets it", async (context) => {
+  context.skip(major >= 17, "applies only before PostgreSQL 17");
+  const cluster = await ownCluster(context, await TestCluster.create(2));
+  await plainWithStandbys(cluster, []);
+  for (const statement of FORBIDS) await cluster.askPostgres("n1", statement);
+  const postmaster = cluster.postgresOf("n1")[0]?.pid;
+  cluster.startAll();
+  await cluster.untilStatus("the data to be reported", ({ blocked }) => blocked?.code === "not_adopted");
+  for (const how of ["--dry-run", "--yes"]) {
+    const { code, json } = await adopt(cluster, how);
+    expect(code).toBe(4);
+    expect(json.refusal).toMatchObject({
+      code: "not_adoptable",
+      missing: ["n1"],
+      reason: expect.stringMatching(/no_ddl.*ask the DBA/),
+      next_step: expect.stringContaining("ALTER EVENT TRIGGER no_ddl ENABLE"),
+    });
+  }
+  expect(cluster.postgresOf("n1")[0]?.pid).toBe(postmaster);
+  await cluster.askPostgres("n1", "alter event trigger no_ddl enable");
+  // Each order looks anew, so this one needs no pause.
+  const { code, json, stderr } = await adopt(cluster, "--yes");
+  expect(code, stderr).toBe(0);
+  expect(json).toMatchObject({ ok: true, leader: "n1" });
+  await cluster.healed();
+  expect(await cluster.askPostgres("n1", "select count(*) from kept")).toBe("1000");
+});

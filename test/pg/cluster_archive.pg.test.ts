@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { connect, hangUp } from "../../src/demo/client.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
 import { freePorts } from "../../src/demo/free_ports.js";
 import { Backrest, findBackrest } from "./cluster/backrest.js";
 import { clusterBinaries } from "./cluster/binaries.js";
@@ -10,13 +10,16 @@ import { quorate } from "./cluster/command.js";
 import { freezeAt } from "./cluster/freeze.js";
 import { ownCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
+import { skipAllIf } from "./requirements.js";
 
 const program = findBackrest();
 /** The newest Postgres that the distribution's pgBackRest supports. */
 const MAJOR_MAX = 15;
 const { major } = await clusterBinaries();
 
-describe.skipIf(program === null || major > MAJOR_MAX)("archiving with pgBackRest", () => {
+describe("archiving with pgBackRest", () => {
+  skipAllIf(program === null, "pgBackRest is not installed");
+  skipAllIf(major > MAJOR_MAX, "the installed pgBackRest does not support this PostgreSQL");
   test("a backup, failovers, WAL that a dead leader had not archived, a term without an established leader: restored to a point, nothing is missing", async (context) => {
     const cluster = await ownCluster(context);
     const backrest = await Backrest.create(program ?? "", join(cluster.home.dir, "pgbackrest"));
@@ -77,14 +80,12 @@ describe.skipIf(program === null || major > MAJOR_MAX)("archiving with pgBackRes
     expect(ofBurnt.filter((file) => !file.includes(".partial"))).toEqual([`${timelineName(burnt.term)}.history`]);
 
     const dir = join(cluster.home.dir, "restored");
-    const { stdout } = await quorate(["status", "-c", cluster.home.config]);
-    const [, shown = ""] = /^restore to +timeline (\d+)/m.exec(stdout) ?? [];
-    const timeline = Number(shown);
+    const timeline = Number((await cluster.healed()).timeline?.id);
     expect(timeline).toBe(nodes.find(({ id }) => id === fourth)?.timeline);
     const [port = 0] = await freePorts(1);
     onTestFinished(() => backrest.stopRestored(dir));
     const socket = await backrest.restored({ id: fourth, point: "wanted", timeline, dir, port });
-    const client = await connect({ host: socket, port });
+    const client = await connect({ host: socket, port }, CONNECT_PATIENTLY_MS);
     try {
       // Postgres takes readers while it recovers, and ends if it never reaches the point.
       await waitFor("the restored Postgres to reach the point", HEAL_MS, async () => {

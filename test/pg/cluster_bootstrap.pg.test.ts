@@ -64,7 +64,7 @@ describe("a new cluster", () => {
     );
     const { code, stderr } = await cluster.run("n1");
     expect(code).toBe(1);
-    expect(stderr).toContain(`is in use by a sidecar with pid ${cluster.sidecarOf("n1").pid}`);
+    expect(stderr).toContain(String(cluster.sidecarOf("n1").pid));
     expect(cluster.sidecarRuns("n1")).toBe(true);
   });
 
@@ -91,7 +91,8 @@ describe("a new cluster", () => {
     const config = await readFile(cluster.home.config, "utf8");
     await writeFile(patroni, config.replace("data_dir: n2", "data_dir: n2/pgdata"));
     const inside = await quorate(["run", "-c", patroni, "--node", "n2"]);
-    expect(inside.stderr).toContain(`${theirs} of n2 is the data directory of a Postgres, and nothing was touched`);
+    expect(inside).toMatchObject({ code: 1, stderr: expect.stringContaining(theirs) });
+    expect(inside.stderr).toContain("postgres.data_dir");
     expect(running.exitStatus()).toBeNull();
     expect(cluster.postgresOf("n2").length).toBeGreaterThan(1);
   });

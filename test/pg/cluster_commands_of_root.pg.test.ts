@@ -71,66 +71,64 @@ const PLACES = [
   ["pgdata/PG_VERSION", "pgdata/global/pg_control", "state/quorate.state", "state/quorate.lock"],
 ];
 
-test.skipIf(process.geteuid?.() !== 0)(
-  "no command of root reads, changes or gives away what Postgres' user links to",
-  async (context) => {
-    const cluster = await ownCluster(context);
-    cluster.startAll();
-    const { leader } = await cluster.healed();
-    const [id = "", other = ""] = cluster.others(leader);
-    const { dataDir } = cluster.node(id);
-    const { uid, gid } = await lstat(join(dataDir, "pgdata"));
-    const files = await FilesOfRoot.make(cluster);
-    const link = async (to: string, at: string) => {
-      await symlink(to, at);
-      await lchown(at, uid, gid);
-    };
-    const run = async (...args: string[]) => {
-      const { code, stdout, stderr } = await quorate([...args, "-c", cluster.home.config], 120_000);
-      expect(stdout + stderr).not.toContain("only root");
-      return { code, said: stdout + stderr };
-    };
-    const eachCommand = async () => {
-      await run("config", "check", "--node", id);
-      await run("reload", "--node", id);
-      await run("password", "--node", id);
-      await run("psql", "--node", id, "--", "-c", "select 1");
-      await quorate(["adopt", "--plan", join(dataDir, "pgdata")]);
-    };
-    const withLinks = async (names: readonly string[], commands: () => Promise<unknown>) => {
-      const places = names.map((name) => join(dataDir, name));
-      for (const place of places) {
-        await rename(place, `${place}.kept`).catch(() => undefined);
-        await link(await files.file(place.replaceAll("/", "_")), place);
-      }
-      await commands();
-      expect(await files.touched()).toEqual([]);
-      for (const place of places) {
-        await rm(place);
-        await rename(`${place}.kept`, place).catch(() => undefined);
-      }
-    };
-    // While its sidecar runs, `reload` also asks whether the next one would take Postgres over.
-    await withLinks(["state/postgres/postmaster.json"], () => run("reload", "--node", id));
-    expect(await cluster.stopSidecar(id, "SIGINT")).toBe("exit code 130");
-    for (const names of PLACES) await withLinks(names, eachCommand);
-
-    for (const name of ["pgdata.clone", "pgdata.old", "pgdata/base/elsewhere", "state/elsewhere"])
-      await link(files.folder, join(dataDir, name));
-    expect(await run("reinit", id, "--yes")).toMatchObject({ code: 0 });
+test("no command of root reads, changes or gives away what Postgres' user links to", async (context) => {
+  context.skip(process.geteuid?.() !== 0, "requires root");
+  const cluster = await ownCluster(context);
+  cluster.startAll();
+  const { leader } = await cluster.healed();
+  const [id = "", other = ""] = cluster.others(leader);
+  const { dataDir } = cluster.node(id);
+  const { uid, gid } = await lstat(join(dataDir, "pgdata"));
+  const files = await FilesOfRoot.make(cluster);
+  const link = async (to: string, at: string) => {
+    await symlink(to, at);
+    await lchown(at, uid, gid);
+  };
+  const run = async (...args: string[]) => {
+    const { code, stdout, stderr } = await quorate([...args, "-c", cluster.home.config], 120_000);
+    expect(stdout + stderr).not.toContain("only root");
+    return { code, said: stdout + stderr };
+  };
+  const eachCommand = async () => {
+    await run("config", "check", "--node", id);
+    await run("reload", "--node", id);
+    await run("password", "--node", id);
+    await run("psql", "--node", id, "--", "-c", "select 1");
+    await quorate(["adopt", "--plan", join(dataDir, "pgdata")]);
+  };
+  const withLinks = async (names: readonly string[], commands: () => Promise<unknown>) => {
+    const places = names.map((name) => join(dataDir, name));
+    for (const place of places) {
+      await rename(place, `${place}.kept`).catch(() => undefined);
+      await link(await files.file(place.replaceAll("/", "_")), place);
+    }
+    await commands();
     expect(await files.touched()).toEqual([]);
+    for (const place of places) {
+      await rm(place);
+      await rename(`${place}.kept`, place).catch(() => undefined);
+    }
+  };
+  // While its sidecar runs, `reload` also asks whether the next one would take Postgres over.
+  await withLinks(["state/postgres/postmaster.json"], () => run("reload", "--node", id));
+  expect(await cluster.stopSidecar(id, "SIGINT")).toBe("exit code 130");
+  for (const names of PLACES) await withLinks(names, eachCommand);
 
-    // The last nodes go without an order, so that this one may leave.
-    expect(await run("pause")).toMatchObject({ code: 0 });
-    for (const each of [other, leader]) await cluster.stopSidecar(each, "SIGINT");
-    const hba = await files.file("hba");
-    const conf = join(cluster.node(other).dataDir, "pgdata", "postgresql.conf");
-    const before = await readFile(conf, "utf8");
-    await appendFile(conf, `hba_file = '${hba}'\n`);
-    const leave = () => run("leave", other, "--standby", "host=127.0.0.1", "--yes");
-    expect(await leave()).toMatchObject({ code: 1, said: expect.stringContaining("EACCES") });
-    expect(await files.touched()).toEqual([]);
-    await writeFile(conf, before);
-    expect(await leave()).toMatchObject({ code: 0 });
-  },
-);
+  for (const name of ["pgdata.clone", "pgdata.old", "pgdata/base/elsewhere", "state/elsewhere"])
+    await link(files.folder, join(dataDir, name));
+  expect(await run("reinit", id, "--yes")).toMatchObject({ code: 0 });
+  expect(await files.touched()).toEqual([]);
+
+  // The last nodes go without an order, so that this one may leave.
+  expect(await run("pause")).toMatchObject({ code: 0 });
+  for (const each of [other, leader]) await cluster.stopSidecar(each, "SIGINT");
+  const hba = await files.file("hba");
+  const conf = join(cluster.node(other).dataDir, "pgdata", "postgresql.conf");
+  const before = await readFile(conf, "utf8");
+  await appendFile(conf, `hba_file = '${hba}'\n`);
+  const leave = () => run("leave", other, "--standby", "host=127.0.0.1", "--yes");
+  expect(await leave()).toMatchObject({ code: 1, said: expect.stringContaining("EACCES") });
+  expect(await files.touched()).toEqual([]);
+  await writeFile(conf, before);
+  expect(await leave()).toMatchObject({ code: 0 });
+});

@@ -60,9 +60,7 @@ test("a backup of a lost cluster, restored to a point in time, becomes another c
     async () => {
       const { stdout } = await quorate(["adopt", "-c", cluster.home.config, "-o", "json", "--dry-run"], HEAL_MS);
       reason = stdout === "" ? "" : (adoptShape.parse(JSON.parse(stdout)).refusal?.reason ?? "");
-      return reason.includes(`restored from the archive ${archive}/`) && reason.includes("schema quorate")
-        ? true
-        : null;
+      return reason.includes(`${archive}/`) && reason.includes("schema quorate") ? true : null;
     },
   );
   await cluster.askPostgres("n1", "drop schema quorate cascade");

@@ -12,7 +12,6 @@ import { waitFor, waitForValue } from "./cluster/waiting.js";
 const { major } = await clusterBinaries();
 /** From this version on followers have the place of a consumer as well. */
 const GOES_ON = major >= 17;
-const BEHIND_MS = 30_000;
 
 describe("quorate/feed", () => {
   const shared = sharedCluster({ settings: { ...SMALL, wal_level: "logical" } });
@@ -66,14 +65,14 @@ describe("quorate/feed", () => {
       "insert into kinds values (1, repeat('x', 10000), 1.10, '2026-01-02 03:04:05.678901+00')",
     );
     const consumer = mirror(cluster, "id", { publication: "kinds", slot: "kinds", start: "snapshot" });
-    await consumer.has(1, BEHIND_MS);
+    await consumer.has(1, HEAL_MS);
     const row = (id: string) => Object.entries(consumer.rows.get(id) ?? {});
     const large = ["body", "x".repeat(10_000)];
     const at = ["at", "2026-01-02 03:04:05.678901+00"];
     expect(row("1")).toEqual([["id", "1"], large, ["__proto__", "1.10"], at]);
     // Postgres does not send the large value again.
     await run(cluster, leader, "update kinds set id = 2, at = null where id = 1");
-    await consumer.has(2, BEHIND_MS);
+    await consumer.has(2, HEAL_MS);
     expect(row("2")).toEqual([["id", "2"], large, ["__proto__", "1.10"], ["at", null]]);
     await run(
       cluster,
@@ -81,13 +80,13 @@ describe("quorate/feed", () => {
       "alter table kinds add more jsonb",
       `insert into kinds (id, body, more) values (3, E'\\uFEFF"é', '{"a": 1}')`,
     );
-    await consumer.has(3, BEHIND_MS);
+    await consumer.has(3, HEAL_MS);
     expect(consumer.rows.get("3")).toMatchObject({ body: '\uFEFF"é', more: '{"a": 1}' });
     await run(cluster, leader, "delete from kinds where id = 3", "insert into kinds (id) values (4)");
-    await consumer.has(4, BEHIND_MS);
+    await consumer.has(4, HEAL_MS);
     expect([...consumer.rows.keys()]).toEqual(["2", "4"]);
     await run(cluster, leader, "truncate kinds", "insert into kinds (id) values (5)");
-    await consumer.has(5, BEHIND_MS);
+    await consumer.has(5, HEAL_MS);
     expect([...consumer.rows.keys()]).toEqual(["5"]);
   });
 
@@ -98,7 +97,7 @@ describe("quorate/feed", () => {
     await cluster.askPostgres(leader, "create publication copied for table demo_ledger");
     const consumer = mirror(cluster, "n", { publication: "copied", slot: "copied", start: "snapshot" });
     await load.goesOn();
-    await waitFor("changes after the copy", BEHIND_MS, () => consumer.shown.size > 0);
+    await waitFor("changes after the copy", HEAL_MS, () => consumer.shown.size > 0);
     await load.settle();
     const before = process.memoryUsage().rss;
     await cluster.askPostgres(leader, "insert into demo_ledger select -i from generate_series(1, 300000) i");
@@ -120,11 +119,11 @@ describe("quorate/feed", () => {
       "create publication undecided for table undecided",
     );
     const consumer = mirror(cluster, "n", { publication: "undecided", slot: "undecided", start: "now" });
-    await waitFor("the place of the consumer", BEHIND_MS, async () => {
+    await waitFor("the place of the consumer", HEAL_MS, async () => {
       return (await ask("select count(*) from pg_replication_slots where slot_name = 'undecided' and active")) === "1";
     });
     await ask("insert into undecided values (1)");
-    await consumer.has(1, BEHIND_MS);
+    await consumer.has(1, HEAL_MS);
     if (GOES_ON) await survives(cluster, "undecided");
     await ask("select pg_create_logical_replication_slot('plain', 'test_decoding')");
 
@@ -136,7 +135,7 @@ describe("quorate/feed", () => {
     // It never returns.
     client.query("insert into undecided values (2)").catch(() => undefined);
     const decoded = "select count(*) from pg_logical_slot_peek_changes('plain', null, null) where data like '%:2'";
-    await waitFor("plain decoding to show the row", BEHIND_MS, async () => {
+    await waitFor("plain decoding to show the row", HEAL_MS, async () => {
       const { rows } = await read.query<{ count: string }>(decoded);
       return rows[0]?.count === "1";
     });
@@ -150,55 +149,53 @@ describe("quorate/feed", () => {
     );
     expect(found).toBe("1");
     await cluster.askPostgres(next, "insert into undecided values (3)");
-    if (GOES_ON) await consumer.has(3, BEHIND_MS);
+    if (GOES_ON) await consumer.has(3, HEAL_MS);
     else {
-      await waitFor("the consumer to end", BEHIND_MS, () => consumer.failure !== null);
-      expect(consumer.failure).toMatchObject({ code: "place_lost", message: expect.stringContaining("17 does") });
+      await waitFor("the consumer to end", HEAL_MS, () => consumer.failure !== null);
+      expect(consumer.failure).toMatchObject({ code: "place_lost" });
     }
     expect([...consumer.shown]).toEqual(GOES_ON ? ["1", "3"] : ["1"]);
     cluster.start(leader);
     await cluster.healed();
   });
 
-  test.skipIf(!GOES_ON)(
-    "goes on after a kill, a freeze and a switchover of the leader, and misses nothing",
-    async () => {
-      const cluster = shared();
-      const load = await loadOn(cluster);
-      await cluster.askPostgres(await cluster.leader(), "create publication followed for table demo_ledger");
-      const consumer = mirror(cluster, "n", { publication: "followed", slot: "followed", start: "snapshot" });
-      const blows: Record<string, (leader: string) => Promise<() => void>> = {
-        kill: async (leader) => {
-          await cluster.killNode(leader);
-          return () => cluster.start(leader);
-        },
-        freeze: async (leader) => cluster.freezeNode(leader),
-        switchover: async () => {
-          expect((await quorate(["switchover", "-c", cluster.home.config])).code).toBe(0);
-          return () => undefined;
-        },
-      };
-      for (const [name, blow] of Object.entries(blows)) {
-        await survives(cluster, "followed");
-        const leader = await cluster.leader();
-        const heal = await blow(leader);
-        await cluster.untilLed([leader]);
-        const shown = consumer.shown.size;
-        await waitFor(`changes after the ${name}`, BEHIND_MS, () => {
-          if (consumer.failure !== null) throw consumer.failure;
-          return consumer.shown.size > shown;
-        });
-        heal();
-      }
-      await load.settle();
-      const rows = await rowsOf(cluster, "select n::text from demo_ledger");
-      const found = new Set(rows.map(({ n }) => n));
-      await waitFor("the consumer to have all", BEHIND_MS, () => consumer.rows.size >= found.size);
-      expect(new Set(consumer.rows.keys())).toEqual(found);
-      expect(
-        [...consumer.shown].filter((n) => !found.has(n)),
-        "rows that were shown and that are gone",
-      ).toEqual([]);
-    },
-  );
+  test("goes on after a kill, a freeze and a switchover of the leader, and misses nothing", async ({ skip }) => {
+    skip(!GOES_ON, "requires PostgreSQL 17");
+    const cluster = shared();
+    const load = await loadOn(cluster);
+    await cluster.askPostgres(await cluster.leader(), "create publication followed for table demo_ledger");
+    const consumer = mirror(cluster, "n", { publication: "followed", slot: "followed", start: "snapshot" });
+    const blows: Record<string, (leader: string) => Promise<() => void>> = {
+      kill: async (leader) => {
+        await cluster.killNode(leader);
+        return () => cluster.start(leader);
+      },
+      freeze: async (leader) => cluster.freezeNode(leader),
+      switchover: async () => {
+        expect((await quorate(["switchover", "-c", cluster.home.config])).code).toBe(0);
+        return () => undefined;
+      },
+    };
+    for (const [name, blow] of Object.entries(blows)) {
+      await survives(cluster, "followed");
+      const leader = await cluster.leader();
+      const heal = await blow(leader);
+      await cluster.untilLed([leader]);
+      const shown = consumer.shown.size;
+      await waitFor(`changes after the ${name}`, HEAL_MS, () => {
+        if (consumer.failure !== null) throw consumer.failure;
+        return consumer.shown.size > shown;
+      });
+      heal();
+    }
+    await load.settle();
+    const rows = await rowsOf(cluster, "select n::text from demo_ledger");
+    const found = new Set(rows.map(({ n }) => n));
+    await waitFor("the consumer to have all", HEAL_MS, () => consumer.rows.size >= found.size);
+    expect(new Set(consumer.rows.keys())).toEqual(found);
+    expect(
+      [...consumer.shown].filter((n) => !found.has(n)),
+      "rows that were shown and that are gone",
+    ).toEqual([]);
+  });
 });

@@ -41,7 +41,8 @@ test("a consumer that stays away fills no disk, and is told that its place is go
   const second = new Mirror(cluster, "n", options);
   onTestFinished(() => second.stop());
   await waitFor("the consumer to be told", HEAL_MS, () => second.failure !== null);
-  expect(second.failure).toMatchObject({ code: "place_lost", message: expect.stringContaining("given it up") });
+  expect(second.failure).toMatchObject({ code: "place_lost" });
+  expect(await ask(status), "the slot still exists").toBe("lost");
 
   // It begins anew under the same name.
   await ask("insert into late values (1)");

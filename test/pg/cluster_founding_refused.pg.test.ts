@@ -17,11 +17,11 @@ test("a cluster whose first record an extension refuses says so in one term, and
   await password("postgres");
   cluster.startAll();
   const refused = await cluster.untilStatus("the cause to be said", ({ nodes }) =>
-    nodes.some(({ why_not }) => why_not?.includes("its library passwordcheck refuses")),
+    nodes.some(({ why_not }) => why_not?.includes("passwordcheck")),
   );
   await sleep(TRIES_MS);
   const later = await cluster.untilStatus("the same", ({ nodes }) =>
-    nodes.some(({ why_not }) => why_not?.includes("; next: let passwordcheck pass them")),
+    nodes.some(({ why_not }) => why_not?.includes("postgres.settings")),
   );
   expect(later.term).toBe(refused.term);
   expect(cluster.ids.flatMap((id) => cluster.marks(id, "postgres_failed"))).toHaveLength(1);

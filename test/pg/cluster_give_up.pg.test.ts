@@ -1,8 +1,10 @@
 import { rename } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { giveUpShape } from "../../src/cli/order_schemas.js";
+import { GIVEN_UP_ADVICE } from "../../src/core/view/given_up.js";
 import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
 import { HOST } from "../../src/demo/plan.js";
+import { errorCode } from "../cli/cli_run.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { order } from "./cluster/cohort_order.js";
 import { quorate } from "./cluster/command.js";
@@ -31,7 +33,7 @@ test("two of three nodes are destroyed: the last one goes on once they are given
   });
   expect(dry.plan?.newest).toMatchObject({ node: last });
   const unasked = await quorate(["give-up", ...gone, "-c", cluster.home.config]);
-  expect(unasked).toMatchObject({ code: 64, stderr: expect.stringContaining("add --yes") });
+  expect([unasked.code, errorCode(unasked)]).toEqual([64, "confirmation_required"]);
   expect(await giveUp(cluster, [leader], "--yes")).toMatchObject({ code: 4, refusal: { missing: [other] } });
   expect(await giveUp(cluster, gone, "--yes")).toMatchObject({ code: 0, ok: true, leader: last });
   await write(cluster, last, ROWS + 1);
@@ -41,11 +43,14 @@ test("two of three nodes are destroyed: the last one goes on once they are given
   for (const id of gone) await rename(aside(cluster, id), cluster.node(id).dataDir);
   for (const id of gone) cluster.start(id);
   const back = await cluster.untilStatus("the others to hear that they were given up", ({ nodes }) =>
-    nodes.every(({ id, why_not }) => id === last || why_not?.startsWith("an operator gave it up") === true),
+    nodes.every(({ id, why_not }) => id === last || why_not?.includes(GIVEN_UP_ADVICE) === true),
   );
   expect(back).toMatchObject({ leader: last, established: true });
   for (const id of gone) await expect(connect({ host: HOST, port: cluster.node(id).pgPort }, 1000)).rejects.toThrow();
-  expect((await order(cluster, "join", other)).refusal?.reason).toContain("was given up");
+  expect((await order(cluster, "join", other)).refusal).toMatchObject({
+    code: "invalid_ruleset",
+    next_step: GIVEN_UP_ADVICE,
+  });
 
   // A machine whose directory was moved away joins as a new node, and each commit has two copies again.
   await cluster.killNode(other);

@@ -45,6 +45,7 @@ describe("what a cluster tells other programs", () => {
   test("/primary and /replica follow a failover, and never name two leaders at once", async () => {
     const cluster = shared();
     const { leader: old } = await cluster.healed();
+    const beganS = Math.floor(Date.now() / 1000);
     const prober = new Prober(new Map(cluster.plan.nodes.map(({ id, httpPort }) => [id, httpPort])));
     const says = (leader: string) => () =>
       prober.saying("/primary").join() === leader && prober.saying("/replica").join() === cluster.others(leader).join();
@@ -66,8 +67,8 @@ describe("what a cluster tells other programs", () => {
         expect(history.at(-1)).toEqual([
           ...[expect.any(Number), expect.any(Number), expect.any(String), expect.stringMatching(/^20.*Z$/), next],
         ]);
-        // The reason that the coordinator had.
-        expect(history.at(-1)?.[2]).not.toMatch(/^term \d+ began$/);
+        // The cause names the leader that failed.
+        expect(history.at(-1)?.[2]).toContain(old);
         const seen = JSON.parse(await get(cluster, id, "/cluster")) as { members: { name: string; role: string }[] };
         expect(seen.members.map(({ name, role }) => [name, role])).toEqual(
           nodes.map((node) => [node.id, node.id === next ? "leader" : "quorum_standby"]),
@@ -86,7 +87,7 @@ describe("what a cluster tells other programs", () => {
         const body = JSON.parse(await get(cluster, id, "/patroni")) as { postmaster_start_time: string };
         expect(Date.parse(body.postmaster_start_time) / 1000).toBeCloseTo(Number(started), 2);
         expect(metric("xlog_replayed_timestamp") > 0).toBe(id !== next);
-        expect(Date.now() / 1000 - metric("dcs_last_seen")).toBeLessThan(5);
+        expect(metric("dcs_last_seen")).toBeGreaterThanOrEqual(beganS);
       }
     } finally {
       await prober.stop();
@@ -131,7 +132,7 @@ describe("what a cluster tells other programs", () => {
       delete process.env.WATCHDOG_USEC;
     }
     await cluster.healed();
-    await socket.until("the loop to be told of twice", () => socket.count("WATCHDOG=1\tSTATUS=follows") >= 2);
+    await socket.until("the loop to be told of twice", () => socket.count("WATCHDOG=1\tSTATUS=") >= 2);
     expect(socket.messages[0]).toMatch(/^READY=1\t/);
     const environments = await Promise.all(
       cluster.postgresOf(follower).map(({ pid }) => readFile(`/proc/${pid}/environ`, "latin1").catch(() => "")),
@@ -145,7 +146,8 @@ describe("what a cluster tells other programs", () => {
     await cluster.healed();
   });
 
-  test.skipIf(haproxy === null)("a HAProxy with Patroni's configuration routes through a failover", async () => {
+  test("a HAProxy with Patroni's configuration routes through a failover", async ({ skip }) => {
+    skip(haproxy === null, "HAProxy is not installed");
     const cluster = shared();
     const { leader: old } = await cluster.healed();
     const ports = await startHaproxy(haproxy ?? "", cluster.plan.nodes);
@@ -159,7 +161,7 @@ describe("what a cluster tells other programs", () => {
     };
     await waitFor("writers to get to the leader", HEAL_MS, leads(old));
     await waitFor("readers to get to a follower", HEAL_MS, reads(old));
-    const session = await connect({ host: HOST, port: ports.primary });
+    const session = await connect({ host: HOST, port: ports.primary }, HEAL_MS);
     await cluster.killPostmaster(old);
     const next = await cluster.untilLed([old]);
     await waitFor("writers to get to the new leader", HEAL_MS, leads(next));

@@ -1,5 +1,7 @@
 import { rm } from "node:fs/promises";
 import { describe, expect, test } from "vitest";
+import { statusShape } from "../../src/cli/schemas.js";
+import { FOUNDED_ADVICE } from "../../src/cli/warnings.js";
 import type { DemoStatusNode } from "../../src/demo/cluster_status.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { order } from "./cluster/cohort_order.js";
@@ -69,7 +71,7 @@ describe("nodes come and go while the cluster runs", () => {
 
 /** Without an order nobody gets the data. */
 function waitsForOrder({ id, why_not }: DemoStatusNode): boolean {
-  return why_not?.endsWith(`it waits for \`quorate join ${id}\``) === true;
+  return why_not?.includes(`quorate join ${id}`) === true;
 }
 
 function untilItWaits(cluster: TestCluster, added: string) {
@@ -85,7 +87,7 @@ async function joinSecondNewNode(cluster: TestCluster, { added, named }: { added
   await untilItWaits(cluster, second);
   const joined = await order(cluster, "join", second, added);
   expect(joined).toMatchObject({ code: 0, ok: true });
-  expect(joined.next_step).toMatch(new RegExp(`^write .founded: true. into .* ${named} \\(.*\\), .*${second} \\(`));
+  expect(joined.next_step).toMatch(new RegExp(`founded: true.* ${named} \\(.*\\), .*${second} \\(`));
   const load = await loadOn(cluster);
   await load.goesOn();
   await cluster.killNode(named);
@@ -94,8 +96,9 @@ async function joinSecondNewNode(cluster: TestCluster, { added, named }: { added
   cluster.start(named);
   await load.settle();
   expect((await cluster.healed()).ruleset?.cohort).toEqual([added, named, second].sort());
-  const { stdout } = await quorate(["status", "-c", cluster.configOf(second)]);
-  expect(stdout).toMatch(new RegExp(`^warning: the files? of .* not name .*${added}`, "m"));
+  const { stdout } = await quorate(["status", "-c", cluster.configOf(second), "-o", "json"]);
+  const stale = statusShape.parse(JSON.parse(stdout)).warnings?.find((text) => text.includes(FOUNDED_ADVICE));
+  expect(stale?.split(FOUNDED_ADVICE)[0]).toContain(added);
 }
 
 /** Loses the node's machine, data and state, and runs the same command on a new one. */

@@ -9,6 +9,7 @@ import { parse } from "yaml";
 import { leaveShape } from "../../src/cli/order_schemas.js";
 import { HOST } from "../../src/demo/plan.js";
 import { quorateCommand } from "../../src/demo/sidecars.js";
+import { NOT_KNOWN } from "../../src/postgres/adoption/plan_stopped.js";
 import { giveTo, spawnIdentity } from "../../src/postgres/os/os_user.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
@@ -34,7 +35,7 @@ async function pause(cluster: TestCluster): Promise<void> {
 
 /** Runs the very command that the administrator reads. */
 async function startAsTold(steps: readonly string[]): Promise<void> {
-  const [, command = "no command"] = /^start Postgres: sudo -u \S+ (.+)$/m.exec(steps.join("\n")) ?? [];
+  const [, command = "no command"] = /sudo -u \S+ (.+ start)$/m.exec(steps.join("\n")) ?? [];
   await promisify(exec)(command, { ...spawnIdentity(testUser), cwd: "/" });
 }
 
@@ -141,9 +142,10 @@ test("only the last leader becomes the primary, as far as the others can confirm
 test("a stopped Postgres of Debian's layout is planned, adopted, and started by pg_ctlcluster again", (context) =>
   leaveDebian(context, false));
 
-test.skipIf(process.geteuid?.() !== 0)("so is one whose configuration only root may write", (context) =>
-  leaveDebian(context, true),
-);
+test("so is one whose configuration only root may write", async (context) => {
+  context.skip(process.geteuid?.() !== 0, "requires root");
+  await leaveDebian(context, true);
+});
 
 async function leaveDebian(context: TestContext, ofRoot: boolean): Promise<void> {
   const cluster = await ownCluster(context, await TestCluster.create(2));
@@ -154,7 +156,7 @@ async function leaveDebian(context: TestContext, ofRoot: boolean): Promise<void>
   onTestFinished(() => void vi.unstubAllEnvs());
   const { stdout, stderr, code } = await quorate(["adopt", "--plan", plainDir(cluster, "n1")]);
   expect(code, stderr).toBe(0);
-  expect(stdout).toContain("Only a running one tells");
+  expect(stdout.replaceAll(/[\s#]+/g, " ")).toContain(NOT_KNOWN);
   const { postgres } = parse(stdout) as { postgres: { settings: Record<string, string>; port: number; hba: string[] } };
   expect(postgres).toMatchObject({ port: cluster.node("n1").pgPort, hba: [`host all all ${HOST}/32 trust`] });
   expect(postgres.settings).toMatchObject({ work_mem: "6MB", datestyle: "ISO, DMY" });

@@ -4,11 +4,9 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
-import { quorate } from "./cluster/command.js";
 import { mountFor } from "./cluster/own_disks.js";
 import { mayMount } from "./cluster/own_names.js";
 import { ownCluster } from "./cluster/scenarios.js";
-import { waitFor } from "./cluster/waiting.js";
 
 /** Where glibc keeps its locales. */
 const LOCALES = "/usr/lib/locale";
@@ -23,56 +21,45 @@ test("a new cluster knows all letters, on each node", async (context) => {
 });
 
 // From 17 on Postgres needs no locale of the host.
-test.skipIf(major >= 17 || !(await mayMount()))(
-  "one host has no locale for all letters: the cluster knows those from A to Z, and status says why",
-  async (context) => {
-    const cluster = await ownCluster(context, await TestCluster.create());
-    const none = join(cluster.home.dir, "none");
-    await mkdir(none);
-    const [bare = ""] = cluster.ids;
-    await mountFor(cluster, bare, none, LOCALES);
-    cluster.startAll();
-    const { leader } = await cluster.healed();
-    for (const id of cluster.ids) expect(await cluster.askPostgres(id, "select lower('MÜLLER')")).toBe("mÜller");
-    const { stdout } = await quorate(["status", "-c", cluster.home.config]);
-    expect(stdout).toContain(`the host of ${bare} did not say to have the locale C.UTF-8`);
-    await cluster.stopSidecar(leader);
-    cluster.start(leader);
-    await cluster.healed();
-    expect((await quorate(["status", "-c", cluster.home.config])).stdout).not.toContain("letters");
-  },
-);
+test("one host has no locale for all letters: the cluster knows those from A to Z, and status says why", async (context) => {
+  context.skip(major >= 17, "applies only before PostgreSQL 17");
+  context.skip(!(await mayMount()), "cannot create a mount namespace");
+  const cluster = await ownCluster(context, await TestCluster.create());
+  const none = join(cluster.home.dir, "none");
+  await mkdir(none);
+  const [bare = ""] = cluster.ids;
+  await mountFor(cluster, bare, none, LOCALES);
+  cluster.startAll();
+  const { leader } = await cluster.healed();
+  for (const id of cluster.ids) expect(await cluster.askPostgres(id, "select lower('MÜLLER')")).toBe("mÜller");
+  const warnings = async () =>
+    (await cluster.healed()).nodes
+      .flatMap(({ troubles }) => troubles ?? [])
+      .filter(({ code }) => code === "few_letters");
+  await expect.poll(warnings, { timeout: HEAL_MS }).toMatchObject([{ text: expect.stringContaining(bare) }]);
+  await cluster.stopSidecar(leader);
+  cluster.start(leader);
+  expect(await warnings()).toEqual([]);
+});
 
-test.skipIf(!(await mayMount()))(
-  "one host lacks the configured locale: nothing is founded, and status names the host",
-  async (context) => {
-    const cluster = await ownCluster(context, await TestCluster.create());
-    const { config } = cluster.home;
-    await writeFile(
-      config,
-      (await readFile(config, "utf8")).replace("\npostgres:\n", "\npostgres:\n  locale: C.utf8\n"),
-    );
-    expect(await readFile(config, "utf8")).toContain("locale");
-    const none = join(cluster.home.dir, "none");
-    await mkdir(none);
-    const [bare = "", ...others] = cluster.ids;
-    await mountFor(cluster, bare, none, LOCALES);
-    cluster.startAll();
-    let said = "";
-    await waitFor(
-      () => `status to name the host: ${said}`,
-      HEAL_MS,
-      async () => {
-        said = (await quorate(["status", "-c", config])).stdout;
-        return said.includes(`postgres.locale is C.utf8, and the host of ${bare} did not say to have it`);
-      },
-    );
-    for (const id of others) expect(existsSync(join(cluster.node(id).dataDir, "pgdata"))).toBe(false);
-    // It is installed there.
-    await cluster.stopSidecar(bare);
-    cluster.starters.delete(bare);
-    cluster.start(bare);
-    const { leader } = await cluster.healed();
-    expect(await cluster.askPostgres(leader, "select lower('MÜLLER')")).toBe("müller");
-  },
-);
+test("one host lacks the configured locale: nothing is founded, and status names the host", async (context) => {
+  context.skip(!(await mayMount()), "cannot create a mount namespace");
+  const cluster = await ownCluster(context, await TestCluster.create());
+  const { config } = cluster.home;
+  await writeFile(config, (await readFile(config, "utf8")).replace("\npostgres:\n", "\npostgres:\n  locale: C.utf8\n"));
+  expect(await readFile(config, "utf8")).toContain("locale");
+  const none = join(cluster.home.dir, "none");
+  await mkdir(none);
+  const [bare = "", ...others] = cluster.ids;
+  await mountFor(cluster, bare, none, LOCALES);
+  cluster.startAll();
+  const namesHost = new RegExp(`postgres\\.locale[^"]*C\\.utf8[^"]*${bare}`);
+  await cluster.untilStatus("status to name the host", (status) => namesHost.test(JSON.stringify(status)));
+  for (const id of others) expect(existsSync(join(cluster.node(id).dataDir, "pgdata"))).toBe(false);
+  // It is installed there.
+  await cluster.stopSidecar(bare);
+  cluster.starters.delete(bare);
+  cluster.start(bare);
+  const { leader } = await cluster.healed();
+  expect(await cluster.askPostgres(leader, "select lower('MÜLLER')")).toBe("müller");
+});

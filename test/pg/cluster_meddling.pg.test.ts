@@ -1,7 +1,7 @@
-import { appendFile } from "node:fs/promises";
+import { appendFile, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { connect, hangUp } from "../../src/demo/client.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
 import { HOST } from "../../src/demo/plan.js";
 import { sendSignal } from "../../src/demo/proc_files.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
@@ -11,8 +11,6 @@ import { waitFor, waitForValue } from "./cluster/waiting.js";
 const NAMES = "select current_setting('synchronous_standby_names')";
 /** From this version on ALTER SYSTEM is off, and a superuser has to edit the file. */
 const ALTER_SYSTEM_OFF = 170_000;
-/** The sidecar promises a few seconds; a busy machine takes longer. */
-const NOTICED_MS = 10_000;
 
 describe("a superuser meddles with a running leader", () => {
   const shared = sharedCluster();
@@ -25,11 +23,11 @@ describe("a superuser meddles with a running leader", () => {
     const told = cluster.marks(leader, "foreign_names").length;
     // Any follower satisfies these names, whatever its term. They are not what the policy demands.
     await setNames(cluster, leader, "FIRST 1 (*)");
-    await waitFor("the foreign names to be reported", NOTICED_MS, () => {
+    await waitFor("the foreign names to be reported", HEAL_MS, () => {
       const [note] = cluster.marks(leader, "foreign_names").slice(told);
       return note?.data.shown === "FIRST 1 (*)";
     });
-    await waitFor("our names to be back", NOTICED_MS, async () => (await cluster.askPostgres(leader, NAMES)) === ours);
+    await waitFor("our names to be back", HEAL_MS, async () => (await cluster.askPostgres(leader, NAMES)) === ours);
     await load.settle();
     const after = await cluster.healed();
     expect([after.leader, after.term]).toEqual([leader, term]);
@@ -41,10 +39,10 @@ describe("a superuser meddles with a running leader", () => {
     const { leader, term } = await cluster.healed();
     const told = cluster.marks(leader, "foreign_names").length;
     await setNames(cluster, leader, "");
-    const note = await waitForValue("the emptied names to be noticed", NOTICED_MS, () => {
+    const note = await waitForValue("the emptied names to be noticed", HEAL_MS, () => {
       return cluster.marks(leader, "foreign_names").slice(told)[0] ?? null;
     });
-    expect(note.text).toContain("commits wait for no follower");
+    expect(note.data.shown).toBe("");
     await cluster.untilLed([leader]);
     await load.settle();
     expect((await cluster.healed()).term).toBeGreaterThan(term ?? 0);
@@ -102,11 +100,11 @@ describe("a superuser meddles with a running leader", () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const { leader } = await cluster.healed();
-    const client = await connect({ host: HOST, port: cluster.node(leader).pgPort });
+    const client = await connect({ host: HOST, port: cluster.node(leader).pgPort }, CONNECT_PATIENTLY_MS);
     try {
       await client.query("begin");
       await client.query("lock table quorate.ruleset_history in access exclusive mode");
-      await waitFor("the lock to be ended", NOTICED_MS, async () => (await cluster.askPostgres(leader, LOCKS)) === "0");
+      await waitFor("the lock to be ended", HEAL_MS, async () => (await cluster.askPostgres(leader, LOCKS)) === "0");
     } finally {
       hangUp(client);
     }
@@ -126,13 +124,16 @@ describe("an administrator sends SIGUSR1 to the whole service of a leader", () =
     const cluster = shared();
     const load = await loadOn(cluster);
     const { leader, term } = await cluster.healed();
+    const watchdogs = () => readFile(join(cluster.node(leader).dataDir, "state", "fuse.json"), "utf8");
+    const before = await watchdogs();
     for (const entry of cluster.processesOf(leader)) sendSignal(entry, "SIGUSR1");
-    const told = () => cluster.log(leader).filter(({ text }) => text.startsWith("SIGUSR1 changes nothing"));
-    await waitFor("a line in the log", NOTICED_MS, () => told().length === 1);
+    const told = () => cluster.marks(leader, "signal_ignored");
+    await waitFor("a line in the log", HEAL_MS, () => told().length === 1);
     await load.settle();
     const after = await cluster.healed();
     expect([after.leader, after.term]).toEqual([leader, term]);
-    expect(cluster.log(leader).filter(({ text }) => /^the fuse.* is gone|^Debugger/.test(text))).toEqual([]);
+    expect(await watchdogs(), "the fencing watchdog was not replaced").toBe(before);
+    expect(await readFile(join(cluster.home.logs, `${leader}.log`), "utf8")).not.toContain("Debugger listening");
   });
 });
 

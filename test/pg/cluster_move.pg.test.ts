@@ -1,15 +1,18 @@
 import { spawn } from "node:child_process";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { EXIT } from "../../src/cli/exit_codes.js";
-import { connect, hangUp } from "../../src/demo/client.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
 import { HOST, SMALL } from "../../src/demo/plan.js";
 import { quorateCommand } from "../../src/demo/sidecars.js";
+import { errorCode } from "../cli/cli_run.js";
 import { HEAL_MS } from "./cluster/cluster.js";
-import { commandsOfPage, HAS_DUMP, Moving, saysInStatus } from "./cluster/moving.js";
+import { commandsOfPage, HAS_DUMP, Moving, missing, untilProblem } from "./cluster/moving.js";
 import { sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
+import { skipAllIf } from "./requirements.js";
 
-describe.skipIf(!HAS_DUMP)("quorate move", () => {
+describe("quorate move", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   const shared = sharedCluster({ settings: { ...SMALL, wal_level: "logical" } });
 
   test("does what docs/upgrade-postgres.md promises, while an application writes", async () => {
@@ -31,13 +34,13 @@ describe.skipIf(!HAS_DUMP)("quorate move", () => {
       await moving.application.goesOn();
       const [name = ""] = words;
       if (name !== "check") expect((await moving.writesGoTo()) === moving.old.port).toBe(name !== "switch");
-      if (name === "status") await saysInStatus(shared(), "this cluster follows another one");
+      if (name === "status") await untilProblem(shared(), "move_under_way");
     }
     await moving.hasAll();
     await moving.done(...(last ?? []));
     expect(await moving.askNew("select count(*) from pg_replication_slots where slot_type = 'logical'")).toBe("0");
     expect(await moving.askNew("select relreplident from pg_class where relname = 'log_no_key'")).toBe("d");
-    await expect(moving.old.ask("insert into orders (n) values (0)", "shop")).rejects.toThrow(/read-only/);
+    await expect(moving.old.ask("insert into orders (n) values (0)", "shop")).rejects.toMatchObject({ code: "25006" });
   });
 
   test("verify leaves replication running when it is killed, and a difference of one row stops the cutover", async () => {
@@ -48,7 +51,7 @@ describe.skipIf(!HAS_DUMP)("quorate move", () => {
     };
     const slots = () => moving.old.ask("select count(*) from pg_replication_slots where temporary");
     // The command holds the apply worker while its slot waits for this transaction.
-    const open = await connect({ host: HOST, port: moving.old.port, database: "shop" });
+    const open = await connect({ host: HOST, port: moving.old.port, database: "shop" }, CONNECT_PATIENTLY_MS);
     onTestFinished(() => hangUp(open));
     await open.query("begin; insert into kinds values (2)");
     const command = spawn(process.execPath, [quorateCommand(), "move", "verify", "-c", shared().home.config]);
@@ -69,7 +72,40 @@ describe.skipIf(!HAS_DUMP)("quorate move", () => {
       "begin read write; set local session_replication_role = replica; delete from orders where n = -7; commit; select 1",
     );
     expect(await json("verify")).toMatchObject({ code: 1, ok: false, differences: [{ table: "public.orders" }] });
-    expect((await moving.run("switch")).code).toBe(EXIT.refused);
+    const refused = await moving.run("switch");
+    expect([refused.code, errorCode(refused)]).toEqual([EXIT.refused, "rows_differ"]);
     expect(await json("switch", "--no-verify")).toMatchObject({ code: 0, verification: "disabled" });
+  });
+
+  test("switch --source-lost opens the target only without the source, and after a confirmation", async () => {
+    const cluster = shared();
+    const moving = await Moving.following(cluster);
+    const [cutover = [], end = []] = commandsOfPage("If the source is lost");
+    expect([cutover, end]).toEqual([["switch", "--source-lost"], ["end"]]);
+    const failure = async (...words: string[]) => {
+      const result = await moving.run(...words);
+      return [result.code, errorCode(result)];
+    };
+    const until = (sql: string, value: string) =>
+      waitFor(sql.slice(0, 80), HEAL_MS, async () => (await moving.askNew(sql)) === value);
+    const lostRows = missing(await moving.application.end());
+    await until(lostRows, "0");
+    expect(await failure(...cutover, "--yes")).toEqual([EXIT.refused, "source_answers"]);
+
+    await moving.old.kill();
+    await moving.network.close();
+    await until("select count(received_lsn) from pg_stat_subscription", "0");
+    expect(await failure(...cutover)).toEqual([EXIT.usage, "confirmation_required"]);
+    const insert = "insert into orders (n) values (0) returning id > 100000";
+    await expect(moving.askNew(insert)).rejects.toMatchObject({ code: "25006" });
+
+    const { code, stdout, stderr } = await moving.run(...cutover, "--yes", "-o", "json");
+    expect(code, stderr).toBe(EXIT.done);
+    expect(JSON.parse(stdout)).toMatchObject({ ok: true, databases: [{ database: "shop", incomplete: [] }] });
+    expect(await moving.askNew(insert), "the sequence was advanced").toBe("true");
+    expect(await moving.askNew(lostRows)).toBe("0");
+    await cluster.untilStatus("all nodes to be eligible", ({ nodes }) => nodes.every(({ eligible }) => eligible));
+    await moving.done(...end);
+    expect(await moving.askNew("select count(*) from pg_subscription")).toBe("0");
   });
 });

@@ -1,15 +1,18 @@
 import { describe, expect, test } from "vitest";
 import { SMALL } from "../../src/demo/plan.js";
+import { errorCode } from "../cli/cli_run.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { switchUntil } from "./cluster/held_switch.js";
-import { HAS_DUMP, Moving, saysInStatus } from "./cluster/moving.js";
+import { HAS_DUMP, Moving, untilProblem } from "./cluster/moving.js";
 import { sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
+import { skipAllIf } from "./requirements.js";
 
 /** `QUORATE_TEST_ROUNDS=20` plays more of them. */
 const KILLS = Number(process.env.QUORATE_TEST_ROUNDS ?? 3);
 
-describe.skipIf(!HAS_DUMP)("a move", () => {
+describe("a move", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   const shared = sharedCluster({ settings: { ...SMALL, wal_level: "logical" } });
 
   test("refuses to switch while definitions differ, and the next start brings them along", async () => {
@@ -48,7 +51,14 @@ describe.skipIf(!HAS_DUMP)("a move", () => {
     await moving.hasAll();
   });
 
-  const TAKEN_BACK = /^4 .*The cutover was cancelled: the source cluster serves as before/s;
+  const sourceState = ({ old }: Moving) => old.ask("select state from quorate_move.door", "quorate_move");
+
+  async function expectCancelled(moving: Moving, ended: Promise<string>): Promise<void> {
+    const output = await ended;
+    expect(output).toMatch(/^4 /);
+    expect(errorCode({ stderr: output })).not.toBe("outcome_unknown");
+    expect(await sourceState(moving)).toBe("open");
+  }
 
   async function switches(moving: Moving): Promise<void> {
     await moving.done("switch");
@@ -61,9 +71,12 @@ describe.skipIf(!HAS_DUMP)("a move", () => {
     await (await switchUntil(shared(), "shut")).kill();
     await moving.application.goesOn();
     await (await switchUntil(shared(), "decided")).kill();
-    expect((await moving.run("status")).stdout).toContain("no cluster serves");
+    expect(JSON.parse((await moving.run("status", "-o", "json")).stdout).move).toMatchObject({
+      phase: "undecided",
+      serves: null,
+    });
     await switches(moving);
-    await saysInStatus(shared(), "can return to the one before. If that one is away, the log for it lasts");
+    await untilProblem(shared(), "move_under_way");
   });
 
   test("is taken back if the new side's leader freezes or dies while no client can write, and finished if it dies after the decision", async () => {
@@ -71,7 +84,7 @@ describe.skipIf(!HAS_DUMP)("a move", () => {
     const moving = await Moving.following(cluster);
     const frozen = await switchUntil(cluster, "shut");
     const thaw = cluster.freezeNode(frozen.leader);
-    expect(await frozen.ended).toMatch(TAKEN_BACK);
+    await expectCancelled(moving, frozen.ended);
     await moving.application.goesOn();
     thaw();
     frozen.goOn();
@@ -79,13 +92,14 @@ describe.skipIf(!HAS_DUMP)("a move", () => {
 
     const shut = await switchUntil(cluster, "shut");
     await cluster.killPostmaster(shut.leader);
-    expect(await shut.ended).toMatch(TAKEN_BACK);
+    await expectCancelled(moving, shut.ended);
     await moving.application.goesOn();
     await cluster.healed();
 
     const decided = await switchUntil(cluster, "decided");
     await cluster.killPostmaster(decided.leader);
-    expect(await decided.ended).toMatch(/^[14] .*repeat the command/s);
+    expect(await decided.ended).toMatch(/^[14] /);
+    expect(await sourceState(moving)).toBe("follows");
     await cluster.healed();
     await switches(moving);
   });
@@ -96,7 +110,7 @@ describe.skipIf(!HAS_DUMP)("a move", () => {
     await moving.old.kill();
     goOn();
     await moving.old.run();
-    expect(await ended).toMatch(TAKEN_BACK);
+    await expectCancelled(moving, ended);
     await moving.application.goesOn();
     await switches(moving);
   });
@@ -116,16 +130,14 @@ describe.skipIf(!HAS_DUMP)("a move", () => {
     await application.goesOn();
     shut.goOn();
     network.cut = false;
-    expect(await shut.ended).toMatch(TAKEN_BACK);
+    await expectCancelled(moving, shut.ended);
 
     const decided = await switchUntil(cluster, "decided");
     network.cut = true;
     decided.goOn();
     // The new side has everything, and needs no network to open.
     await application.goesOn();
-    expect(await decided.ended).toMatch(
-      /^0 .*the target cluster serves; .*\nreverse replication is not running: .*move switch/s,
-    );
+    expect(await decided.ended).toMatch(/^0 .*"noWayBack": ?"[^\n]*move switch/s);
     network.cut = false;
     await switches(moving);
   });

@@ -1,11 +1,12 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { connect, hangUp } from "../../src/demo/client.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
 import { HOST, SMALL } from "../../src/demo/plan.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { Application, HAS_DUMP } from "./cluster/moving.js";
 import { OldSide } from "./cluster/old_side.js";
 import { sharedCluster } from "./cluster/scenarios.js";
+import { skipAllIf } from "./requirements.js";
 
 /** The privileges that managed services give their customers: no superuser, and no access to files. */
 const CUSTOMER = `
@@ -14,7 +15,8 @@ const CUSTOMER = `
   grant pg_signal_backend, pg_read_all_data, pg_monitor to boss;
   grant guest to boss`;
 
-describe.skipIf(!HAS_DUMP)("a migration from a managed service without a superuser", () => {
+describe("a migration from a managed service without a superuser", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   const shared = sharedCluster({ settings: { ...SMALL, wal_level: "logical" } });
 
   test("keeps every acknowledged row, and has no reverse replication", async () => {
@@ -57,7 +59,10 @@ describe.skipIf(!HAS_DUMP)("a migration from a managed service without a superus
     expect(await json("end")).toMatchObject({ code: 0, databases: ["shop"], left: expect.any(String) });
     const acked = await application.end();
     const { leader } = await cluster.healed();
-    const client = await connect({ host: HOST, port: cluster.node(leader).pgPort, database: "shop" });
+    const client = await connect(
+      { host: HOST, port: cluster.node(leader).pgPort, database: "shop" },
+      CONNECT_PATIENTLY_MS,
+    );
     const { rows } = await client.query(
       `select count(*)::int as rows from orders where n = any('{${acked.join(",")}}')`,
     );

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, onTestFinished, type TestContext, test } from "vitest";
-import { connect, hangUp } from "../../src/demo/client.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
 import { HOST, SMALL } from "../../src/demo/plan.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
@@ -8,6 +8,7 @@ import { switchUntil } from "./cluster/held_switch.js";
 import { Application, HAS_DUMP, missing } from "./cluster/moving.js";
 import { ownCluster, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
+import { skipAllIf } from "./requirements.js";
 
 const SETTINGS = { ...SMALL, wal_level: "logical" };
 /** The first version that keeps a logical slot through a failover. */
@@ -23,7 +24,10 @@ const SLOW = `
   create table slow (n int primary key check (passes())); insert into slow values (1)`;
 
 async function ask(cluster: TestCluster, sql: string, database = "postgres"): Promise<string> {
-  const client = await connect({ host: HOST, port: cluster.node(await cluster.untilLed()).pgPort, database });
+  const client = await connect(
+    { host: HOST, port: cluster.node(await cluster.untilLed()).pgPort, database },
+    CONNECT_PATIENTLY_MS,
+  );
   // Several statements have several results.
   const answer = await client.query<[unknown]>({ text: sql, rowMode: "array" }).finally(() => hangUp(client));
   return String([answer].flat().at(-1)?.rows[0]?.[0]);
@@ -32,7 +36,8 @@ async function ask(cluster: TestCluster, sql: string, database = "postgres"): Pr
 const until = (cluster: TestCluster, sql: string, database?: string) =>
   waitFor(sql, HEAL_MS, async () => (await ask(cluster, sql, database)) === "true");
 
-describe.skipIf(!HAS_DUMP)("a migration whose source is a Quorate cluster", () => {
+describe("a migration whose source is a Quorate cluster", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   const shared = sharedCluster({ settings: SETTINGS, cluster: "next" });
 
   async function begin(context: TestContext, database: string, more = "") {
@@ -131,7 +136,7 @@ describe.skipIf(!HAS_DUMP)("a migration whose source is a Quorate cluster", () =
   test("blocks writes in database postgres too, if the application has tables in it", async (context) => {
     const { target, application, move, hasAll } = await begin(context, "postgres");
     await move("status", "--wait");
-    const { goOn, ended } = await switchUntil(target, "shut");
+    const { goOn, ended } = await switchUntil(target, "shut", "60s");
     await delay(SIDECAR_CHECK_MS);
     goOn();
     expect(await ended).toMatch(/^0 /);

@@ -3,16 +3,19 @@ import { once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { connect, hangUp } from "../../src/demo/client.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
 import { HOST, SMALL } from "../../src/demo/plan.js";
 import { quorateCommand } from "../../src/demo/sidecars.js";
+import { errorCode } from "../cli/cli_run.js";
 import { Bouncer, PGBOUNCER } from "./cluster/bouncer.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
-import { HAS_DUMP, saysInStatus } from "./cluster/moving.js";
+import { switchUntil } from "./cluster/held_switch.js";
+import { HAS_DUMP, untilProblem } from "./cluster/moving.js";
 import { OldSide } from "./cluster/old_side.js";
 import { ownCluster, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
+import { skipAllIf } from "./requirements.js";
 
 const SETTINGS = { ...SMALL, wal_level: "logical" };
 
@@ -57,26 +60,16 @@ class Writers {
 }
 
 async function ask(port: number, sql: string, database = "shop"): Promise<unknown> {
-  const client = await connect({ host: HOST, port, database });
+  const client = await connect({ host: HOST, port, database }, CONNECT_PATIENTLY_MS);
   const { rows } = await client.query<[unknown]>({ text: sql, rowMode: "array" }).finally(() => hangUp(client));
   return rows[0]?.[0];
 }
 
 const portOf = async (cluster: TestCluster) => cluster.node((await cluster.healed()).leader).pgPort;
 
-/** Begins a switch, and kills it when the old side takes no more writes. */
-async function killedWhileShut(config: string): Promise<void> {
-  const args = [quorateCommand(), "move", "switch", "--deadline", "3s", "-c", config];
-  const command = spawn(process.execPath, args, { stdio: ["ignore", "ignore", "pipe"] });
-  command.stderr.on("data", (chunk: Buffer) => {
-    if (chunk.includes("writes are blocked")) command.kill("SIGKILL");
-  });
-  await once(command, "exit");
-}
-
 /** Begins to return, and dies between the decision and the opening of the old side, which a lock holds up. */
 async function killedOnceDecided(old: OldSide, { home }: TestCluster, newPort: number): Promise<void> {
-  const lock = await connect({ host: HOST, port: old.port, database: "quorate_move" });
+  const lock = await connect({ host: HOST, port: old.port, database: "quorate_move" }, CONNECT_PATIENTLY_MS);
   // In this mode it is no transaction that writes, and no slot waits for it.
   await lock.query("begin; lock table quorate_move.door in share mode");
   const args = [quorateCommand(), "move", "back", "--deadline", "10s", "-c", home.config];
@@ -90,7 +83,9 @@ async function killedOnceDecided(old: OldSide, { home }: TestCluster, newPort: n
   hangUp(lock);
 }
 
-describe.skipIf(PGBOUNCER === null || !HAS_DUMP)("the clients of a PgBouncer with quorate pooler", () => {
+describe("the clients of a PgBouncer with quorate pooler", () => {
+  skipAllIf(PGBOUNCER === null, "PgBouncer is not installed");
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   const shared = sharedCluster({ settings: SETTINGS, cluster: "next" });
 
   async function following(context: Parameters<typeof ownCluster>[0]) {
@@ -110,10 +105,7 @@ describe.skipIf(PGBOUNCER === null || !HAS_DUMP)("the clients of a PgBouncer wit
     const bouncer = await Bouncer.start(old, "60s", ["--also", fresh.home.config]);
     expect(await move("start", `postgresql://postgres@${HOST}:${port}/`)).toBe("");
     expect(await move("status", "--wait")).toBe("");
-    await saysInStatus(
-      old,
-      "databases move from this cluster to another one. If that one is away, the log for it lasts",
-    );
+    await untilProblem(old, "move_under_way");
     return { old, fresh, bouncer, move };
   }
 
@@ -125,17 +117,15 @@ describe.skipIf(PGBOUNCER === null || !HAS_DUMP)("the clients of a PgBouncer wit
 
     const [slow, asker] = [await bouncer.client("shop"), await bouncer.client("shop")];
     await slow.query("begin; select 1");
-    expect(await move("switch", "--deadline", "2s")).toMatch(
-      /behind app1 \(postgres at 127.0.0.1:\d+\), for longer than 1 s/,
-    );
+    const refused = await move("switch", "--deadline", "2s");
+    expect(errorCode({ stderr: refused })).toBe("pooler_transaction_open");
+    expect(refused).toMatch(/app1.*postgres.*127\.0\.0\.1:\d+/);
     await slow.query("insert into held values (0); commit");
     await writers.goOn();
 
-    await killedWhileShut(fresh.home.config);
+    await (await switchUntil(fresh, "shut")).kill();
     const door = () => portOf(old).then((port) => ask(port, "select state from quorate_move.door", "quorate_move"));
-    await waitFor("the old side to open or to leave", HEAL_MS, async () => (await door()) !== "shut");
-    // On a busy machine the decision may come before the end of the command.
-    if ((await door()) === "follows") expect([await move("switch"), await move("back")]).toEqual(["", ""]);
+    await waitFor("the source to accept writes again", HEAL_MS, async () => (await door()) === "open");
     await writers.goOn();
 
     // The transaction ends, and all others merely wait.
@@ -157,7 +147,7 @@ describe.skipIf(PGBOUNCER === null || !HAS_DUMP)("the clients of a PgBouncer wit
       expect([words, port.rows[0]?.port]).toEqual([words, await portOf(cluster)]);
     }
     expect(await writers.end()).toEqual([]);
-    await saysInStatus(old, "the databases of this cluster have moved to another one");
+    await untilProblem(old, "moved_away");
     const sql = `select count(*) from held where n = any('{${writers.acked.join(",")}}')`;
     expect(Number(await ask(await portOf(fresh), sql))).toBe(writers.acked.length);
   });
@@ -184,11 +174,13 @@ describe.skipIf(PGBOUNCER === null || !HAS_DUMP)("the clients of a PgBouncer wit
     const asker = await bouncer.client("shop");
     expect(await move("switch")).toBe("");
     await killedOnceDecided(old, fresh, await portOf(fresh));
-    const diedMs = performance.now();
+    const pauseRequests = async () =>
+      ask(await portOf(fresh), "select count(attempt)::int from quorate_move.clients", "quorate_move");
+    expect(await pauseRequests()).toBe(1);
     expect(await move("back")).toBe("");
+    // The request of the killed command would pause the clients until it expires.
+    expect(await pauseRequests()).toBe(0);
     await writers.goOn();
-    // The command that died wanted them to be held for 25 s.
-    expect(performance.now() - diedMs).toBeLessThan(15_000);
     for (const words of ["switch", "back", "switch", "end"]) {
       expect(await move(words)).toBe("");
       await writers.goOn();

@@ -58,7 +58,8 @@ test("nodes with capitals, `_` and `.` in their names found a cluster, fail over
 const known = await hasReleased();
 const program = releasedPrograms(known, [FIRST_RELEASED]);
 
-test.skipIf(!known)("such a node joins once every member is upgraded, and disturbs none before", async () => {
+test("such a node joins once every member is upgraded, and disturbs none before", async ({ skip }) => {
+  skip(!known, "the git history lacks the released commits (git fetch --unshallow)");
   const cluster = await TestCluster.create();
   onTestFinished(() => cluster.destroy());
   onTestFailed(() => void process.stderr.write(`${cluster.story()}\n`));
@@ -85,8 +86,8 @@ test.skipIf(!known)("such a node joins once every member is upgraded, and distur
     code: 4,
     refusal: {
       code: "invalid_ruleset",
-      reason: `${old} runs an earlier version of Quorate, which takes no node named DB4`,
-      next_step: `upgrade ${old}, then ask again`,
+      reason: expect.stringMatching(new RegExp(`^(?=.*${old})(?=.*DB4)`)),
+      next_step: expect.stringContaining(old),
     },
   });
   await load.goesOn();

@@ -6,6 +6,7 @@ import { HEAL_MS } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
+import { skipAllIf } from "./requirements.js";
 
 /** Applications that write all the time, in transactions of several steps, and note each error. */
 class Writers {
@@ -46,7 +47,8 @@ class Writers {
   }
 }
 
-describe.skipIf(PGBOUNCER === null)("the clients of a PgBouncer with quorate pooler", () => {
+describe("the clients of a PgBouncer with quorate pooler", () => {
+  skipAllIf(PGBOUNCER === null, "PgBouncer is not installed");
   const shared = sharedCluster();
   const order = (...args: string[]) => quorate([...args, "-c", shared().home.config, "-o", "json"], HEAL_MS);
 
@@ -83,7 +85,7 @@ describe.skipIf(PGBOUNCER === null)("the clients of a PgBouncer with quorate poo
     await busy.query("select 1");
     await idle.query("select 1");
     await cluster.killNode(leader);
-    await waitFor("the agent to hold the clients", HEAL_MS, () => bouncer.tells("holds the clients"));
+    await waitFor("the agent to hold the clients", HEAL_MS, () => bouncer.hasLogged("clients_paused"));
     const { rows } = await idle.query<{ off: string }>("select current_setting('transaction_read_only') as off");
     expect(rows).toEqual([{ off: "off" }]);
     await expect(busy.query("commit")).rejects.toThrow();
@@ -105,25 +107,23 @@ describe.skipIf(PGBOUNCER === null)("the clients of a PgBouncer with quorate poo
   });
 
   // An earlier PgBouncer cannot end a single client: such a transaction waits until TCP gives up.
-  test.skipIf(!KILLS_CLIENTS)(
-    "go on after the leader's machine freezes, and a transaction there ends soon",
-    async () => {
-      const cluster = shared();
-      const { leader } = await cluster.healed();
-      const bouncer = await Bouncer.start(cluster);
-      const [idle, busy] = [await bouncer.client(), await bouncer.client()];
-      await busy.query("begin");
-      await idle.query("select 1");
-      const thaw = cluster.freezeNode(leader);
-      const stuck = busy.query("select 1").then(
-        () => "answered",
-        () => "ended",
-      );
-      expect(await stuck).toBe("ended");
-      await idle.query("select 1");
-      thaw();
-    },
-  );
+  test("go on after the leader's machine freezes, and a transaction there ends soon", async ({ skip }) => {
+    skip(!KILLS_CLIENTS, "requires PgBouncer 1.24");
+    const cluster = shared();
+    const { leader } = await cluster.healed();
+    const bouncer = await Bouncer.start(cluster);
+    const [idle, busy] = [await bouncer.client(), await bouncer.client()];
+    await busy.query("begin");
+    await idle.query("select 1");
+    const thaw = cluster.freezeNode(leader);
+    const stuck = busy.query("select 1").then(
+      () => "answered",
+      () => "ended",
+    );
+    expect(await stuck).toBe("ended");
+    await idle.query("select 1");
+    thaw();
+  });
 
   test("make a switchover refuse while a transaction runs for too long, and --force ends it", async () => {
     const cluster = shared();
@@ -135,7 +135,7 @@ describe.skipIf(PGBOUNCER === null)("the clients of a PgBouncer with quorate poo
     const refused = await order("switchover", "--deadline", "4s");
     expect([refused.code, JSON.parse(refused.stdout)]).toMatchObject([
       4,
-      { refusal: { code: "too_slow", reason: expect.stringMatching(/behind app1 \(postgres at 127.0.0.1:\d+\)/) } },
+      { refusal: { code: "too_slow", reason: expect.stringMatching(/app1.*postgres.*127\.0\.0\.1:\d+/) } },
     ]);
     expect((await cluster.healed()).leader).toBe(leader);
     await other.query("select 1");
@@ -158,7 +158,7 @@ describe.skipIf(PGBOUNCER === null)("the clients of a PgBouncer with quorate poo
       `[databases]\n${line}\n[users]\npostgres = pool_mode=session\n`,
     );
     await (await bouncer.client()).query("listen news");
-    await waitFor("the agent to report the line", HEAL_MS, () => bouncer.tells('database \\"own\\"'));
+    await waitFor("the agent to report the line", HEAL_MS, () => bouncer.tells('\\"own\\"'));
     expect((await order("switchover")).code).toBe(0);
     await (await bouncer.client()).query("create temporary table writable ()");
     const status = await order("status");
@@ -185,7 +185,7 @@ describe.skipIf(PGBOUNCER === null)("the clients of a PgBouncer with quorate poo
     const refused = await order("restart", follower, "--deadline", "4s");
     expect([refused.code, JSON.parse(refused.stdout)]).toMatchObject([
       4,
-      { refusal: { code: "too_slow", reason: expect.stringMatching(/behind app1 \(postgres at 127.0.0.1:\d+\)/) } },
+      { refusal: { code: "too_slow", reason: expect.stringMatching(/app1.*postgres.*127\.0\.0\.1:\d+/) } },
     ]);
     await waitFor("readers to be back", HEAL_MS, async () => (await nodeOf(other)) === follower);
     const restarted = order("restart", follower);
@@ -207,7 +207,7 @@ describe.skipIf(PGBOUNCER === null)("the clients of a PgBouncer with quorate poo
     await slow.query("begin");
     await slow.query("select 1");
     const switched = order("switchover", "--deadline", "20s");
-    await waitFor("the agent to hold the clients", HEAL_MS, () => bouncer.tells("holds the clients"));
+    await waitFor("the agent to hold the clients", HEAL_MS, () => bouncer.hasLogged("clients_paused"));
     bouncer.agent?.kill(signal);
     await other.query("select 1");
     await slow.query("commit").catch(() => undefined);
@@ -220,12 +220,12 @@ describe.skipIf(PGBOUNCER === null)("the clients of a PgBouncer with quorate poo
     const bouncer = await Bouncer.start(cluster, "1s");
     const client = await bouncer.client();
     const thaws = cluster.plan.nodes.map(({ id }) => cluster.freezeNode(id));
-    await waitFor("the agent to let the clients go", HEAL_MS, () => bouncer.tells("lets the clients go on")).finally(
+    await waitFor("the agent to let the clients go", HEAL_MS, () => bouncer.hasLogged("clients_resumed")).finally(
       () => {
         for (const thaw of thaws) thaw();
       },
     );
-    expect(bouncer.tells("no leader since 1 s")).toBe(true);
+    expect(bouncer.hasLogged("hold_expired")).toBe(true);
     await cluster.healed();
     await waitFor("the client to be served", HEAL_MS, async () => (await client.query("select 1")).rowCount === 1);
   });
@@ -238,7 +238,7 @@ describe.skipIf(PGBOUNCER === null)("the clients of a PgBouncer with quorate poo
     await slow.query("begin");
     await slow.query("select 1");
     const switched = order("switchover", "--deadline", "60s");
-    await waitFor("the agent to hold the clients", HEAL_MS, () => bouncer.tells("holds the clients"));
+    await waitFor("the agent to hold the clients", HEAL_MS, () => bouncer.hasLogged("clients_paused"));
     await bouncer.restart();
     expect((await switched).code).toBe(0);
     const after = await bouncer.client();

@@ -23,7 +23,7 @@ test("another file system at the mount point is not shut down", () =>
     await inner.unmount();
     execFileSync("mount", ["--bind", outer.path, inner.path]);
     try {
-      await expect(inner.cutPower()).rejects.toThrow(/refusing to shut down/);
+      await expect(inner.cutPower()).rejects.toThrow(`${inner.path}.img`);
       await writeFile(join(outer.path, "still_writable"), "", { flush: true });
     } finally {
       execFileSync("umount", [inner.path]);

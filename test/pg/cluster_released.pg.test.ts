@@ -39,7 +39,8 @@ async function handTo(cluster: TestCluster, id: string): Promise<number> {
   return status.term ?? 0;
 }
 
-test.skipIf(!known)("a stranger called constructor ends an old sidecar, and the new one leads on", async (context) => {
+test("a stranger called constructor ends an old sidecar, and the new one leads on", async (context) => {
+  context.skip(!known, "the git history lacks the released commits (git fetch --unshallow)");
   // A busy machine silences a sidecar for longer than the default. That would be a failover.
   const { cluster, second, today } = await mixed(context, await TestCluster.create(3, { detect: "10s" }));
   cluster.startAll();
@@ -60,9 +61,11 @@ test.skipIf(!known)("a stranger called constructor ends an old sidecar, and the 
 });
 
 /* An old node does not say how much room it has, so a full leader hands over to none. Beside two, its Postgres would have to fail first. */
-test.skipIf(!known || !mayMountDisks()).for(RELEASED)(
+test.for(RELEASED)(
   "beside a node of %s, a new leader with a full disk makes way, and does not come back when the next one fails",
   async (version, context) => {
+    context.skip(!known, "the git history lacks the released commits (git fetch --unshallow)");
+    context.skip(!mayMountDisks(), "cannot mount file systems");
     const made = await TestCluster.create();
     const place = made.node(made.ids.at(-1) ?? "").dataDir;
     const disk = new SmallDisk(place, DISK_MB);
@@ -90,42 +93,40 @@ test.skipIf(!known || !mayMountDisks()).for(RELEASED)(
   },
 );
 
-test.skipIf(!known || !(await mayMount()))(
-  "names are gone, and an old leader dies: the new node follows the other old one",
-  async (context) => {
-    const { cluster, first, second } = await mixed(context);
-    const names = await OwnNames.give(cluster);
-    onTestFinished(() => names.end());
-    cluster.startAll();
-    const term = await handTo(cluster, first);
-    const load = await loadOn(cluster);
-    await names.goAway();
-    await cluster.killNode(first);
-    // The old node finds no leader but itself.
-    expect(await cluster.untilLedAfter(term)).toBe(second);
-    await load.goesOn();
-    await names.comeBack();
-    cluster.start(first);
-    await load.settle();
-  },
-);
+test("names are gone, and an old leader dies: the new node follows the other old one", async (context) => {
+  context.skip(!known, "the git history lacks the released commits (git fetch --unshallow)");
+  context.skip(!(await mayMount()), "cannot create a mount namespace");
+  const { cluster, first, second } = await mixed(context);
+  const names = await OwnNames.give(cluster);
+  onTestFinished(() => names.end());
+  cluster.startAll();
+  const term = await handTo(cluster, first);
+  const load = await loadOn(cluster);
+  await names.goAway();
+  await cluster.killNode(first);
+  // The old node finds no leader but itself.
+  expect(await cluster.untilLedAfter(term)).toBe(second);
+  await load.goesOn();
+  await names.comeBack();
+  cluster.start(first);
+  await load.settle();
+});
 
-test.skipIf(!known || !canRation())(
-  "the new node has a tenth of a core, and the Postgres of an old leader dies: three terms at most",
-  async (context) => {
-    const { cluster, first, today } = await mixed(context);
-    const part = new PartOfACore(today, PART);
-    // Hooks run last to first: the processes move out before they end.
-    onTestFinished(() => part.giveBack());
-    cluster.startAll();
-    const term = await handTo(cluster, first);
-    const load = await loadOn(cluster);
-    for (const { pid } of cluster.processesOf(today)) part.take(pid);
-    await cluster.killPostmaster(first);
-    await cluster.untilLedAfter(term);
-    await load.goesOn();
-    expect((await cluster.status())?.term).toBeLessThanOrEqual(term + TERMS_MAX);
-    part.giveBack();
-    await load.settle();
-  },
-);
+test("the new node has a tenth of a core, and the Postgres of an old leader dies: three terms at most", async (context) => {
+  context.skip(!known, "the git history lacks the released commits (git fetch --unshallow)");
+  context.skip(!canRation(), "cannot limit CPU time with cgroups");
+  const { cluster, first, today } = await mixed(context);
+  const part = new PartOfACore(today, PART);
+  // Hooks run last to first: the processes move out before they end.
+  onTestFinished(() => part.giveBack());
+  cluster.startAll();
+  const term = await handTo(cluster, first);
+  const load = await loadOn(cluster);
+  for (const { pid } of cluster.processesOf(today)) part.take(pid);
+  await cluster.killPostmaster(first);
+  await cluster.untilLedAfter(term);
+  await load.goesOn();
+  expect((await cluster.status())?.term).toBeLessThanOrEqual(term + TERMS_MAX);
+  part.giveBack();
+  await load.settle();
+});

@@ -15,10 +15,10 @@ async function namedFolders(context: Parameters<typeof ownCluster>[0]): Promise<
   return cluster;
 }
 
-const foundNothing = (cluster: TestCluster, words: string) =>
-  cluster.untilStatus(`every node to say that ${words}`, ({ leader, nodes }) => {
+const foundNothing = (cluster: TestCluster, names: RegExp) =>
+  cluster.untilStatus(`every node to report ${names}`, ({ leader, nodes }) => {
     expect(leader).toBeNull();
-    return nodes.length === 3 && nodes.every(({ why_not }) => why_not?.includes(words) === true);
+    return nodes.length === 3 && nodes.every(({ reachable, why_not }) => reachable && names.test(why_not ?? ""));
   });
 
 test("a cluster or its nodes get other names in the file: nothing empty is founded, and the old names bring the data back", async (context) => {
@@ -38,7 +38,7 @@ test("a cluster or its nodes get other names in the file: nothing empty is found
   // One record is of one cluster.
   for (const id of cluster.ids) await rename(cluster.record(id), `${cluster.record(id)}.kept`);
   cluster.startAll();
-  await foundNothing(cluster, `its data is that of cluster ${plan.cluster}; next: write \`cluster: ${plan.cluster}\``);
+  await foundNothing(cluster, new RegExp(`cluster: ${plan.cluster}(?![\\w-])`));
   await cluster.killNodes(cluster.ids);
   cluster.configs.clear();
   for (const id of cluster.ids) await rename(`${cluster.record(id)}.kept`, cluster.record(id));
@@ -50,7 +50,7 @@ test("a cluster or its nodes get other names in the file: nothing empty is found
   cluster.plan = { ...plan, nodes };
   await writeFile(cluster.home.config, configText(cluster.plan));
   cluster.startAll();
-  await foundNothing(cluster, "its data is that of node n1 or n2 or n3; next: write the name");
+  await foundNothing(cluster, / n1\b.* n2\b.* n3\b.*founded: false/);
   await cluster.killNodes(cluster.ids);
   cluster.plan = plan;
   await writeFile(cluster.home.config, configText(plan));

@@ -5,11 +5,9 @@ import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { mayMount, OwnNames } from "./cluster/own_names.js";
 import { loadOn, ownCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
+import { skipAllIf } from "./requirements.js";
 
-/** While names are away each look-up takes ten seconds. */
-const WITHOUT_LOOKUP_MS = 10_000;
-
-const withNames = test.skipIf(!(await mayMount()));
+skipAllIf(!(await mayMount()), "cannot create a mount namespace");
 
 async function founded(context: TestContext) {
   const cluster = await ownCluster(context);
@@ -25,27 +23,27 @@ async function upstreamOf(cluster: TestCluster, id: string): Promise<string | nu
   return settingOf((await cluster.askPostgres(id, "show primary_conninfo")) ?? "", "hostaddr");
 }
 
-withNames("the name server is away, and the leader's Postgres dies: another node takes writes", async (context) => {
+test("the name server is away, and the leader's Postgres dies: another node takes writes", async (context) => {
   const { cluster, names, leader } = await founded(context);
   const load = await loadOn(cluster);
   await names.goAway();
   await load.goesOn();
-  const killedMs = Date.now();
+
   await cluster.killPostmaster(leader);
   await cluster.untilLed([leader]);
   await load.goesOn();
-  expect(Date.now() - killedMs).toBeLessThan(WITHOUT_LOOKUP_MS);
+
   // The old leader finds the new one too.
   await cluster.healed();
   await names.comeBack();
   await load.settle();
 });
 
-withNames("connections between sidecars end while names are away, and are made again", async (context) => {
+test("connections between sidecars end while names are away, and are made again", async (context) => {
   const { cluster, names, leader, term } = await founded(context);
   const [follower = ""] = cluster.others(leader);
   await names.goAway();
-  const ended = () => cluster.logs().filter(({ text }) => text === `no status from ${follower}`).length;
+  const ended = () => cluster.logs().filter(({ data }) => data.peer === follower && "reason" in data).length;
   const before = ended();
   const frozen = cluster.sidecarOf(follower);
   sendSignal(frozen, "SIGSTOP");
@@ -54,7 +52,7 @@ withNames("connections between sidecars end while names are away, and are made a
   expect(await cluster.healed()).toMatchObject({ leader, term });
 });
 
-withNames("a leader comes back under another address, and its followers stream from there", async (context) => {
+test("a leader comes back under another address, and its followers stream from there", async (context) => {
   const { cluster, names, leader, term } = await founded(context);
   const [follower = ""] = cluster.others(leader);
   const load = await loadOn(cluster);

@@ -25,7 +25,7 @@ describe("a sidecar is started again, and its Postgres has gone on", () => {
       if (id === leader)
         await cluster.untilStatus("the leader's sidecar to be missed", ({ leader: named, nodes }) => {
           const node = nodes.find((n) => n.id === id);
-          return named === id && (node?.seen_age_ms ?? 0) > 11_000 && /its sidecar restarts/.test(node?.why_not ?? "");
+          return named === id && (node?.seen_age_ms ?? 0) > 11_000 && node?.why_not != null;
         });
       await load.goesOn();
       cluster.start(id);

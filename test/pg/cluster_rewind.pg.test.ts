@@ -9,6 +9,7 @@ import { diverge } from "./cluster/diverge.js";
 import { freezeAt } from "./cluster/freeze.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
+import { skipAllIf } from "./requirements.js";
 
 // Rewind even the smallest data directory.
 vi.stubEnv("QUORATE_REWIND_FROM_MB", "0");
@@ -32,8 +33,12 @@ async function untilCheckpointed(cluster: TestCluster): Promise<void> {
   });
 }
 
-describe.skipIf(!(await canRewind()))("a leader that diverged comes back where its data is rewound", () => {
-  const shared = sharedCluster();
+const CAN_REWIND = await canRewind();
+
+describe("a leader that diverged comes back where its data is rewound", () => {
+  skipAllIf(!CAN_REWIND, "this PostgreSQL has no pg_rewind");
+  // Without PostgreSQL no cluster could start.
+  const shared = CAN_REWIND ? sharedCluster() : () => expect.unreachable();
 
   test("in place: it streams, votes again, and has what the others have", async () => {
     const cluster = shared();
@@ -70,7 +75,7 @@ describe.skipIf(!(await canRewind()))("a leader that diverged comes back where i
     cluster.start(victim);
     await cluster.healed();
     const since = cluster.marks(victim, "cloning").slice(clones);
-    expect(since.at(-1)?.text).toContain("a rewind of its data was not finished");
+    expect(since.at(-1)?.data.code).toBe("rewind_incomplete");
     expect(existsSync(marker)).toBe(false);
     await load.settle();
   });

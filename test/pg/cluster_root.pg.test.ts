@@ -27,53 +27,51 @@ function groupsOf(pid: number): readonly number[] {
   return line.trim().split(" ").map(Number).sort();
 }
 
-test.skipIf(process.geteuid?.() !== 0)(
-  "a sidecar that root starts becomes Postgres' user, who gains nothing by links in the directories of the node",
-  async (context) => {
-    const cluster = await ownCluster(context);
-    cluster.startAll();
-    const { leader } = await cluster.healed();
-    const [id = ""] = cluster.others(leader);
-    const { dataDir } = cluster.node(id);
-    const { uid, gid } = await lstat(join(dataDir, "pgdata"));
-    expect(uid).not.toBe(0);
-    expect(usersOf(cluster.sidecarOf(id).pid)).toEqual([uid, uid, uid, uid]);
-    // A TLS key is often readable by a group, such as ssl-cert.
-    const groups = execFileSync("id", ["-G", String(uid)], { encoding: "utf8" });
-    const [postmaster] = cluster.postgresOf(id);
-    for (const pid of [cluster.sidecarOf(id).pid, postmaster?.pid ?? 0])
-      expect(groupsOf(pid)).toEqual(groups.trim().split(" ").map(Number).sort());
+test("a sidecar that root starts becomes Postgres' user, who gains nothing by links in the directories of the node", async (context) => {
+  context.skip(process.geteuid?.() !== 0, "requires root");
+  const cluster = await ownCluster(context);
+  cluster.startAll();
+  const { leader } = await cluster.healed();
+  const [id = ""] = cluster.others(leader);
+  const { dataDir } = cluster.node(id);
+  const { uid, gid } = await lstat(join(dataDir, "pgdata"));
+  expect(uid).not.toBe(0);
+  expect(usersOf(cluster.sidecarOf(id).pid)).toEqual([uid, uid, uid, uid]);
+  // A TLS key is often readable by a group, such as ssl-cert.
+  const groups = execFileSync("id", ["-G", String(uid)], { encoding: "utf8" });
+  const [postmaster] = cluster.postgresOf(id);
+  for (const pid of [cluster.sidecarOf(id).pid, postmaster?.pid ?? 0])
+    expect(groupsOf(pid)).toEqual(groups.trim().split(" ").map(Number).sort());
 
-    await cluster.stopSidecar(id, "SIGINT");
-    const secret = join(cluster.home.dir, "secret");
-    await writeFile(secret, SECRET, { mode: 0o600 });
-    const places = ["pgdata/standby.signal", "pgdata/postgresql.auto.conf", "state/postgres/postgres.log"];
-    for (const place of places.map((path) => join(dataDir, path))) {
-      await rename(place, `${place}.kept`).catch(() => undefined);
-      await symlink(secret, place);
-      await lchown(place, uid, gid);
-    }
-    cluster.start(id);
-    await waitFor("the sidecar to find that Postgres cannot start", HEAL_MS, () =>
-      cluster.log(id).some(({ text }) => text.includes("EACCES")),
-    );
-    await cluster.stopSidecar(id, "SIGINT");
-    expect([await readFile(secret, "utf8"), (await lstat(secret)).uid]).toEqual([SECRET, 0]);
-    expect(await readFile(join(dataDir, "pgdata/postgresql.auto.conf"), "utf8")).toBe(SECRET);
+  await cluster.stopSidecar(id, "SIGINT");
+  const secret = join(cluster.home.dir, "secret");
+  await writeFile(secret, SECRET, { mode: 0o600 });
+  const places = ["pgdata/standby.signal", "pgdata/postgresql.auto.conf", "state/postgres/postgres.log"];
+  for (const place of places.map((path) => join(dataDir, path))) {
+    await rename(place, `${place}.kept`).catch(() => undefined);
+    await symlink(secret, place);
+    await lchown(place, uid, gid);
+  }
+  cluster.start(id);
+  await waitFor("the sidecar to find that Postgres cannot start", HEAL_MS, () =>
+    cluster.log(id).some(({ text }) => text.includes("EACCES")),
+  );
+  await cluster.stopSidecar(id, "SIGINT");
+  expect([await readFile(secret, "utf8"), (await lstat(secret)).uid]).toEqual([SECRET, 0]);
+  expect(await readFile(join(dataDir, "pgdata/postgresql.auto.conf"), "utf8")).toBe(SECRET);
 
-    const victim = rootsProcess();
-    const fuses = join(dataDir, "state/fuse.json");
-    const startTicks = readFileSync(`/proc/${victim.pid}/stat`, "latin1").split(" ")[21];
-    await writeFile(fuses, JSON.stringify([{ pid: victim.pid, startTicks }]));
-    expect((await cluster.run(id)).stderr).toContain(`process ${victim.pid}`);
-    expect(victim.exitCode ?? victim.signalCode).toBeNull();
+  const victim = rootsProcess();
+  const fuses = join(dataDir, "state/fuse.json");
+  const startTicks = readFileSync(`/proc/${victim.pid}/stat`, "latin1").split(" ")[21];
+  await writeFile(fuses, JSON.stringify([{ pid: victim.pid, startTicks }]));
+  expect((await cluster.run(id)).stderr).toContain(String(victim.pid));
+  expect(victim.exitCode ?? victim.signalCode).toBeNull();
 
-    await rm(fuses);
-    for (const place of places.map((path) => join(dataDir, path))) {
-      await rm(place);
-      await rename(`${place}.kept`, place).catch(() => undefined);
-    }
-    cluster.start(id);
-    await cluster.healed();
-  },
-);
+  await rm(fuses);
+  for (const place of places.map((path) => join(dataDir, path))) {
+    await rm(place);
+    await rename(`${place}.kept`, place).catch(() => undefined);
+  }
+  cluster.start(id);
+  await cluster.healed();
+});

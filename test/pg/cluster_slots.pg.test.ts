@@ -72,54 +72,54 @@ describe("replication slots of users", () => {
     await untilAll(cluster, cluster.ids, "");
   });
 
-  test.skipIf(!SYNCHRONIZES)(
-    "logical ones that are marked for failover go on after a switchover and a failover, with every row once",
-    async () => {
-      const cluster = shared();
-      const first = (await cluster.healed()).leader;
-      await cluster.askPostgres(first, "create table sold (n int primary key)");
-      await cluster.askPostgres(
-        first,
-        "select pg_create_logical_replication_slot('cdc', 'test_decoding', false, false, true)",
+  test("logical ones that are marked for failover go on after a switchover and a failover, with every row once", async ({
+    skip,
+  }) => {
+    skip(!SYNCHRONIZES, "requires PostgreSQL 17");
+    const cluster = shared();
+    const first = (await cluster.healed()).leader;
+    await cluster.askPostgres(first, "create table sold (n int primary key)");
+    await cluster.askPostgres(
+      first,
+      "select pg_create_logical_replication_slot('cdc', 'test_decoding', false, false, true)",
+    );
+    const read = (id: string) =>
+      cluster.askPostgres(
+        id,
+        `select string_agg(substring(data from 'n\\[integer\\]:(\\d+)'), ' ') from pg_logical_slot_get_changes('cdc', null, null) where data like '%INSERT%'`,
       );
-      const read = (id: string) =>
-        cluster.askPostgres(
-          id,
-          `select string_agg(substring(data from 'n\\[integer\\]:(\\d+)'), ' ') from pg_logical_slot_get_changes('cdc', null, null) where data like '%INSERT%'`,
-        );
-      const copied = async (leader: string) => {
-        // A copy becomes permanent once the consumer has moved beyond the point where it began.
-        await waitFor("the followers' copies", HEAL_MS, async () => {
-          await cluster.askPostgres(leader, "select pg_log_standby_snapshot()");
-          await read(leader);
-          const copies = cluster.others(leader).map((id) => slotsOf(cluster, id, "synced"));
-          return (await Promise.all(copies)).every((slots) => slots === "cdc");
-        });
-      };
-      await copied(first);
-      await cluster.askPostgres(first, "insert into sold values (1)");
-      expect(await read(first)).toBe("1");
-      await cluster.askPostgres(first, "insert into sold values (2)");
-      const waits = await cluster.askPostgres(first, "show synchronized_standby_slots");
-      expect(waits).toMatch(/^quorate_n\d_\w+$/);
+    const copied = async (leader: string) => {
+      // A copy becomes permanent once the consumer has moved beyond the point where it began.
+      await waitFor("the followers' copies", HEAL_MS, async () => {
+        await cluster.askPostgres(leader, "select pg_log_standby_snapshot()");
+        await read(leader);
+        const copies = cluster.others(leader).map((id) => slotsOf(cluster, id, "synced"));
+        return (await Promise.all(copies)).every((slots) => slots === "cdc");
+      });
+    };
+    await copied(first);
+    await cluster.askPostgres(first, "insert into sold values (1)");
+    expect(await read(first)).toBe("1");
+    await cluster.askPostgres(first, "insert into sold values (2)");
+    const waits = await cluster.askPostgres(first, "show synchronized_standby_slots");
+    expect(waits).toMatch(/^quorate_n\d_\w+$/);
 
-      expect((await quorate(["switchover", "-c", cluster.home.config])).code).toBe(0);
-      const { leader: second, term } = await cluster.healed();
-      await cluster.askPostgres(second, "insert into sold values (3)");
-      expect((await read(second))?.split(" ").slice(-2)).toEqual(["2", "3"]);
-      // The old leader gives up its own slot, and gets a copy of the new leader's.
-      await copied(second);
+    expect((await quorate(["switchover", "-c", cluster.home.config])).code).toBe(0);
+    const { leader: second, term } = await cluster.healed();
+    await cluster.askPostgres(second, "insert into sold values (3)");
+    expect((await read(second))?.split(" ").slice(-2)).toEqual(["2", "3"]);
+    // The old leader gives up its own slot, and gets a copy of the new leader's.
+    await copied(second);
 
-      await cluster.askPostgres(second, "insert into sold values (4)");
-      await cluster.killPostmaster(second);
-      const third = await cluster.untilLedAfter(term);
-      await cluster.healed();
-      await cluster.askPostgres(third, "insert into sold values (5)");
-      expect((await read(third))?.split(" ").slice(-2)).toEqual(["4", "5"]);
-      await cluster.askPostgres(third, "select pg_drop_replication_slot('cdc')");
-      await untilAll(cluster, cluster.ids, "");
-    },
-  );
+    await cluster.askPostgres(second, "insert into sold values (4)");
+    await cluster.killPostmaster(second);
+    const third = await cluster.untilLedAfter(term);
+    await cluster.healed();
+    await cluster.askPostgres(third, "insert into sold values (5)");
+    expect((await read(third))?.split(" ").slice(-2)).toEqual(["4", "5"]);
+    await cluster.askPostgres(third, "select pg_drop_replication_slot('cdc')");
+    await untilAll(cluster, cluster.ids, "");
+  });
 
   test("other logical ones are named before a failover; afterwards they hold nothing back on the old leader", async () => {
     const cluster = shared();
@@ -129,7 +129,7 @@ describe("replication slots of users", () => {
       const text = await troubles(cluster);
       return /logical_slot_(ends_with_leader|kept_by_leader_alone)/.test(text) ? text : null;
     });
-    expect(told).toContain("lonely (postgres)");
+    expect(told).toMatch(/lonely.*postgres/);
     expect((await quorate(["switchover", "-c", cluster.home.config])).code).toBe(0);
     await cluster.untilLed([leader]);
     await untilAll(cluster, cluster.ids, "");
@@ -151,7 +151,7 @@ describe("replication slots of users", () => {
         const text = await troubles(cluster);
         return text.includes(code) ? text : null;
       });
-    expect(await telling("subscription_loses_rows")).toContain("inbox (postgres)");
+    expect(await telling("subscription_loses_rows")).toMatch(/inbox.*postgres/);
     expect((await quorate(["status", "-c", cluster.home.config])).code).toBe(1);
     await sql("alter subscription inbox set (synchronous_commit = on)");
     expect(await telling("subscription_may_lose_rows")).not.toContain("subscription_loses_rows");

@@ -16,9 +16,10 @@ const PATIENCE_MS = 240_000;
 /** For one cause. */
 const TERMS_MAX = 3;
 
-test.skipIf(!canRation())(
+test(
   "three nodes with a tenth of a core each found a cluster, and fail over",
   async (context) => {
+    context.skip(!canRation(), "cannot limit CPU time with cgroups");
     const made = await TestCluster.create();
     const parts = new Map(made.ids.map((id) => [id, new PartOfACore(id, PART)]));
     // Hooks run last to first: the processes end before their groups are removed.
@@ -53,30 +54,29 @@ test.skipIf(!canRation())(
 /** A leader that took long to be established bears four times `detect`. */
 const STALL_S = 10;
 
-test.skipIf(process.geteuid?.() !== 0 || !existsSync("/dev/loop-control"))(
-  "the disks of both followers stop for longer than `detect`: the leader stays, and writes go on after it",
-  async (context) => {
-    const made = await TestCluster.create();
-    const files = await realpath(await mkdtemp(join(tmpdir(), "quorate-disks-")));
-    const disks = new StallingDisks(files);
-    for (const id of made.ids) await disks.mount(made.node(id).dataDir);
-    const cluster = await ownCluster(context, made);
-    // Hooks run last to first: the disks have to go before the folder does.
-    onTestFinished(async () => {
-      for (const id of cluster.ids) await cluster.killNode(id);
-      await disks.unmount();
-      await rm(files, { recursive: true });
-    });
-    cluster.startAll();
-    const first = await cluster.healed();
-    const load = await loadOn(cluster);
-    await load.goesOn();
-    await disks.stall(
-      cluster.others(first.leader).map((id) => cluster.node(id).dataDir),
-      STALL_S,
-    );
-    await load.goesOn();
-    expect(await cluster.healed()).toMatchObject({ leader: first.leader, term: first.term });
-    await load.settle();
-  },
-);
+test("the disks of both followers stop for longer than `detect`: the leader stays, and writes go on after it", async (context) => {
+  context.skip(process.geteuid?.() !== 0, "requires root");
+  context.skip(!existsSync("/dev/loop-control"), "no loop devices");
+  const made = await TestCluster.create();
+  const files = await realpath(await mkdtemp(join(tmpdir(), "quorate-disks-")));
+  const disks = new StallingDisks(files);
+  for (const id of made.ids) await disks.mount(made.node(id).dataDir);
+  const cluster = await ownCluster(context, made);
+  // Hooks run last to first: the disks have to go before the folder does.
+  onTestFinished(async () => {
+    for (const id of cluster.ids) await cluster.killNode(id);
+    await disks.unmount();
+    await rm(files, { recursive: true });
+  });
+  cluster.startAll();
+  const first = await cluster.healed();
+  const load = await loadOn(cluster);
+  await load.goesOn();
+  await disks.stall(
+    cluster.others(first.leader).map((id) => cluster.node(id).dataDir),
+    STALL_S,
+  );
+  await load.goesOn();
+  expect(await cluster.healed()).toMatchObject({ leader: first.leader, term: first.term });
+  await load.settle();
+});

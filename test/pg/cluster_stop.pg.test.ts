@@ -1,7 +1,8 @@
 import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import type { DemoStatus } from "../../src/demo/cluster_status.js";
+import { DATA_DIRECTORY_LOST } from "../../src/core/status/status.js";
+import type { DemoStatus, DemoStatusNode } from "../../src/demo/cluster_status.js";
 import { readControlData } from "../../src/postgres/data_directory/control_data.js";
 import type { TestCluster } from "./cluster/cluster.js";
 import { loadOn, ownCluster, sharedCluster } from "./cluster/scenarios.js";
@@ -45,7 +46,7 @@ describe("a sidecar is stopped", () => {
     const { leader, term } = await cluster.healed();
     const { code, stderr } = await cluster.run(leader);
     expect(code).toBe(1);
-    expect(stderr).toContain(`is in use by a sidecar with pid ${cluster.sidecarOf(leader).pid}`);
+    expect(stderr).toContain(String(cluster.sidecarOf(leader).pid));
     await load.settle();
     const after = await cluster.healed();
     expect([after.leader, after.term]).toEqual([leader, term]);
@@ -65,7 +66,10 @@ describe("a node comes back with less than it had", () => {
     await cluster.killNode(wiped);
     await rename(pgdata, aside);
     cluster.start(wiped);
-    await cluster.untilStatus("the loss of its data to be named", refuses(wiped, /data directory is gone/));
+    await cluster.untilStatus(
+      "the loss of its data to be named",
+      refuses(wiped, ({ why_not }) => why_not === DATA_DIRECTORY_LOST),
+    );
     expect(cluster.postgresOf(wiped)).toEqual([]);
     await load.goesOn();
 
@@ -78,7 +82,10 @@ describe("a node comes back with less than it had", () => {
     await cluster.killNode(wiped);
     await rm(dataDir, { recursive: true, force: true });
     cluster.start(wiped);
-    await cluster.untilStatus("the wiped node to be named", refuses(wiped, /it was wiped/));
+    await cluster.untilStatus(
+      "the wiped node to be named",
+      refuses(wiped, ({ member }) => member === false),
+    );
     await load.goesOn();
 
     // The two other nodes survive the death of their leader's postmaster.
@@ -123,13 +130,13 @@ async function expectCleanEnd(cluster: TestCluster, node: string): Promise<void>
 
 /** The notes of nodes that heard from this leader itself that it left office. */
 function suspectedBy(cluster: TestCluster, leader: string) {
-  return cluster.logs().filter(({ mark, text }) => mark === "suspected_first_hand" && text.includes(leader));
+  return cluster.logs().filter(({ mark, data }) => mark === "suspected_first_hand" && data.leader === leader);
 }
 
 /** True if a leader is established, and the status says why this node does not vote. */
-function refuses(id: string, reason: RegExp): (status: DemoStatus) => boolean {
+function refuses(id: string, hasCause: (node: DemoStatusNode) => boolean): (status: DemoStatus) => boolean {
   return ({ leader, established, nodes }) => {
     const node = nodes.find((candidate) => candidate.id === id);
-    return leader !== null && established && node?.voter === false && reason.test(node.why_not ?? "");
+    return leader !== null && established && node?.voter === false && hasCause(node);
   };
 }

@@ -10,35 +10,33 @@ import { mayMount } from "./cluster/own_names.js";
 import { ownCluster } from "./cluster/scenarios.js";
 import { waitForValue } from "./cluster/waiting.js";
 
-test.skipIf(!(await mayMount()))(
-  "the disk of the data is new, and that of a tablespace is not: status names the command, and then the tablespace is where it was",
-  async (context) => {
-    const cluster = await ownCluster(context, await TestCluster.create());
-    const disks = await OwnDisks.give(cluster);
-    cluster.startAll();
-    const { leader } = await cluster.healed();
-    await cluster.askPostgres(leader, `create tablespace fast location '${disks.path}'`);
-    await cluster.askPostgres(leader, "create table placed tablespace fast as select generate_series(1, 1000) as i");
-    await cluster.healed();
-    const [victim = ""] = cluster.others(leader);
-    const [version = ""] = await readdir(disks.of(victim));
+test("the disk of the data is new, and that of a tablespace is not: status names the command, and then the tablespace is where it was", async (context) => {
+  context.skip(!(await mayMount()), "cannot create a mount namespace");
+  const cluster = await ownCluster(context, await TestCluster.create());
+  const disks = await OwnDisks.give(cluster);
+  cluster.startAll();
+  const { leader } = await cluster.healed();
+  await cluster.askPostgres(leader, `create tablespace fast location '${disks.path}'`);
+  await cluster.askPostgres(leader, "create table placed tablespace fast as select generate_series(1, 1000) as i");
+  await cluster.healed();
+  const [victim = ""] = cluster.others(leader);
+  const [version = ""] = await readdir(disks.of(victim));
 
-    await cluster.killNode(victim);
-    const { dataDir } = cluster.node(victim);
-    for (const name of await readdir(dataDir)) await rm(join(dataDir, name), { recursive: true });
-    cluster.start(victim);
-    const command = await waitForValue("status to name the command", HEAL_MS, async () => {
-      const { stdout } = await quorate(["status", "-c", cluster.home.config]);
-      return /`sudo (mv [^`]+)`/.exec(stdout)?.[1] ?? null;
-    });
-    expect(command).toContain(disks.path);
-    expect(await readdir(disks.of(victim))).toEqual([version]);
+  await cluster.killNode(victim);
+  const { dataDir } = cluster.node(victim);
+  for (const name of await readdir(dataDir)) await rm(join(dataDir, name), { recursive: true });
+  cluster.start(victim);
+  const command = await waitForValue("status to name the command", HEAL_MS, async () => {
+    const { stdout } = await quorate(["status", "-c", cluster.home.config]);
+    return /`sudo (mv [^`]+)`/.exec(stdout)?.[1] ?? null;
+  });
+  expect(command).toContain(disks.path);
+  expect(await readdir(disks.of(victim))).toEqual([version]);
 
-    await promisify(execFile)("sh", ["-c", command.replaceAll(disks.path, disks.of(victim))]);
-    await cluster.healed();
-    const [oid = ""] = await readdir(join(dataDir, "pgdata/pg_tblspc"));
-    expect(await readlink(join(dataDir, "pgdata/pg_tblspc", oid))).toBe(disks.path);
-    expect(await readdir(disks.of(victim))).toEqual([version, `kept.${version}`]);
-    expect(await cluster.askPostgres(victim, "select count(*) from placed")).toBe("1000");
-  },
-);
+  await promisify(execFile)("sh", ["-c", command.replaceAll(disks.path, disks.of(victim))]);
+  await cluster.healed();
+  const [oid = ""] = await readdir(join(dataDir, "pgdata/pg_tblspc"));
+  expect(await readlink(join(dataDir, "pgdata/pg_tblspc", oid))).toBe(disks.path);
+  expect(await readdir(disks.of(victim))).toEqual([version, `kept.${version}`]);
+  expect(await cluster.askPostgres(victim, "select count(*) from placed")).toBe("1000");
+});

@@ -46,7 +46,7 @@ test("a cluster founded over mTLS fails over, renews its certificates while it r
   const [first = ""] = cluster.ids;
   const refused = await cluster.run(first);
   expect(refused.code).toBe(78);
-  expect(refused.stderr).toMatch(/tls.cert: \S+tls.crt does not exist; `quorate tls init`/);
+  expect(refused.stderr).toMatch(/tls\.cert.*tls\.crt.*quorate tls init/);
 
   expect((await init()).code).toBe(0);
   cluster.startAll();
@@ -66,8 +66,8 @@ test("a cluster founded over mTLS fails over, renews its certificates while it r
     HEAL_MS,
     () => cluster.marks(renewed, "tls_reloaded").length === 1,
   );
-  const { stdout } = await quorate(["status", "-c", cluster.home.config]);
-  expect(stdout).toMatch(new RegExp(`warning: the certificate of ${renewed} expires in (19|20) days`));
+  const { warnings } = await untilHealthy(cluster, null);
+  expect(warnings).toContainEqual(expect.stringMatching(new RegExp(`${renewed}.* (19|20) `)));
 
   // All nodes have the passwords that the founder made.
   const passwords = cluster.ids.map((id) =>

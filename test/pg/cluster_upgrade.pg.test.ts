@@ -3,13 +3,11 @@ import { connect, hangUp } from "../../src/demo/client.js";
 import { type ClusterPlan, HOST } from "../../src/demo/plan.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { order } from "./cluster/cohort_order.js";
-import { FIRST_RELEASED, hasReleased, RELEASED, type Released, releasedPrograms } from "./cluster/released.js";
+import { hasReleased, RELEASED, type Released, releasedPrograms } from "./cluster/released.js";
 import { loadOn } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
 const known = await hasReleased();
-if (!known)
-  process.stdout.write(`upgrades are not tested: this clone has no commit ${FIRST_RELEASED} (git fetch --unshallow)\n`);
 
 const program = releasedPrograms(known);
 
@@ -28,64 +26,62 @@ async function releasedCluster(version: Released, more: Partial<ClusterPlan> = {
 
 const postmasters = (cluster: TestCluster) => cluster.ids.map((id) => cluster.postgresOf(id)[0]?.pid);
 
-test.skipIf(!known).each(RELEASED)(
-  "a cluster of %s is upgraded node by node: no term, no Postgres less",
-  async (version) => {
-    // A busy machine silences a sidecar for longer than the default. That would be a failover.
-    const cluster = await releasedCluster(version, { detect: "10s" });
-    const { leader, term } = await cluster.healed();
-    const before = postmasters(cluster);
-    const load = await loadOn(cluster);
-    for (const id of [...cluster.others(leader), leader]) {
-      expect(await cluster.stopSidecar(id)).toBe("exit code 0");
-      cluster.programs.delete(id);
-      cluster.start(id);
-      const after = await cluster.healed();
-      expect([after.leader, after.term]).toEqual([leader, term]);
-      await load.goesOn();
-    }
-    expect(postmasters(cluster)).toEqual(before);
-    // What only old sidecars have written is read by new ones alone.
-    await cluster.killNode(leader);
-    await cluster.untilLed([leader]);
+test.for(RELEASED)("a cluster of %s is upgraded node by node: no term, no Postgres less", async (version, context) => {
+  context.skip(!known, "the git history lacks the released commits (git fetch --unshallow)");
+  // A busy machine silences a sidecar for longer than the default. That would be a failover.
+  const cluster = await releasedCluster(version, { detect: "10s" });
+  const { leader, term } = await cluster.healed();
+  const before = postmasters(cluster);
+  const load = await loadOn(cluster);
+  for (const id of [...cluster.others(leader), leader]) {
+    expect(await cluster.stopSidecar(id)).toBe("exit code 0");
+    cluster.programs.delete(id);
+    cluster.start(id);
+    const after = await cluster.healed();
+    expect([after.leader, after.term]).toEqual([leader, term]);
     await load.goesOn();
-    cluster.start(leader);
-    await load.settle();
-    await expectOwnRole(cluster, leader);
-  },
-);
+  }
+  expect(postmasters(cluster)).toEqual(before);
+  // What only old sidecars have written is read by new ones alone.
+  await cluster.killNode(leader);
+  await cluster.untilLed([leader]);
+  await load.goesOn();
+  cluster.start(leader);
+  await load.settle();
+  await expectOwnRole(cluster, leader);
+});
 
-test.skipIf(!known)(
-  "two nodes of an earlier version get a witness as soon as both are upgraded, and lose either of them then",
-  async () => {
-    const cluster = await releasedCluster("af13072", {}, 2);
-    const { leader } = await cluster.healed();
-    const load = await loadOn(cluster);
-    const [follower = ""] = cluster.others(leader);
-    const upgrade = async (id: string) => {
-      expect(await cluster.stopSidecar(id)).toBe("exit code 0");
-      cluster.programs.delete(id);
-      cluster.start(id);
-      await cluster.healed();
-    };
-    await upgrade(leader);
-    const witness = await cluster.grow("n3", { witness: true });
-    cluster.start(witness);
-    await cluster.untilStatus("the witness to be heard", ({ nodes }) => nodes.some(({ id }) => id === witness));
-    const early = await order(cluster, "join", witness);
-    expect(early).toMatchObject({ ok: false, refusal: { reason: expect.stringContaining(follower) } });
-    await upgrade(follower);
-    expect(await order(cluster, "join", witness)).toMatchObject({ code: 0, ok: true });
-    for (const id of [follower, leader]) {
-      await cluster.healed();
-      await cluster.killNode(id);
-      await cluster.untilStatus("the other node to lead", (now) => now.established && now.leader !== id);
-      await load.goesOn();
-      cluster.start(id);
-    }
-    await load.settle();
-  },
-);
+test("two nodes of an earlier version get a witness as soon as both are upgraded, and lose either of them then", async ({
+  skip,
+}) => {
+  skip(!known, "the git history lacks the released commits (git fetch --unshallow)");
+  const cluster = await releasedCluster("af13072", {}, 2);
+  const { leader } = await cluster.healed();
+  const load = await loadOn(cluster);
+  const [follower = ""] = cluster.others(leader);
+  const upgrade = async (id: string) => {
+    expect(await cluster.stopSidecar(id)).toBe("exit code 0");
+    cluster.programs.delete(id);
+    cluster.start(id);
+    await cluster.healed();
+  };
+  await upgrade(leader);
+  const witness = await cluster.grow("n3", { witness: true });
+  cluster.start(witness);
+  await cluster.untilStatus("the witness to be heard", ({ nodes }) => nodes.some(({ id }) => id === witness));
+  const early = await order(cluster, "join", witness);
+  expect(early).toMatchObject({ ok: false, refusal: { reason: expect.stringContaining(follower) } });
+  await upgrade(follower);
+  expect(await order(cluster, "join", witness)).toMatchObject({ code: 0, ok: true });
+  for (const id of [follower, leader]) {
+    await cluster.healed();
+    await cluster.killNode(id);
+    await cluster.untilStatus("the other node to lead", (now) => now.established && now.leader !== id);
+    await load.goesOn();
+    cluster.start(id);
+  }
+  await load.settle();
+});
 
 /**
  * The new sidecars have a role of their own, and need the superuser no more: also on a follower whose Postgres an old

@@ -34,51 +34,47 @@ async function withSmallDisk(context: Parameters<typeof ownCluster>[0]) {
   return { cluster, disk, leader, follower: followerOf(cluster, leader) };
 }
 
-test.skipIf(!mayMountDisks())(
-  "a witness keeps more than keep_wal for a node that is away, and gives up none of it once the leader is lost",
-  async (context) => {
-    const { cluster, disk, leader, follower } = await withSmallDisk(context);
-    const load = await loadOn(cluster);
-    await cluster.killNode(follower);
-    for (let mb = 0; mb < 1.5 * KEEP_WAL_MB; mb += 16) {
-      await cluster.askPostgres(leader, "select pg_switch_wal()");
-      await load.goesOn();
-    }
-    await cluster.killNode(leader);
-    await rm(cluster.node(leader).dataDir, { recursive: true });
-    // Others fill the disk while it alone has these commits.
-    disk.shrink(100);
-    await untilTrouble(cluster, "witness_room");
-    cluster.start(follower);
-    const { blocked } = await cluster.untilStatus(
-      "an election",
-      (now) => now.leader === follower || now.blocked?.code === "needs_catch_up",
-    );
-    expect(blocked?.code).not.toBe("needs_catch_up");
-    disk.grow();
-    expect(await cluster.untilLed([leader])).toBe(follower);
-    cluster.start(leader);
-    await load.settle();
-  },
-);
-
-test.skipIf(!mayMountDisks())(
-  "a witness whose disk stays full says so, and goes on with the same log once there is room",
-  async (context) => {
-    const { cluster, disk, leader } = await withSmallDisk(context);
-    const load = await loadOn(cluster);
-    disk.shrink(0);
-    for (let i = 0; i < 2; i++) {
-      await cluster.askPostgres(leader, "select pg_switch_wal()");
-      await load.goesOn();
-    }
-    await untilTrouble(cluster, "witness_disk");
+test("a witness keeps more than keep_wal for a node that is away, and gives up none of it once the leader is lost", async (context) => {
+  context.skip(!mayMountDisks(), "cannot mount file systems");
+  const { cluster, disk, leader, follower } = await withSmallDisk(context);
+  const load = await loadOn(cluster);
+  await cluster.killNode(follower);
+  for (let mb = 0; mb < 1.5 * KEEP_WAL_MB; mb += 16) {
+    await cluster.askPostgres(leader, "select pg_switch_wal()");
     await load.goesOn();
-    disk.grow();
-    await load.settle();
-    expect(cluster.marks(WITNESS, "cloning")).toHaveLength(1);
-  },
-);
+  }
+  await cluster.killNode(leader);
+  await rm(cluster.node(leader).dataDir, { recursive: true });
+  // Others fill the disk while it alone has these commits.
+  disk.shrink(100);
+  await untilTrouble(cluster, "witness_room");
+  cluster.start(follower);
+  const { blocked } = await cluster.untilStatus(
+    "an election",
+    (now) => now.leader === follower || now.blocked?.code === "needs_catch_up",
+  );
+  expect(blocked?.code).not.toBe("needs_catch_up");
+  disk.grow();
+  expect(await cluster.untilLed([leader])).toBe(follower);
+  cluster.start(leader);
+  await load.settle();
+});
+
+test("a witness whose disk stays full says so, and goes on with the same log once there is room", async (context) => {
+  context.skip(!mayMountDisks(), "cannot mount file systems");
+  const { cluster, disk, leader } = await withSmallDisk(context);
+  const load = await loadOn(cluster);
+  disk.shrink(0);
+  for (let i = 0; i < 2; i++) {
+    await cluster.askPostgres(leader, "select pg_switch_wal()");
+    await load.goesOn();
+  }
+  await untilTrouble(cluster, "witness_disk");
+  await load.goesOn();
+  disk.grow();
+  await load.settle();
+  expect(cluster.marks(WITNESS, "cloning")).toHaveLength(1);
+});
 
 test.for(["1MB", "64MB"])(
   "WAL of all kinds, in segments of %s, comes from a witness as the leader wrote it",

@@ -5,11 +5,14 @@ import { promisify } from "node:util";
 import pg from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type * as z from "zod";
+import { EXIT } from "../../src/cli/exit_codes.js";
 import { reloadShape } from "../../src/cli/order_schemas.js";
 import { statusShape } from "../../src/cli/schemas.js";
 import type { TestCluster } from "../../src/testing/api.js";
 import { startCluster } from "../../src/testing/index.js";
+import { errorCode } from "../cli/cli_run.js";
 import { testingPostgres } from "./cluster/binaries.js";
+import { HEAL_MS } from "./cluster/cluster.js";
 
 /** Small commands, typed as people do, on a real cluster. */
 
@@ -29,6 +32,16 @@ async function quorate(...args: string[]): Promise<string> {
   return stdout;
 }
 
+/** The JSON of a command that must exit with "refused". */
+async function refusalOf(...args: string[]): Promise<unknown> {
+  const failed = await quorate(...args, "-o", "json").then(
+    (stdout) => ({ code: 0, stdout }),
+    (error: { code: number; stdout: string }) => error,
+  );
+  expect(failed.code, failed.stdout).toBe(EXIT.refused);
+  return JSON.parse(failed.stdout).refusal;
+}
+
 /** Its exit code says as well that the cluster is degraded, as it is while a former leader starts again. */
 async function statusNow(): Promise<z.output<typeof statusShape>> {
   const told = await quorate("status", "-o", "json").catch((error: { stdout: string }) => error.stdout);
@@ -44,13 +57,16 @@ async function followerNow(): Promise<string> {
   return cluster.nodes.find(({ id }) => id !== leader)?.id ?? "";
 }
 
-test("uri names all nodes, and psql gets in with it as the superuser", async () => {
+test("uri names all nodes", async () => {
   const hosts = cluster.nodes.map(({ host, port }) => `${host}:${port}`).join(",");
   expect(await quorate("uri")).toBe(`postgresql://postgres@${hosts}/postgres?target_session_attrs=read-write\n`);
+});
+
+test("psql connects as the superuser", async ({ skip }) => {
   const query = ["-XAtc", "select current_user, pg_is_in_recovery(), current_database()"];
-  // Only the distribution has a psql.
+
   const shown = await quorate("psql", "template1", "--", ...query).catch((error: Error) => error.message);
-  if (shown.includes("psql is not installed")) return;
+  skip(errorCode({ stderr: shown }) === "psql_not_installed", "psql is not installed");
   expect(shown).toBe("postgres|f|template1\n");
   expect(await quorate("psql", "--node", await followerNow(), "--", ...query)).toBe("postgres|t|postgres\n");
 });
@@ -93,24 +109,24 @@ test("reinit copies a follower anew, and refuses the leader; a callback is told 
   };
   expect(copied).toMatchObject({ ok: true, streams: true, refusal: null });
   expect((await stat(pgdata)).birthtimeMs).toBeGreaterThan(before.birthtimeMs);
-  await expect(quorate("reinit", copied.leader, "--yes")).rejects.toThrow(
-    `${copied.leader} leads; next: let another node`,
-  );
+  expect(await refusalOf("reinit", copied.leader, "--yes")).toMatchObject({ code: "leads" });
   await quorate("status");
   const roles = () => readFile(told, "utf8");
-  await expect.poll(roles, { timeout: 20_000 }).toBe("on_role_change replica test\n");
+  await expect.poll(roles, { timeout: HEAL_MS }).toBe("on_role_change replica test\n");
   await quorate("switchover", "--to", node);
-  await expect.poll(roles, { timeout: 20_000 }).toBe("on_role_change replica test\non_role_change primary test\n");
+  await expect.poll(roles, { timeout: HEAL_MS }).toBe("on_role_change replica test\non_role_change primary test\n");
 });
 
 test("a leader in maintenance hands over and does not lead, until the end", async () => {
   const node = await leaderNow();
-  expect(await quorate("maintenance", node)).toContain(`${node} does not lead until the end of its maintenance`);
+  const maintenance = async (...more: string[]) =>
+    JSON.parse(await quorate("maintenance", node, ...more, "-o", "json"));
+  expect(await maintenance()).toMatchObject({ ok: true, node, may_lead: false });
   expect(await leaderNow()).not.toBe(node);
   const told = async () => (await statusNow()).nodes.find(({ id }) => id === node)?.troubles;
-  await expect.poll(told, { timeout: 20_000 }).toMatchObject([{ code: "in_maintenance" }]);
-  await expect(quorate("switchover", "--to", node)).rejects.toThrow(`do not let ${node} lead`);
-  expect(await quorate("maintenance", node, "--end")).toBe(`${node} may lead again\n`);
+  await expect.poll(told, { timeout: HEAL_MS }).toMatchObject([{ code: "in_maintenance" }]);
+  expect(await refusalOf("switchover", "--to", node)).toMatchObject({ code: "target_not_eligible" });
+  expect(await maintenance("--end")).toMatchObject({ ok: true, node, may_lead: true });
   await quorate("switchover", "--to", node);
   expect(await leaderNow()).toBe(node);
 });
@@ -128,24 +144,24 @@ test("reload puts a changed file in force while Postgres runs on, and names what
   const change = (settings: string) =>
     writeFile(cluster.config, file.replace("  settings:\n", `  settings:\n${settings}`));
   await change("    work_mem: 9 apples\n");
-  await expect(quorate("reload", "--node", leader)).rejects.toThrow(/postgres.settings.work_mem: .*\nnothing was done/);
+  const stderr = await quorate("reload", "--node", leader).catch((error: { stderr: string }) => error.stderr);
+  expect(errorCode({ stderr })).toBe("invalid_config");
+  expect(stderr).toContain("postgres.settings.work_mem");
   await change("    archive_command: /bin/true\n");
-  await expect(quorate("reload", "--node", leader)).rejects.toThrow(
-    `${leader} leads, and its Postgres would start anew`,
-  );
+  expect(await refusalOf("reload", "--node", leader)).toMatchObject({ code: "starts_anew" });
   await change("    work_mem: 9MB\n    max_connections: 150\n");
   const told = reloadShape.parse(JSON.parse(await quorate("reload", "--node", leader, "-o", "json")));
   expect(told).toMatchObject({ ok: true, leader, postgres_restarted: false, pending: [{ name: "max_connections" }] });
   expect(await setting("work_mem")).toBe("9MB");
   // The next sidecar of a leader tells the callback the same role, and no other one in between.
   const roles = () => readFile(join(dirname(cluster.config), "roles"), "utf8");
-  await expect.poll(roles, { timeout: 20_000 }).toMatch(/replica test\n.*primary test\n.*primary test\n$/);
+  await expect.poll(roles, { timeout: HEAL_MS }).toMatch(/replica test\n.*primary test\n.*primary test\n$/);
   const pid = Number(await readFile(join(dirname(cluster.config), "programs", "pid"), "utf8"));
   const stops = async () => (await readFile(join(dirname(cluster.config), "roles.stop"), "utf8")).split("\n");
   // Each handover of this node was a stop as well.
   const before = (await stops()).length;
   process.kill(pid, "SIGINT");
   await expect
-    .poll(async () => (await stops()).slice(before - 1), { timeout: 20_000 })
+    .poll(async () => (await stops()).slice(before - 1), { timeout: HEAL_MS })
     .toEqual(["on_stop primary test", ""]);
 });

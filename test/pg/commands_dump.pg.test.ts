@@ -4,6 +4,7 @@
  */
 
 import { spawn } from "node:child_process";
+import { existsSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,11 +13,12 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { statusShape } from "../../src/cli/schemas.js";
 import type { TestCluster } from "../../src/testing/api.js";
 import { startCluster } from "../../src/testing/index.js";
-import { testingPostgres } from "./cluster/binaries.js";
+import { clusterBinaries } from "./cluster/binaries.js";
 
 const COMMAND = join(import.meta.dirname, "..", "..", "bin", "quorate.js");
+const { binDir } = await clusterBinaries();
 /** Only the distribution has psql and pg_dumpall. */
-const HAS_PROGRAMS = (await testingPostgres()) === "system";
+const HAS_PROGRAMS = existsSync(join(binDir, "pg_dumpall"));
 /** These are in every cluster, and keep what the sidecars need. */
 const EXPECTED = /ERROR: {2}role "(postgres|quorate_\w+)" already exists/;
 
@@ -25,7 +27,7 @@ let folder: string;
 beforeAll(async () => {
   if (!HAS_PROGRAMS) return;
   folder = await mkdtemp(join(tmpdir(), "quorate-dump-"));
-  cluster = await startCluster({ postgres: "system" });
+  cluster = await startCluster({ postgres: binDir });
 });
 afterAll(async () => {
   await cluster?.stop();
@@ -73,33 +75,31 @@ async function load(file: string, text: string): Promise<void> {
   expect(errors).toEqual([]);
 }
 
-test.skipIf(!HAS_PROGRAMS)(
-  "a dump with another password of the superuser is loaded whole, and people get in",
-  async () => {
-    const password = (await quorate("password", "--node", "n1")).stdout.trim();
-    await sql("create role shop_app login");
-    await sql("create database shop owner shop_app");
-    await sql("create table public.notes as select 7 as n");
-    await sql("alter role postgres password 'of the old server'");
-    const { hostname, port } = new URL(cluster.uri);
-    const from = { PGHOST: hostname, PGPORT: port, PGUSER: "postgres", PGPASSWORD: "of the old server" };
-    const all = await run("pg_dumpall", ["--exclude-database=postgres"], from);
-    const home = await run("pg_dump", ["--exclude-schema=quorate", "postgres"], from);
-    expect([all.code, home.code]).toEqual([0, 0]);
-    expect(all.stdout).toMatch(/alter role postgres .*password/i);
+test("a dump with another password of the superuser is loaded whole, and people get in", async ({ skip }) => {
+  skip(!HAS_PROGRAMS, "this PostgreSQL has no psql and pg_dumpall");
+  const password = (await quorate("password", "--node", "n1")).stdout.trim();
+  await sql("create role shop_app login");
+  await sql("create database shop owner shop_app");
+  await sql("create table public.notes as select 7 as n");
+  await sql("alter role postgres password 'of the old server'");
+  const { hostname, port } = new URL(cluster.uri);
+  const from = { PGHOST: hostname, PGPORT: port, PGUSER: "postgres", PGPASSWORD: "of the old server" };
+  const all = await run(join(binDir, "pg_dumpall"), ["--exclude-database=postgres"], from);
+  const home = await run(join(binDir, "pg_dump"), ["--exclude-schema=quorate", "postgres"], from);
+  expect([all.code, home.code]).toEqual([0, 0]);
+  expect(all.stdout).toMatch(/alter role postgres .*password/i);
 
-    expect((await quorate("password", "--node", await leader(), "--restore")).code).toBe(0);
-    for (const gone of ["database shop", "role shop_app", "table public.notes"]) await sql(`drop ${gone}`, password);
-    await load("all.sql", all.stdout);
-    await load("postgres.sql", home.stdout);
-    const shown = await quorate("psql", "shop", "--", "-XAtc", "select current_database(), current_user");
-    expect(shown.stdout).toBe("shop|postgres\n");
+  expect((await quorate("password", "--node", await leader(), "--restore")).code).toBe(0);
+  for (const gone of ["database shop", "role shop_app", "table public.notes"]) await sql(`drop ${gone}`, password);
+  await load("all.sql", all.stdout);
+  await load("postgres.sql", home.stdout);
+  const shown = await quorate("psql", "shop", "--", "-XAtc", "select current_database(), current_user");
+  expect(shown.stdout).toBe("shop|postgres\n");
 
-    await expect(sql("select", password)).rejects.toThrow(/password/);
-    expect((await quorate("password", "--node", "n2")).stderr).toContain("quorate password --restore");
-    const restored = await quorate("password", "--node", await leader(), "--restore");
-    expect(restored).toMatchObject({ code: 0, stdout: `${password}\n` });
-    expect(await sql("select n from public.notes", password)).toEqual([{ n: 7 }]);
-    expect((await quorate("password", "--node", await leader())).stderr).not.toContain("--restore");
-  },
-);
+  await expect(sql("select", password)).rejects.toThrow(/password/);
+  expect((await quorate("password", "--node", "n2")).stderr).toContain("quorate password --restore");
+  const restored = await quorate("password", "--node", await leader(), "--restore");
+  expect(restored).toMatchObject({ code: 0, stdout: `${password}\n` });
+  expect(await sql("select n from public.notes", password)).toEqual([{ n: 7 }]);
+  expect((await quorate("password", "--node", await leader())).stderr).not.toContain("--restore");
+});

@@ -37,7 +37,7 @@ test.each(CASES)(
     });
     demoShape.parse(report);
     expect(report.ok).toBe(true);
-    expect(lines.some((line) => line.includes("why writes go on"))).toBe(fault === "zone");
+    expect(report.failover?.fault).toBe(fault);
     expect(report.verify).toMatchObject({ lost: 0, duplicated: 0, phantom: 0 });
     expect(report.writer.acked).toBeGreaterThan(0);
     expect(await endDemo(home)).toEqual([]);

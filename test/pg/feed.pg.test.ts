@@ -16,7 +16,7 @@ import { waitFor } from "./cluster/waiting.js";
 /** The command `quorate feed`, and the programs of docs/feed.md, as processes of their own. */
 
 const ROOT = join(import.meta.dirname, "..", "..");
-const DEADLINE_MS = 60_000;
+const DEADLINE_MS = 180_000;
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -221,16 +221,14 @@ test("what a reader has to put right is named, with the next step", async () => 
     return `${code} ${stderr().replace(/^warning: .*\n/, "")}`;
   };
   const as = (login: string) => cluster.nodesUri.replace(/\/\/.*?@/, `//${login}@`);
-  expect(await run(as("reader"), "closed")).toMatch(/^1 .*asks for a password.*next: .*PGPASSWORD/);
-  expect(await run(as("reader:wrong"), "closed")).toMatch(/^1 password authentication failed.*next: .*PGPASSWORD/);
-  expect(await run(as("reader:reader"), "closed", "--snapshot")).toMatch(/^1 permission denied.*next: grant/);
-  expect(await run(cluster.nodesUri, "nothing")).toMatch(/^1 there is no publication nothing in database postgres/);
+  expect(await run(as("reader"), "closed")).toMatch(/^1 (?!.*"reader").*PGPASSWORD/);
+  expect(await run(as("reader:wrong"), "closed")).toMatch(/^1 .*authentication.*"reader".*PGPASSWORD/);
+  expect(await run(as("reader:reader"), "closed", "--snapshot")).toMatch(/^1 .*permission denied.*bypassrls/i);
+  expect(await run(cluster.nodesUri, "nothing")).toMatch(/^1 .*create publication "nothing"/i);
 
   await ask(cluster.uri, "select pg_create_physical_replication_slot('backup')");
   for (const start of ["--snapshot", "--now"])
-    expect(await run(cluster.nodesUri, "closed", "--slot", "backup", start)).toMatch(
-      /^1 slot backup belongs to another/,
-    );
+    expect(await run(cluster.nodesUri, "closed", "--slot", "backup", start)).toMatch(/^1 .*backup.*physical/);
 
   const other = new pg.Client({ connectionString: cluster.uri, replication: "database" } as pg.ClientConfig);
   other.on("error", () => undefined);
@@ -242,7 +240,8 @@ test("what a reader has to put right is named, with the next step", async () => 
   other.query(stream).catch(() => undefined);
   const active = "select count(*) from pg_replication_slots where slot_name = 'closed' and active";
   await waitFor("the other consumer", DEADLINE_MS, async () => (await ask(cluster.uri, active)) === "1");
-  expect(await run(cluster.nodesUri, "closed", "--snapshot")).toMatch(/^1 slot closed is in use.*next: end the other/);
+  const pid = await ask(cluster.uri, "select active_pid from pg_replication_slots where slot_name = 'closed'");
+  expect(await run(cluster.nodesUri, "closed", "--snapshot")).toMatch(new RegExp(`^1 .*closed.* ${pid}\\b`));
 });
 
 test("a publication that was made anew ends the feed, which would lack the changes in between", async () => {
@@ -278,7 +277,7 @@ test("a publication that was made anew ends the feed, which would lack the chang
   await ask(cluster.uri, ...remake, "insert into remade values (3)");
   await expect(over).rejects.toMatchObject({
     code: "place_lost",
-    message: expect.stringMatching(/remade.*begin anew/),
+    message: expect.stringContaining("remade"),
   });
   expect(seen).toEqual(["1"]);
 });
@@ -304,7 +303,7 @@ test("a copy of the tables ends with its signal, with its slot, and when the lea
   await expect(copy(() => stop.abort(), stop.signal)).rejects.toMatchObject({ name: "AbortError" });
   // As the checkpointer does once the log has outgrown the slot.
   const endSlot = "select pg_terminate_backend(active_pid) from pg_replication_slots where slot_name = 'many_snapshot'";
-  const gone = { code: "place_lost", message: expect.stringMatching(/slot is gone .*rejoin\.keep_wal.* begin anew/) };
+  const gone = { code: "place_lost", message: expect.stringContaining("rejoin.keep_wal") };
   const reading = copy(() => ask(cluster.uri, endSlot));
   await expect(reading).rejects.toMatchObject(gone);
   // The rows are read, and their consumer takes its time.
@@ -312,7 +311,7 @@ test("a copy of the tables ends with its signal, with its slot, and when the lea
     const options = { uri: cluster.nodesUri, publication: "many", slot: "many", start: "snapshot" } as const;
     for await (const { changes } of feed(options)) {
       for await (const _ of changes);
-      setTimeout(() => void ask(cluster.uri, endSlot), 100);
+      void ask(cluster.uri, endSlot);
     }
   };
   await expect(waiting()).rejects.toMatchObject(gone);

@@ -60,8 +60,8 @@ describe.each(testBinaries)("a copy from Postgres $version", ({ major, ...rest }
     await session.query("create publication updates for table keyless, keyed");
     await expect(owner.query("update keyless set n = 2")).rejects.toThrow("does not have a replica identity");
     const told = await refusedUpdates(session, ["updates"]);
-    expect(told).toContain("each UPDATE and DELETE of public.keyless to applications");
-    const [, cure = ""] = /; next: (.*)$/.exec(told ?? "") ?? [];
+    expect(told).toContain("public.keyless");
+    const [, cure = ""] = /(alter\stable\s.*\sfull)/i.exec(told ?? "") ?? [];
     await owner.query(cure);
     await owner.query("update keyless set n = 2");
     expect(await refusedUpdates(session, ["updates"])).toBeNull();
@@ -120,7 +120,8 @@ describe.each(testBinaries)("a copy from Postgres $version", ({ major, ...rest }
     expect(await valuesOf("never")).toEqual([]);
   });
 
-  it.runIf(major >= 18)("has generated columns that are published", async () => {
+  it("has generated columns that are published", async ({ skip }) => {
+    skip(major < 18, "requires PostgreSQL 18");
     await owner.query(`create table made (id int primary key, twice int generated always as (id * 2) stored);
       insert into made values (1), (2);
       create publication made for table made where (id > 1) with (publish_generated_columns = stored)`);

@@ -1,6 +1,6 @@
 import { Client } from "pg";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { connect, hangUp } from "../../src/demo/client.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
 import { freePorts } from "../../src/demo/free_ports.js";
 import { HOST } from "../../src/demo/plan.js";
 import type { PossibleLoss, SourceLostRequest } from "../../src/migration/api.js";
@@ -15,6 +15,7 @@ import { MigrationPair } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
 import type { OldSide } from "./cluster/old_side.js";
 import { waitFor } from "./cluster/waiting.js";
+import { skipAllIf } from "./requirements.js";
 
 const ORDERS = "create table orders (n int primary key); grant all on orders to guest; insert into orders values (1)";
 const READ_ONLY = { code: "25006" };
@@ -27,12 +28,13 @@ const until = (server: OldSide, sql: string) =>
   waitFor(sql, HEAL_MS, async () => (await server.ask(sql, "shop")) === "true");
 
 async function session(server: OldSide, user = "postgres"): Promise<Client> {
-  const client = await connect({ host: HOST, port: server.port, database: "shop", user });
+  const client = await connect({ host: HOST, port: server.port, database: "shop", user }, CONNECT_PATIENTLY_MS);
   onTestFinished(() => hangUp(client));
   return client;
 }
 
-describe.skipIf(!HAS_DUMP)("a cutover", () => {
+describe("a cutover", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   test("refreshes materialized views as their owner and with the application's settings, in both directions", async () => {
     const pair = await MigrationPair.begin();
     await pair.run(

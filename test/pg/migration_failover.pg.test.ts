@@ -7,6 +7,7 @@ import { MigrationPair } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
 import type { OldSide } from "./cluster/old_side.js";
 import { waitFor } from "./cluster/waiting.js";
+import { skipAllIf } from "./requirements.js";
 
 const FAILOVER = { code: "publisher_failover" };
 const ROWS = "select string_agg(n::text, ' ' order by n) from orders";
@@ -27,7 +28,8 @@ async function promote(primary: OldSide, standby: OldSide): Promise<OldSide> {
   return standby;
 }
 
-describe.skipIf(!HAS_DUMP)("a failover of the publishing cluster", () => {
+describe("a failover of the publishing cluster", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   test("stops status, start, cutover and rollback until a verification passes, also without a recorded timeline", async () => {
     const pair = await MigrationPair.begin();
     await pair.run("create table orders (n int primary key); insert into orders values (1)");

@@ -8,6 +8,7 @@ import { MigrationPair } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
 import type { OldSide } from "./cluster/old_side.js";
 import { waitForValue } from "./cluster/waiting.js";
+import { skipAllIf } from "./requirements.js";
 
 /** The superuser and the migration's own roles keep their access. */
 async function setRules(server: OldSide, ...rules: readonly string[]): Promise<void> {
@@ -25,7 +26,8 @@ async function stops(pair: MigrationPair, more: Partial<CheckRequest> = {}): Pro
     .sort();
 }
 
-describe.skipIf(!HAS_DUMP)("migration preflight", () => {
+describe("migration preflight", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   test("start and switch refuse while a role could not log in on the target", async () => {
     const pair = await MigrationPair.begin();
     await pair.run(

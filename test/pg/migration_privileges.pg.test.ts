@@ -18,6 +18,7 @@ import {
   withPasswords,
 } from "./cluster/migration_privileges.js";
 import { HAS_DUMP } from "./cluster/moving.js";
+import { skipAllIf } from "./requirements.js";
 
 test("sessions take only the intended settings from the database and its roles", async () => {
   const pair = await MigrationPair.begin();
@@ -39,7 +40,8 @@ test("sessions take only the intended settings from the database and its roles",
   );
 });
 
-describe.skipIf(!HAS_DUMP)("a migration", () => {
+describe("a migration", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   test("exposes no password, inherits no timeout and fires no event trigger, in either direction", async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;

@@ -21,6 +21,7 @@ import {
 import { HAS_DUMP } from "./cluster/moving.js";
 import { extractCommit, hasReleased } from "./cluster/released.js";
 import { waitFor } from "./cluster/waiting.js";
+import { skipAllIf } from "./requirements.js";
 
 /** The first release with `quorate move`. */
 const RELEASE = "ae7a391f";
@@ -44,7 +45,11 @@ async function startReleased(pair: MigrationPair, endpoints: { readonly from: En
   return () => turn({ ...request, deadlineMs: HEAL_MS, force: false, leaveDefinitions: false, settleLeaders: nothing });
 }
 
-describe.skipIf(!HAS_DUMP || !(await hasReleased()))(`a migration started by ${RELEASE}`, () => {
+const known = await hasReleased();
+
+describe(`a migration started by ${RELEASE}`, () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+  skipAllIf(!known, "the git history lacks the released commits (git fetch --unshallow)");
   test("is corrected, follows schema changes, cuts over, rolls back and ends", async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;

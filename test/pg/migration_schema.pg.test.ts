@@ -4,6 +4,7 @@ import { databasesToMigrate } from "../../src/migration/replication/publication.
 import { objectsNotCopied } from "../../src/migration/schema/postgres_database.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
+import { skipAllIf } from "./requirements.js";
 
 /** Logs who evaluates it in a session of the migration, after an attempt to regain the privileges of the login. */
 const PROBE = `
@@ -46,7 +47,8 @@ async function expectSameSchema(pair: MigrationPair): Promise<void> {
   ).toBe("0");
 }
 
-describe.skipIf(!HAS_DUMP)("the schema of a migration", () => {
+describe("the schema of a migration", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   test("an owner's expressions are evaluated as that owner, and comments and names stay text", async () => {
     const pair = await MigrationPair.begin();
     const asOwner = (sql: string) => pair.source.ask(sql, "shop", "guest");

@@ -34,12 +34,17 @@ async function write(server: OldSide): Promise<() => Promise<void>> {
     "begin; insert into log values (1, 'x'); select pg_sleep(0.01); update hot set n = n + 1 where id = 2; commit",
     "set synchronous_commit = off; insert into parted values ((random() * 199)::int)",
   ];
+  const started = new Set<string>();
   const writers = statements.map(async (sql) => {
     const client = await session(server);
-    while (running) await client.query(sql).then(() => sleep(2));
+    while (running) {
+      await client.query(sql);
+      started.add(sql);
+      await sleep(2);
+    }
     hangUp(client);
   });
-  await sleep(100);
+  await waitFor("each writer to commit", HEAL_MS, () => started.size === statements.length);
   return async () => {
     running = false;
     await Promise.all(writers);

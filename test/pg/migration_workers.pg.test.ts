@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { connect, hangUp } from "../../src/demo/client.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
 import { HOST } from "../../src/demo/plan.js";
 import type { WorkerFailure } from "../../src/migration/api.js";
 import { migration } from "../../src/migration/index.js";
@@ -9,6 +9,7 @@ import { MigrationPair } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
 import type { OldSide } from "./cluster/old_side.js";
 import { waitFor } from "./cluster/waiting.js";
+import { skipAllIf } from "./requirements.js";
 
 /** Partitioned and unlogged tables are not published, and reference tables that are. */
 const SCHEMA = `
@@ -45,7 +46,8 @@ async function failureOf(pair: MigrationPair, expected: Partial<WorkerFailure>):
   await expect.poll(failure, { timeout: HEAL_MS }).toMatchObject(expected);
 }
 
-describe.skipIf(!HAS_DUMP)("the subscription workers of a migration", () => {
+describe("the subscription workers of a migration", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   test("replicate TRUNCATE CASCADE in both directions, and foreign keys stay enforced", async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;
@@ -127,11 +129,11 @@ describe.skipIf(!HAS_DUMP)("the subscription workers of a migration", () => {
   test("wait for an open transaction, which start and status name", async () => {
     const pair = await MigrationPair.begin();
     await pair.run("create table t (id int primary key)");
-    const client = await connect({ host: HOST, port: pair.source.port, database: "shop" });
+    const client = await connect({ host: HOST, port: pair.source.port, database: "shop" }, CONNECT_PATIENTLY_MS);
     onTestFinished(() => hangUp(client));
     await client.query("set application_name = forgotten; begin; insert into t values (1)");
     const pid = (await client.query("select pg_backend_pid() as pid")).rows[0].pid;
-    const blocker = expect.stringMatching(new RegExp(`pid ${pid} .*postgres.*forgotten.*age \\d+ s`));
+    const blocker = expect.stringMatching(new RegExp(`${pid}\\b.*postgres.*forgotten.*\\d+ s`));
 
     const lines: string[] = [];
     const reporter = new WaitReporter((line) => lines.push(line), "start");

@@ -6,6 +6,7 @@ import { HAS_DUMP } from "./cluster/moving.js";
 import type { OldSide } from "./cluster/old_side.js";
 import { mayMountDisks, SmallDisk } from "./cluster/small_disk.js";
 import { waitFor } from "./cluster/waiting.js";
+import { skipAllIf } from "./requirements.js";
 
 type Act = (pair: MigrationPair, code: string) => Promise<unknown>;
 
@@ -396,7 +397,8 @@ async function shop(role?: "boss"): Promise<MigrationPair> {
   return pair;
 }
 
-describe.skipIf(!HAS_DUMP)("quorate move check", () => {
+describe("quorate move check", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   test("finds nothing in a healthy database, also during its migration", async () => {
     const pair = await shop();
     await pair.run(
@@ -409,7 +411,8 @@ describe.skipIf(!HAS_DUMP)("quorate move check", () => {
     expect(await pair.check()).toMatchObject({ databases: ["shop"], findings: [] });
   });
 
-  test.skipIf(!mayMountDisks())("reports that the disk of the target may fill, and is right", async () => {
+  test("reports that the disk of the target may fill, and is right", async ({ skip }) => {
+    skip(!mayMountDisks(), "cannot mount file systems");
     const folder = await tempDir();
     const disk = new SmallDisk(folder, 500);
     onTestFinished(() => disk.unmount());
@@ -431,7 +434,7 @@ describe.skipIf(!HAS_DUMP)("quorate move check", () => {
 
   test.for(CASES)("reports $code, and is right", async ({ kind, code, role, from = 0, cause, harm }, { skip }) => {
     const pair = await shop(role);
-    if (Number(await pair.target.ask("show server_version_num")) < from * 10_000) skip();
+    skip(Number(await pair.target.ask("show server_version_num")) < from * 10_000, `requires PostgreSQL ${from}`);
     await cause(pair, code);
     const reported = { kind, code, next: expect.stringMatching(/\w/) };
     expect((await pair.check()).findings).toContainEqual(expect.objectContaining(reported));

@@ -1,12 +1,14 @@
 import { describe, expect, test } from "vitest";
-import { connect, hangUp } from "../../src/demo/client.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
 import { HOST } from "../../src/demo/plan.js";
 import { finish } from "../../src/migration/finish.js";
+import { creatingText } from "../../src/migration/schema/synchronize.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
 import { BEGINNING, MIGRATIONS, type Migration, NEED_A_TRIGGER } from "./cluster/migrations.js";
 import { HAS_DUMP } from "./cluster/moving.js";
 import { waitFor } from "./cluster/waiting.js";
+import { skipAllIf } from "./requirements.js";
 
 type Migrations = readonly (readonly [schema: string, Migration])[];
 
@@ -42,7 +44,8 @@ async function endsEqual(pair: MigrationPair): Promise<void> {
     expect(await server.ask("select count(*) from pg_replication_slots")).toBe("0");
 }
 
-describe.skipIf(!HAS_DUMP)("schema changes during a migration", () => {
+describe("schema changes during a migration", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   test("never stop replication, and only tables whose rows they change are copied again", async () => {
     const pair = await MigrationPair.begin();
     await prepare(pair, ALL);
@@ -74,7 +77,7 @@ describe.skipIf(!HAS_DUMP)("schema changes during a migration", () => {
     await pair.start();
     await migrate(pair, ALL);
     const report = (line: string) => {
-      if (line.includes("creating table t in")) throw new Error("dies");
+      if (line.includes(creatingText("table t "))) throw new Error("dies");
     };
     await expect(pair.start({ report })).rejects.toThrow("dies");
     await expect(pair.switch()).rejects.toMatchObject(NEEDS_START);
@@ -99,7 +102,7 @@ describe.skipIf(!HAS_DUMP)("schema changes during a migration", () => {
     await until("select to_regclass('u')");
     await target.ask("drop role gate");
     await pair.follow();
-    expect(pair.reported).toContain("shop: creating table large in public");
+    expect(pair.reported).toContainEqual(expect.stringContaining(creatingText("table large")));
     await endsEqual(pair);
   });
 
@@ -181,7 +184,10 @@ describe.skipIf(!HAS_DUMP)("schema changes during a migration", () => {
     const pair = await MigrationPair.begin();
     await pair.run(BEGINNING);
     await pair.follow();
-    const client = await connect({ host: HOST, port: pair.source.port, database: "shop", user: "guest" });
+    const client = await connect(
+      { host: HOST, port: pair.source.port, database: "shop", user: "guest" },
+      CONNECT_PATIENTLY_MS,
+    );
     await client.query("create temp table scratch (id serial primary key, n text check (n <> ''))");
     await pair.run("vacuum full analyze t", "reindex table t");
     await pair.switch().finally(() => hangUp(client));
@@ -197,7 +203,8 @@ describe.skipIf(!HAS_DUMP)("schema changes during a migration", () => {
   });
 });
 
-describe.skipIf(!HAS_DUMP)("a cutover copies what PostgreSQL does not replicate", () => {
+describe("a cutover copies what PostgreSQL does not replicate", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   test("restarted sequences, large objects, the rows of views, roles and settings", async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;

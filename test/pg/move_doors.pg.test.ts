@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { connect, hangUp } from "../../src/demo/client.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
 import { HOST } from "../../src/demo/plan.js";
 import type { Endpoint } from "../../src/migration/api.js";
 import { step } from "../../src/migration/cutover/write_block.js";
@@ -18,6 +18,7 @@ import { MigrationPair } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
 import type { OldSide } from "./cluster/old_side.js";
 import { waitFor } from "./cluster/waiting.js";
+import { skipAllIf } from "./requirements.js";
 
 const ORDERS = "create table orders (n int primary key); grant all on orders to guest; insert into orders values (1)";
 
@@ -42,7 +43,7 @@ const waitsFor = (table: string) =>
 
 /** Who writes into the table waits. @returns what lets them go on. */
 async function hold(server: OldSide, table: string, database = STATE_DATABASE): Promise<() => void> {
-  const client = await connect({ host: HOST, port: server.port, database });
+  const client = await connect({ host: HOST, port: server.port, database }, CONNECT_PATIENTLY_MS);
   await client.query(`begin; lock table ${table} in share mode`);
   return () => hangUp(client);
 }
@@ -59,7 +60,7 @@ function tryToWrite({ port }: OldSide, database: string): () => Promise<number> 
   let [over, acked] = [false, 0];
   const loop = (async () => {
     for (let n = 1_000; !over; n++) {
-      const client = await connect({ host: HOST, port, database }).catch(() => null);
+      const client = await connect({ host: HOST, port, database }, CONNECT_PATIENTLY_MS).catch(() => null);
       if (client === null) continue;
       const usable = (error: Error) => /does not exist/.test(error.message);
       const write = () => client.query(`insert into orders values (${n++})`).then(() => ++acked > 0, usable);
@@ -74,7 +75,8 @@ function tryToWrite({ port }: OldSide, database: string): () => Promise<number> 
   };
 }
 
-describe.skipIf(!HAS_DUMP)("the write blocks of a migration", () => {
+describe("the write blocks of a migration", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   test("take each step in Postgres as they do in the model", async () => {
     const { from } = await MigrationPair.begin();
     await createState(from, "open", "1");
@@ -200,7 +202,8 @@ describe.skipIf(!HAS_DUMP)("the write blocks of a migration", () => {
   });
 });
 
-describe.skipIf(!HAS_DUMP)("rows replicate in both directions", () => {
+describe("rows replicate in both directions", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   test("of a table that row security guards from its owner, in a database that is closed to others", async () => {
     const pair = await shop();
     await pair.run(
@@ -278,7 +281,8 @@ describe.skipIf(!HAS_DUMP)("rows replicate in both directions", () => {
   });
 });
 
-describe.skipIf(!HAS_DUMP)("a cancelled migration", () => {
+describe("a cancelled migration", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   const TABLES = `
     create table keyless (n int); create table nothing (n int primary key); alter table nothing replica identity nothing;
     create table whole (n int); alter table whole replica identity full;
@@ -323,7 +327,8 @@ describe.skipIf(!HAS_DUMP)("a cancelled migration", () => {
   });
 });
 
-describe.skipIf(!HAS_DUMP)("the progress of a migration", () => {
+describe("the progress of a migration", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   test("counts the tables of the user, and the rows of a copy whatever room they take", async () => {
     const pair = await MigrationPair.begin();
     await pair.target.ask("create role gate500");
@@ -350,7 +355,8 @@ describe.skipIf(!HAS_DUMP)("the progress of a migration", () => {
   });
 });
 
-test.skipIf(!HAS_DUMP)("a state that names no other cluster is refused, and nothing is changed", async () => {
+test("a state that names no other cluster is refused, and nothing is changed", async ({ skip }) => {
+  skip(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   const pair = await MigrationPair.begin();
   await pair.run("create table orders (id int primary key)");
   await pair.follow();

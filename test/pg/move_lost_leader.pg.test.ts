@@ -9,6 +9,7 @@ import { switchUntil } from "./cluster/held_switch.js";
 import { HAS_DUMP, Moving } from "./cluster/moving.js";
 import { ownCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
+import { skipAllIf } from "./requirements.js";
 
 async function following(context: TestContext) {
   const cluster = await ownCluster(
@@ -61,7 +62,8 @@ async function switches(moving: Moving): Promise<void> {
   await moving.hasAll();
 }
 
-describe.skipIf(!HAS_DUMP)("a migration whose target permanently loses its leader", () => {
+describe("a migration whose target permanently loses its leader", () => {
+  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   test("before the cutover copies again", async (context) => {
     const { cluster, moving } = await following(context);
     const leader = await cluster.leader();

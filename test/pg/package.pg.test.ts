@@ -4,7 +4,7 @@ import { chmod, chown, mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { demoShape } from "../../src/cli/schemas.js";
 import { chooseOsUser } from "../../src/postgres/os/os_user.js";
 
@@ -63,25 +63,32 @@ async function startsCluster(command: string): Promise<void> {
   expect(JSON.parse(stdout)).toEqual({ from: expect.any(String), to: expect.any(String) });
 }
 
-test(
-  "the file that npm pack makes gives a command that runs the demo, for root and for an ordinary user, and the library",
-  async () => {
+describe("the file that npm pack makes", { timeout: INSTALL_MS }, () => {
+  let command = "";
+
+  beforeAll(async () => {
     const pack = ["pack", "--silent", "--ignore-scripts", "--pack-destination", folder];
     const { stdout } = await run("npm", pack, { cwd: ROOT });
-    const command = await install("file", join(folder, stdout.trim()));
+    command = await install("file", join(folder, stdout.trim()));
+  });
+
+  test("installs a command that runs the demo, the manual page and the library", async () => {
     expect(existsSync(join(command, "..", "..", "share", "man", "man1", "quorate.1"))).toBe(true);
     await demo(command, {});
     await startsCluster(command);
-    if (process.geteuid?.() !== 0) return;
+  });
+
+  test("runs the demo for an ordinary user after root has installed it", async ({ skip }) => {
+    skip(process.geteuid?.() !== 0, "requires root");
     const { uid, gid } = await chooseOsUser({});
     await demo(command, { uid, gid });
-  },
-  INSTALL_MS,
-);
+  });
+});
 
-test.skipIf(!existsSync(join(ROOT, ".git")))(
+test(
   "a git URL gives the command as well",
-  async () => {
+  async ({ skip }) => {
+    skip(!existsSync(join(ROOT, ".git")), "this is not a git clone");
     const command = await install("git", `git+file://${ROOT}`);
     expect((await run(command, ["--version"], { cwd: folder })).stdout).toMatch(/^\d+\.\d+\.\d+\n$/);
   },

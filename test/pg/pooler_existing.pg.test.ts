@@ -8,6 +8,7 @@ import { listenerOn } from "../../src/pooler/listener.js";
 import { DRAINS, KILLS_CLIENTS, PGBOUNCER } from "./cluster/bouncer.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { poolerSetup } from "./cluster/pooler_setup.js";
+import { skipAllIf } from "./requirements.js";
 
 const eventually = <T>(read: () => T) => expect.poll(read, { timeout: HEAL_MS });
 const pinned = (name: string) => ({
@@ -16,7 +17,8 @@ const pinned = (name: string) => ({
   what: expect.stringContaining(`"${name}"`),
 });
 
-describe.skipIf(PGBOUNCER === null)("a PgBouncer that was in use before the agent", () => {
+describe("a PgBouncer that was in use before the agent", () => {
+  skipAllIf(PGBOUNCER === null, "PgBouncer is not installed");
   test("has each line reported that points at a node and will not follow the leader", async () => {
     const pool = await poolerSetup((at) => ({
       before: `at_follower = ${at.n2.replace(HOST, "localhost")}\nunrelated = ${at.other}`,
@@ -95,13 +97,13 @@ describe.skipIf(PGBOUNCER === null)("a PgBouncer that was in use before the agen
     const [slow, session] = [await pool.client("postgres"), await pool.client("sessions")];
     await slow.query("create role jobs login");
     for (const idle of [session, await pool.client("postgres", "jobs")]) await idle.query("listen news");
-    const what = expect.stringMatching(/database "sessions", role "jobs"/);
+    const what = expect.stringMatching(/"sessions".*"jobs"/);
     expect(await pool.check()).toMatchObject([{ kind: "better", code: "session_mode", what }]);
     await slow.query("begin");
     pool.ask();
     await eventually(pool.answer).toMatchObject({
       held: false,
-      running: expect.stringMatching(/^\(postgres at [^,]*$/),
+      running: expect.stringMatching(/^[^,]*postgres[^,]*$/),
     });
     await slow.query("commit");
     await eventually(pool.answer).toMatchObject({ held: true });
@@ -123,7 +125,7 @@ describe.skipIf(PGBOUNCER === null)("a PgBouncer that was in use before the agen
     pool.ask();
     await eventually(pool.answer).toMatchObject({
       held: false,
-      running: expect.stringMatching(/^\(postgres at [^,]*$/),
+      running: expect.stringMatching(/^[^,]*postgres[^,]*$/),
     });
     await slow.query("commit");
     await eventually(pool.answer).toMatchObject({ held: true });
@@ -195,7 +197,8 @@ describe.skipIf(PGBOUNCER === null)("a PgBouncer that was in use before the agen
     await eventually(() => pool.reports() > before && pool.answer() === null).toBe(true);
   });
 
-  test.skipIf(!DRAINS)("resumes its clients while it drains after SIGTERM", async () => {
+  test("resumes its clients while it drains after SIGTERM", async ({ skip }) => {
+    skip(!DRAINS, "requires PgBouncer 1.23");
     const pool = await poolerSetup();
     await pool.startAgent();
     const client = await pool.client("postgres");

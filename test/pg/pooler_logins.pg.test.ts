@@ -4,7 +4,7 @@ import { createConnection, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { connect } from "../../src/demo/client.js";
+import { CONNECT_PATIENTLY_MS, connect } from "../../src/demo/client.js";
 import { freePorts } from "../../src/demo/free_ports.js";
 import { endChild, hostsFile, prepareBouncer, runBouncer } from "../../src/demo/pgbouncer.js";
 import { HOST } from "../../src/demo/plan.js";
@@ -18,54 +18,62 @@ import { testUser } from "./harness/instance.js";
 
 const LOGIN_MS = 200;
 
-test.skipIf(PGBOUNCER === null)(
-  "a client that begins during the first login at the next leader waits, although the last login has failed",
-  async () => {
-    const folder = await tempDir();
-    await chmod(folder, 0o755);
-    const postgres = await OldSide.start(folder);
-    const [port = 0, dead = 0, next = 0] = await freePorts(3);
-    const place = { program: PGBOUNCER ?? "", folder: join(folder, "bouncer"), port, user: testUser };
-    // This process may be of another user than PgBouncer.
-    await prepareBouncer(place, "admin_users = pgbouncer\n");
-    await appendFile(join(place.folder, "users"), '"pgbouncer" ""\n');
-    const program = runBouncer(place);
-    onTestFinished(() => endChild(program));
-    const said: string[] = [];
-    const log = { info: (text: string) => said.push(text), warn: () => undefined };
-    const bouncer = new Bouncer({
-      console: place,
-      file: hostsFile(place),
-      reads: [],
-      holdMs: HEAL_MS,
-      log,
-      held: () => undefined,
-    });
-    onTestFinished(() => bouncer.close());
-    const at = (to: number) => ({ leader: { host: HOST, port: to }, readers: [] });
-    const lead = (to: number) => {
-      bouncer.want({ hold: false, targets: at(to) });
-      return waitFor("PgBouncer to know the leader", HEAL_MS, () => said.includes(`clients go to ${HOST}:${to}`));
-    };
-    await lead(postgres.port);
-    const [first, second] = [await connect({ host: HOST, port }), await connect({ host: HOST, port })];
+test("a client that begins during the first login at the next leader waits, although the last login has failed", async ({
+  skip,
+}) => {
+  skip(PGBOUNCER === null, "PgBouncer is not installed");
+  const folder = await tempDir();
+  await chmod(folder, 0o755);
+  const postgres = await OldSide.start(folder);
+  const [port = 0, dead = 0, next = 0] = await freePorts(3);
+  const place = { program: PGBOUNCER ?? "", folder: join(folder, "bouncer"), port, user: testUser };
+  // This process may be of another user than PgBouncer.
+  await prepareBouncer(place, "admin_users = pgbouncer\n");
+  await appendFile(join(place.folder, "users"), '"pgbouncer" ""\n');
+  const program = runBouncer(place);
+  onTestFinished(() => endChild(program));
+  const routes: string[] = [];
+  const log = {
+    info: (text: string, mark?: string) => mark === "route_loaded" && routes.push(text),
+    warn: () => undefined,
+  };
+  const bouncer = new Bouncer({
+    console: place,
+    file: hostsFile(place),
+    reads: [],
+    holdMs: HEAL_MS,
+    log,
+    held: () => undefined,
+  });
+  onTestFinished(() => bouncer.close());
+  const at = (to: number) => ({ leader: { host: HOST, port: to }, readers: [] });
+  const lead = (to: number) => {
+    bouncer.want({ hold: false, targets: at(to) });
+    return waitFor("PgBouncer to know the leader", HEAL_MS, () =>
+      routes.some((text) => text.includes(`${HOST}:${to}`)),
+    );
+  };
+  await lead(postgres.port);
+  const [first, second] = [
+    await connect({ host: HOST, port }, CONNECT_PATIENTLY_MS),
+    await connect({ host: HOST, port }, CONNECT_PATIENTLY_MS),
+  ];
 
-    await lead(dead);
-    const waits = first.query("select 1");
-    const hasFailed = async () => (await readFile(join(place.folder, "log"), "utf8")).includes("connect failed");
-    await waitFor("a login to fail", HEAL_MS, hasFailed);
-    bouncer.want({ hold: true, targets: at(dead) });
-    await waitFor("the clients to be held", HEAL_MS, () => bouncer.isHeld);
+  await lead(dead);
+  const waits = first.query("select 1");
+  const hasFailed = async () => (await readFile(join(place.folder, "log"), "utf8")).includes("connect failed");
+  await waitFor("a login to fail", HEAL_MS, hasFailed);
+  bouncer.want({ hold: true, targets: at(dead) });
+  await waitFor("the clients to be held", HEAL_MS, () => bouncer.isHeld);
 
-    const slow = createServer((socket: Socket) => {
-      const server = createConnection(postgres.port, HOST);
-      for (const end of [socket, server]) end.on("error", () => undefined);
-      setTimeout(() => socket.pipe(server).pipe(socket), LOGIN_MS);
-    }).listen(next, HOST);
-    onTestFinished(() => void slow.close());
-    bouncer.want({ hold: false, targets: at(next) });
-    await once(slow, "connection");
-    await delay(LOGIN_MS / 2);
-    expect((await Promise.all([waits, second.query("select 1")])).map(({ rowCount }) => rowCount)).toEqual([1, 1]);
-  },
-);
+  const slow = createServer((socket: Socket) => {
+    const server = createConnection(postgres.port, HOST);
+    for (const end of [socket, server]) end.on("error", () => undefined);
+    setTimeout(() => socket.pipe(server).pipe(socket), LOGIN_MS);
+  }).listen(next, HOST);
+  onTestFinished(() => void slow.close());
+  bouncer.want({ hold: false, targets: at(next) });
+  await once(slow, "connection");
+  await delay(LOGIN_MS / 2);
+  expect((await Promise.all([waits, second.query("select 1")])).map(({ rowCount }) => rowCount)).toEqual([1, 1]);
+});

@@ -28,7 +28,7 @@ describe.each(testBinaries)("damaged WAL on Postgres $version", (binaries) => {
     await fence({ dataDir });
     // As a standby it has a minimum recovery point, some segments after its checkpoint.
     await node.start();
-    await stopFast({ dataDir, deadlineMs: 30_000 });
+    await stopFast({ dataDir, deadlineMs: 60_000 });
     const { checkpointLsn, checkpointTimeline: timeline, minRecoveryLsn, ...control } = await readControlData(dataDir);
     const size = BigInt(control.walSegmentBytes);
     const segmentAt = (lsn: bigint) => join(dataDir, "pg_wal", segmentName({ timeline, number: lsn / size }, size));

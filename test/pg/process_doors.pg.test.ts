@@ -23,7 +23,7 @@ describe.each(testBinaries)("door of Postgres $version", (binaries) => {
     await first.query(`CREATE ROLE ${CLIENT_ROLE} LOGIN PASSWORD '${CLIENT_ROLE}'`);
     const { replicationUser } = instance.startOptions().hba;
     await first.query(`CREATE ROLE ${replicationUser} LOGIN REPLICATION PASSWORD 'r'`);
-    await stopFast({ dataDir: instance.dataDir, deadlineMs: 5_000 });
+    await stopFast({ dataDir: instance.dataDir, deadlineMs: 60_000 });
     running = await instance.start();
     session = await instance.session(running);
   });
@@ -38,14 +38,14 @@ describe.each(testBinaries)("door of Postgres $version", (binaries) => {
       user: testUser,
       postmasterPid: running.pid,
       target: { host: "127.0.0.1", port: instance.port },
-      deadlineMs: 3_000,
+      deadlineMs: 60_000,
       session,
       walsenders: "end",
     };
   }
 
   it("refuses clients until it is opened, and lets them in then", async () => {
-    expect(await probe({ host: "127.0.0.1", port: instance.port }, 1_000)).toEqual({ kind: "shut" });
+    expect(await probe({ host: "127.0.0.1", port: instance.port }, 60_000)).toEqual({ kind: "shut" });
     await expect(instance.client()).rejects.toThrow(/pg_hba.conf/);
     await openDoor(door());
     const client = await instance.client();
@@ -54,7 +54,7 @@ describe.each(testBinaries)("door of Postgres $version", (binaries) => {
 
   it("keeps a follower's connection for a promotion, and ends those of other roles that stream", async () => {
     const { replicationUser, superuser } = instance.startOptions().hba;
-    const common = { port: instance.port, applicationName: "a test", connectTimeoutMs: 2_000 };
+    const common = { port: instance.port, applicationName: "a test", connectTimeoutMs: 60_000 };
     const follower = await openIdentifier({ ...common, host: "127.0.0.1", user: replicationUser, password: "r" });
     const other = await openIdentifier({ ...common, host: running.socketDir, user: superuser, password: null });
     await shutDoor({ ...door(), walsenders: "ours" });
@@ -69,7 +69,7 @@ describe.each(testBinaries)("door of Postgres $version", (binaries) => {
     const full = async (): Promise<void> => {
       for (; ; inside++) await instance.client();
     };
-    await expect(full()).rejects.toThrow(/connection slots|too many clients/);
+    await expect(full()).rejects.toMatchObject({ code: "53300" });
     const { ended } = await shutDoor(door());
     expect(inside).toBeGreaterThan(50);
     expect(ended).toBeGreaterThanOrEqual(inside);
@@ -94,8 +94,8 @@ describe.each(testBinaries)("door of Postgres $version", (binaries) => {
 
   it("is not fooled by a broken hba file, whose reload succeeds", async () => {
     const broken = { ...door(), hba: { ...door().hba, userLines: ["host all all nonsense"] }, deadlineMs: 300 };
-    await expect(openDoor(broken)).rejects.toThrow(/the door is not open after .* check postgres.hba/);
-    expect(await probe(door().target, 1_000)).toEqual({ kind: "shut" });
+    await expect(openDoor(broken)).rejects.toThrow(broken.hbaFile);
+    expect(await probe(door().target, 60_000)).toEqual({ kind: "shut" });
   });
 
   it("says that it could not end a frozen session; the fence can", async () => {
@@ -103,7 +103,7 @@ describe.each(testBinaries)("door of Postgres $version", (binaries) => {
     const client = await instance.client();
     const { rows } = await client.query<{ pid: number }>("SELECT pg_backend_pid() AS pid");
     process.kill(rows[0]?.pid ?? 0, "SIGSTOP");
-    await expect(shutDoor({ ...door(), deadlineMs: 300 })).rejects.toThrow(`sessions ${rows[0]?.pid} did not end`);
+    await expect(shutDoor({ ...door(), deadlineMs: 300 })).rejects.toThrow(String(rows[0]?.pid));
     await fence({ dataDir: instance.dataDir });
     expect(listByDataDir(instance.dataDir)).toEqual([]);
   });

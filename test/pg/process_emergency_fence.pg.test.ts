@@ -1,6 +1,6 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { POSITION_EMPTY } from "../../src/core/log/position.js";
 import type { PostgresReport } from "../../src/core/messages/postgres.js";
 import type { RulesetRecord } from "../../src/core/ruleset/ruleset.js";
@@ -11,8 +11,6 @@ import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
 import { until } from "./replication_node.js";
 
 const PASSWORDS = { superuserPassword: "super-secret", replicationPassword: "repl-secret" };
-/** Far below 5 s, the deadline of the operation under way. */
-const AT_ONCE_MS = 1_000;
 
 describe.each(INSTALLATIONS)("an emergency fence waits for no operation: $title", (installation) => {
   let cluster: Cluster;
@@ -89,12 +87,19 @@ describe.each(INSTALLATIONS)("an emergency fence waits for no operation: $title"
     if (postmaster === undefined) throw new Error("there is no postmaster");
     process.kill(postmaster.pid, "SIGSTOP");
     postgres.perform(4, { kind: "set_names", syncStandbyNames: 'ANY 1 ("n3@2")' });
-    const fromMs = performance.now();
+    // A fence that waited for this operation would send its first signal after the operation has timed out.
+    let hadEnded: boolean | undefined;
+    const kill = process.kill.bind(process);
+    const spy = vi.spyOn(process, "kill").mockImplementation((pid, signal) => {
+      if (signal === "SIGKILL" || signal === "SIGQUIT") hadEnded ??= reports.some(ended(4));
+      return kill(pid, signal);
+    });
+    onTestFinished(() => spy.mockRestore());
     postgres.perform(5, { kind: "emergency_fence" });
     postgres.perform(6, { kind: "revoke", syncStandbyNames: null, followers: [] });
     await reported("it is gone", (r) => r.kind === "gone");
 
-    expect(performance.now() - fromMs).toBeLessThan(AT_ONCE_MS);
+    expect(hadEnded).toBe(false);
     await reported("the operation under way fails by it", ended(4));
     expect(reports.find(ended(4))?.kind).toBe("failed");
     await reported("it stands still", ended(6));

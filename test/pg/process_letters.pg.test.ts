@@ -56,7 +56,7 @@ describe("the locale of a new cluster", () => {
     expect(newLocale(15, { configured: null, lacking: [] })).toEqual({ locale: "C.UTF-8", told: [] });
     const { locale, told } = newLocale(16, { configured: null, lacking: ["n2", "n3"] });
     expect(locale).toBe("C");
-    expect(told[0]?.text).toContain("the hosts of n2, n3 did not say to have the locale C.UTF-8");
+    expect(told).toMatchObject([{ code: "few_letters", text: expect.stringContaining("n2, n3") }]);
     expect(newLocale(17, { configured: null, lacking: ["n2"] })).toEqual({ locale: "C.UTF-8", told: [] });
   });
 
@@ -64,7 +64,7 @@ describe("the locale of a new cluster", () => {
     expect(newLocale(18, { configured: "C", lacking: ["n2"] })).toEqual({ locale: "C", told: [] });
     expect(newLocale(15, { configured: "de_DE.UTF-8", lacking: [] }).locale).toBe("de_DE.UTF-8");
     expect(() => newLocale(18, { configured: "de_DE.UTF-8", lacking: ["n2"] })).toThrow(
-      "no cluster is founded: postgres.locale is de_DE.UTF-8, and the host of n2 did not say to have it",
+      /postgres\.locale.*de_DE\.UTF-8.*n2/,
     );
     expect(localeArguments(18, "de_DE.UTF-8")).toEqual(["--locale=de_DE.UTF-8", "--lc-messages=C"]);
   });

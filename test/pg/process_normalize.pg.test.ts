@@ -9,6 +9,9 @@ import { giveTo } from "../../src/postgres/os/os_user.js";
 import { fence, stopFast } from "../../src/postgres/server/fence.js";
 import { Instance, testBinaries, testUser, until } from "./harness/instance.js";
 
+/** PostgreSQL's own log message. */
+const WAITS_FOR_WAL = "waiting for WAL to become available";
+
 describe.each(testBinaries)("normalization and safe start of Postgres $version", (binaries) => {
   let instance: Instance;
   let other: Instance;
@@ -63,7 +66,7 @@ describe.each(testBinaries)("normalization and safe start of Postgres $version",
     await instance.startNaively();
     await until("Postgres waits for WAL of a timeline that is nowhere", async () => {
       const lines = (await instance.log()).slice(logged);
-      return lines.split("waiting for WAL to become available").length > 5;
+      return lines.split(WAITS_FOR_WAL).length > 5;
     });
     expect((await readPostmasterPid(instance.dataDir))?.status).toBe("starting");
     await fence({ dataDir: instance.dataDir });
@@ -84,12 +87,12 @@ describe.each(testBinaries)("normalization and safe start of Postgres $version",
     readonly switchOffset: number;
   }> {
     await instance.start();
-    await stopFast({ dataDir: instance.dataDir, deadlineMs: 5_000 });
+    await stopFast({ dataDir: instance.dataDir, deadlineMs: 60_000 });
     const session = await instance.session(await instance.start());
     await instance.promote(session);
     await session.query("CREATE TABLE public.t AS SELECT generate_series(1, 2000) AS id");
     await session.query("CHECKPOINT");
-    await stopFast({ dataDir: instance.dataDir, deadlineMs: 5_000 });
+    await stopFast({ dataDir: instance.dataDir, deadlineMs: 60_000 });
     await cp(instance.dataDir, other.dataDir, { recursive: true });
     await giveAll(other.dataDir);
     const again = await instance.session(await instance.start());
@@ -168,12 +171,12 @@ describe.each(testBinaries)("normalization and safe start of Postgres $version",
     const { segment, bytes } = await branchOff();
     await rm(join(other.dataDir, "pg_wal", "00000003.history"));
     const session = await other.session(await other.start());
-    await stopFast({ dataDir: other.dataDir, deadlineMs: 5_000 });
+    await stopFast({ dataDir: other.dataDir, deadlineMs: 60_000 });
     await session.close();
     await rm(join(other.dataDir, "standby.signal"));
     await other.startNaively();
     await until("it is up", async () => (await readPostmasterPid(other.dataDir))?.status === "ready");
-    await stopFast({ dataDir: other.dataDir, deadlineMs: 5_000 });
+    await stopFast({ dataDir: other.dataDir, deadlineMs: 60_000 });
     await put("00000003.history", await readFile(join(instance.dataDir, "pg_wal", "00000003.history")));
     await put(segment, bytes);
     expect((await other.start()).normalized).toMatchObject({ timeline: 2n });

@@ -165,7 +165,7 @@ describe.each(testBinaries)("the sidecar's sessions on Postgres $version", (bina
       expect(clients.length).toBeLessThan(ENOUGH);
       const told = warned.length;
       await postgres.fresh((session) => session.query("select 1"));
-      expect(warned.slice(told)).toEqual([expect.stringContaining("(greedy 0)")]);
+      expect(warned.slice(told)).toEqual([expect.stringContaining("greedy 0")]);
       await Promise.allSettled(clients.map((client) => client.end()));
     },
   );

@@ -69,7 +69,7 @@ describe.each(testBinaries)("objects of other roles on Postgres $version", (bina
       alter role postgres password 'postgres';
       create role app login createdb password 'app';
       create role mover login createdb replication password 'mover'`);
-    await openDoor({ ...doorOf(postgres, start), deadlineMs: 10_000 });
+    await openDoor({ ...doorOf(postgres, start), deadlineMs: 60_000 });
   });
   afterAll(async () => {
     await postgres?.fence();

@@ -125,8 +125,9 @@ describe.each(INSTALLATIONS)("who acknowledges: $title", (installation) => {
     });
     expect(await putNames(namesOf([n2], 2n))).toMatchObject({
       kind: "failed",
-      reason: expect.stringMatching(/start this Postgres safely/),
+      holdouts: [],
     });
+    expect(await n1.control.loadedNames()).toBe("");
   });
 
   it("trap 10: a follower without the placeholders streams over a gap of terms that the leader filled", async () => {

@@ -31,7 +31,7 @@ describe.each(INSTALLATIONS)("a standby is compared with the primary before an a
     await primary.start({ standby: false });
     const look = new UnadoptedLook(optionsOf(primary));
     const { objections } = await look.look(false).finally(() => look.close());
-    expect(objections.find(({ code }) => code === "old_manager")?.reason).toContain(`(process ${process.pid})`);
+    expect(objections.find(({ code }) => code === "old_manager")?.reason).toContain(String(process.pid));
   });
 
   it("objects while a role's MD5 password would fail under the default rules", async () => {
@@ -62,7 +62,7 @@ describe.each(INSTALLATIONS)("a standby is compared with the primary before an a
     const look = new UnadoptedLook(optionsOf(primary));
     const { objections } = await look.look(false).finally(() => look.close());
     expect(objections.find(({ code }) => code === "settings")?.reason).toContain(
-      "settings idle_session_timeout, jit, search_path stand",
+      " idle_session_timeout, jit, search_path",
     );
     const { settings } = await planFor(primary.dataDir);
     expect(settings).toMatchObject({ jit: "off", idle_session_timeout: "1h", search_path: "shop, public" });

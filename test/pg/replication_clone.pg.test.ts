@@ -236,7 +236,7 @@ describe.each(INSTALLATIONS)("clone: $title", (installation) => {
     await symlink(leader.home, link);
     try {
       const wanted = await options();
-      await expect(baseBackup(wanted)).rejects.toThrow("base/77777 of the source is a link");
+      await expect(baseBackup(wanted)).rejects.toThrow("base/77777");
       await expectNothingLeft(wanted.dir);
     } finally {
       await rm(link);
@@ -246,9 +246,7 @@ describe.each(INSTALLATIONS)("clone: $title", (installation) => {
 
   it("refuses a source of another major version before the first byte", async () => {
     const wanted = await options();
-    await expect(baseBackup({ ...wanted, major: 14 })).rejects.toThrow(
-      /runs Postgres 1\d, and this node has Postgres 14/,
-    );
+    await expect(baseBackup({ ...wanted, major: 14 })).rejects.toThrow(/\b14\b.*postgres\.bin_dir/);
     await expectNothingLeft(wanted.dir);
   });
 
@@ -265,7 +263,7 @@ describe.each(INSTALLATIONS)("clone: $title", (installation) => {
       for (const { at, whole } of pages) await file.write(Buffer.from([(whole[0] ?? 0) ^ 0xff]), 0, 1, at);
       const wanted = await options();
       const clone = baseBackup(wanted);
-      await expect(clone).rejects.toThrow(`corrupt pages at 127.0.0.1:${leader.port}, in ${path},`);
+      await expect(clone).rejects.toThrow(new RegExp(`127.0.0.1:${leader.port}.*${path}`));
       await expect(clone).rejects.toMatchObject({ sourceIsCorrupt: true });
       await expectNothingLeft(wanted.dir);
       await until("it is counted", async () => (await leader.session.query(CORRUPT_PAGES)).length === 1);
@@ -282,7 +280,7 @@ describe.each(INSTALLATIONS)("clone: $title", (installation) => {
       signal: abort.signal,
       onProgress: (progress) => progress.receivedBytes > 0 && abort.abort(),
     });
-    await expect(baseBackup(wanted)).rejects.toThrow(/was cancelled/);
+    await expect(baseBackup(wanted)).rejects.toMatchObject({ code: "clone_cancelled" });
     await expectNothingLeft(wanted.dir);
   });
 
@@ -304,7 +302,7 @@ describe.each(INSTALLATIONS)("clone: $title", (installation) => {
   it("waits until an earlier clone ends, and keeps to the rate that it is given", async () => {
     const abort = new AbortController();
     const first = await options({ atOnce: 1, maxRateKbPerS: 1024, signal: abort.signal });
-    const ended = expect(baseBackup(first)).rejects.toThrow(/was cancelled/);
+    const ended = expect(baseBackup(first)).rejects.toMatchObject({ code: "clone_cancelled" });
     const throttled = "select 1 from pg_stat_activity where query like 'BASE_BACKUP%MAX_RATE 1024%'";
     await until("the first one is served", async () => (await leader.session.query(throttled)).length === 1);
     const phases = new Set<string>();
@@ -323,9 +321,10 @@ describe.each(INSTALLATIONS)("clone: $title", (installation) => {
 
   it("does not begin without enough room, and says how much is free", async () => {
     const wanted = await options({ keepFreeBytes: 2 ** 60 });
-    await expect(baseBackup(wanted)).rejects.toThrow(
-      /no space left .* it needs \d+ MB, and \d+ MB are free; make room/,
-    );
+    await expect(baseBackup(wanted)).rejects.toMatchObject({
+      code: "disk_full",
+      message: expect.stringMatching(/\d+ MB.*\d+ MB/),
+    });
     await expectNothingLeft(wanted.dir);
   });
 
@@ -341,12 +340,12 @@ describe.each(INSTALLATIONS)("clone: $title", (installation) => {
     const wanted = await options();
     await mkdir(wanted.dir);
     await writeFile(join(wanted.dir, "precious"), "data");
-    await expect(baseBackup(wanted)).rejects.toThrow(/no sidecar made it/);
+    await expect(baseBackup(wanted)).rejects.toMatchObject({ code: "foreign_directory" });
     expect(await readFile(join(wanted.dir, "precious"), "utf8")).toBe("data");
     await markIncomplete({ cloneDir: wanted.dir, tablespacesDir: newTablespacesDir(wanted.dir), user: cluster.user });
     await baseBackup(wanted);
     expect(await present(join(wanted.dir, "precious"))).toBe(false);
-    await expect(baseBackup(wanted)).rejects.toThrow(/is a complete clone/);
+    await expect(baseBackup(wanted)).rejects.toMatchObject({ code: "clone_exists" });
     await discardClone(wanted.dir);
     expect(await present(cloneMarkerPath(wanted.dir))).toBe(false);
     expect(await present(wanted.dir)).toBe(false);

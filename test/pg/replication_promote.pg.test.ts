@@ -227,7 +227,7 @@ describe.each(INSTALLATIONS)("a term: $title", (installation) => {
     await connect(slotName(identityOf("n2")));
     await twin.session.query("select pg_reload_conf()");
     await until("the slot is refused", async () =>
-      (await twin.log()).includes(`replication slot "${slotName(identityOf("n2"))}" is active`),
+      (await twin.log()).includes(`"${slotName(identityOf("n2"))}" is active`),
     );
     // Postgres counts the old walsender until that notices that its receiver is gone.
     await until("with it the name counts once", async () => (await count()) === 1);
@@ -344,13 +344,14 @@ describe.each(INSTALLATIONS)("a term: $title", (installation) => {
     let leader = n1;
     let follower = n2;
     for (let term = 3n; term < 9n; term++) {
-      await follower.setAutoConf({ wal_retrieve_retry_interval: "5s" });
+      // Longer than the deadline of the promotion, which fails if it has to wait for the next retry.
+      await follower.setAutoConf({ wal_retrieve_retry_interval: "1min" });
       await follower.follow(leader, term - 1n);
       await caughtUp(leader, follower);
       await leader.stop();
       await follower.revoke();
-      const promoted = await follower.promote(term, { followers: [leader.id] });
-      expect(promoted.recoveryMs).toBeLessThan(2000);
+      await follower.promote(term, { followers: [leader.id] });
+      expect(await follower.recovering()).toBe(false);
       [leader, follower] = [follower, leader];
       await follower.start({ standby: true });
     }

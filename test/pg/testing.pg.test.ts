@@ -105,8 +105,8 @@ test("a leader is frozen, hands over and is killed: each time another node takes
     const port = "select current_setting('port') as answer";
     const portOf = (id: string) => String(cluster.nodes.find((node) => node.id === id)?.port);
     expect(await ask(cluster.uri, port)).toBe(portOf(frozen.to));
-    await expect(cluster.switchover("n9")).rejects.toThrow("there is no node n9; choose one of n1, n2, n3");
-    await expect(cluster.switchover(frozen.to)).rejects.toThrow(`${frozen.to} leads already`);
+    await expect(cluster.switchover("n9")).rejects.toThrow(/n9.*n1, n2, n3/);
+    await expect(cluster.switchover(frozen.to)).rejects.toThrow(frozen.to);
     const back = await cluster.switchover(frozen.from);
     expect(back).toEqual({ from: frozen.to, to: frozen.from });
     expect(await ask(cluster.uri, port)).toBe(portOf(frozen.from));

@@ -4,24 +4,22 @@ import { startCluster } from "../../src/testing/index.js";
 import { testingPostgres } from "./cluster/binaries.js";
 import { PGBOUNCER } from "./cluster/bouncer.js";
 
-test.skipIf(PGBOUNCER === null)(
-  "a client behind PgBouncer writes without an error while the leader hands over",
-  async () => {
-    const postgres = await testingPostgres();
-    await using cluster = await startCluster({ postgres, pooler: true });
-    const client = new pg.Client(cluster.poolerUri);
-    await client.connect();
-    await client.query("create table orders (n int primary key)");
-    let over = false;
-    const handedOver = cluster.switchover().finally(() => {
-      over = true;
-    });
-    let written = 0;
-    while (!over) await client.query("insert into orders values ($1)", [++written]);
-    const { from, to } = await handedOver;
-    expect(to).not.toBe(from);
-    const { rows } = await client.query("select count(*)::int as n, current_setting('port')::int as port from orders");
-    expect(rows).toEqual([{ n: written, port: cluster.nodes.find(({ id }) => id === to)?.port }]);
-    await client.end();
-  },
-);
+test("a client behind PgBouncer writes without an error while the leader hands over", async ({ skip }) => {
+  skip(PGBOUNCER === null, "PgBouncer is not installed");
+  const postgres = await testingPostgres();
+  await using cluster = await startCluster({ postgres, pooler: true });
+  const client = new pg.Client(cluster.poolerUri);
+  await client.connect();
+  await client.query("create table orders (n int primary key)");
+  let over = false;
+  const handedOver = cluster.switchover().finally(() => {
+    over = true;
+  });
+  let written = 0;
+  while (!over) await client.query("insert into orders values ($1)", [++written]);
+  const { from, to } = await handedOver;
+  expect(to).not.toBe(from);
+  const { rows } = await client.query("select count(*)::int as n, current_setting('port')::int as port from orders");
+  expect(rows).toEqual([{ n: written, port: cluster.nodes.find(({ id }) => id === to)?.port }]);
+  await client.end();
+});

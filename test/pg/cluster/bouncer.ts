@@ -69,12 +69,16 @@ export class Bouncer {
     await waitFor(
       () => `the agent to find the leader: ${bouncer.said}`,
       STARTED_MS,
-      () => bouncer.tells("clients go to"),
+      () => bouncer.hasLogged("route_loaded"),
     );
     return bouncer;
   }
 
-  /** Whether the agent has logged this. */
+  hasLogged(event: string): boolean {
+    return this.tells(`"mark":"${event}"`);
+  }
+
+  /** Whether the log of the agent contains this value. */
   tells(text: string): boolean {
     return this.said.includes(text);
   }

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { onTestFinished } from "vitest";
-import { connect, hangUp } from "../../../src/demo/client.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/demo/client.js";
 import { HOST } from "../../../src/demo/plan.js";
 import { quorateCommand } from "../../../src/demo/sidecars.js";
 import { HEAL_MS, type TestCluster } from "./cluster.js";
@@ -21,13 +21,20 @@ export interface HeldSwitch {
   readonly ended: Promise<string>;
 }
 
-export async function switchUntil(fresh: TestCluster, point: keyof typeof NEXT_WRITE): Promise<HeldSwitch> {
+export async function switchUntil(
+  fresh: TestCluster,
+  point: keyof typeof NEXT_WRITE,
+  deadline = "8s",
+): Promise<HeldSwitch> {
   const leader = await fresh.untilLed();
-  const lock = await connect({ host: HOST, port: fresh.node(leader).pgPort, database: "quorate_move" });
+  const lock = await connect(
+    { host: HOST, port: fresh.node(leader).pgPort, database: "quorate_move" },
+    CONNECT_PATIENTLY_MS,
+  );
   onTestFinished(() => hangUp(lock));
   // In this mode it is no transaction that writes, and no slot waits for it.
   await lock.query(`begin; lock table ${NEXT_WRITE[point]} in share mode`);
-  const args = [quorateCommand(), "move", "switch", "--deadline", "8s", "-c", fresh.home.config];
+  const args = [quorateCommand(), "move", "switch", "--deadline", deadline, "-o", "json", "-c", fresh.home.config];
   const command = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
   onTestFinished(() => void command.kill("SIGKILL"));
   let said = "";

@@ -16,7 +16,13 @@ export async function expectHistory(cluster: TestCluster, before: string, after:
   expect(founded).toMatchObject({ founding: true, established: true, recruited: cluster.ids });
   expect(old).toMatchObject({ leader: before, established: true, ended_at: last?.at });
   expect(last).toMatchObject({ leader: after, founding: false, established: true, ended_at: null });
-  expect(last?.cause).toMatch(new RegExp(`^${before} says that it no longer leads term ${old?.term}: .`));
+  const suspicions = cluster
+    .logs()
+    .filter(({ mark, data }) => mark === "suspected_first_hand" && data.leader === before && data.term === old?.term);
+  expect(
+    suspicions.some(({ text }) => last?.cause.startsWith(text)),
+    last?.cause,
+  ).toBe(true);
   expect(last?.recruited).toContain(after);
   expect(last?.lsn).toMatch(/^0\/[0-9A-F]+$/);
   const { detect_ms, recruit_ms, promote_ms, establish_ms } = last?.phases ?? {};
@@ -39,7 +45,7 @@ export async function expectExplained(cluster: TestCluster, leader: string, gone
   const told = explainShape.parse(JSON.parse(explained.stdout));
   expect(told).toMatchObject({ state: "degraded", leader, writable: true });
   expect(told.may_die).toEqual({ without_pause: [], with_failover: [] });
-  expect(told.reasons.join()).toMatch(new RegExp(`^${gone}: `));
+  expect(told.reasons.join()).toContain(gone);
   const args = ["watch", "-c", cluster.home.config, "-o", "json", "--interval", "100ms", "--count", "2"];
   const lines = (await quorate(args)).stdout.trimEnd().split("\n");
   const [first] = lines.map((line) => watchShape.parse(JSON.parse(line)));

@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import type pg from "pg";
 import { expect, onTestFinished } from "vitest";
-import { connect, hangUp } from "../../../src/demo/client.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/demo/client.js";
 import { HOST } from "../../../src/demo/plan.js";
 import { clusterBinaries } from "./binaries.js";
 import { Cable } from "./cables.js";
@@ -20,16 +20,18 @@ export const HAS_DUMP = existsSync(join((await clusterBinaries()).binDir, "pg_du
 const RETRY_MS = 5;
 const PAGE = new URL("../../../docs/upgrade-postgres.md", import.meta.url);
 
-/** What the page says to type, in its order: the words behind `quorate move`. */
-export function commandsOfPage(): readonly (readonly string[])[] {
-  const procedure = readFileSync(PAGE, "utf8").split(/^## /m)[1] ?? "";
+/** The commands of one section of the page, by default the first, in their order: the words behind `quorate move`. */
+export function commandsOfPage(heading = ""): readonly (readonly string[])[] {
+  const [, ...sections] = readFileSync(PAGE, "utf8").split(/^## /m);
+  const procedure = sections.find((section) => section.startsWith(heading)) ?? "";
   const lines = procedure.matchAll(/^quorate move ([^#\n]+)/gm);
   return [...lines].map(([, words = ""]) => words.trim().split(/\s+/));
 }
 
-export async function saysInStatus({ home }: TestCluster, text: string): Promise<void> {
-  const says = async () => (await quorate(["status", "-c", home.config], HEAL_MS)).stdout.includes(text);
-  await waitFor(`quorate status to say: ${text}`, HEAL_MS, says);
+export async function untilProblem(cluster: TestCluster, code: string): Promise<void> {
+  await cluster.untilStatus(`the problem ${code}`, ({ nodes }) =>
+    nodes.some(({ troubles }) => troubles?.some((problem) => problem.code === code)),
+  );
 }
 
 /** An application that writes to whichever side takes it, and notes what was acknowledged. */
@@ -145,7 +147,10 @@ export class Moving {
 
   async askNew(sql: string): Promise<string> {
     const leader = await this.cluster.untilLed();
-    const client = await connect({ host: HOST, port: this.cluster.node(leader).pgPort, database: "shop" });
+    const client = await connect(
+      { host: HOST, port: this.cluster.node(leader).pgPort, database: "shop" },
+      CONNECT_PATIENTLY_MS,
+    );
     // Several statements have several results.
     const answer = await client.query<[unknown]>({ text: sql, rowMode: "array" }).finally(() => hangUp(client));
     return String([answer].flat().at(-1)?.rows[0]?.[0]);

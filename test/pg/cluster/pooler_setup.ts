@@ -80,12 +80,12 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
   const config = { cluster: "shop", nodes } as unknown as ClusterConfig;
   const databases = join(directory, "databases.ini");
   const logged: string[] = [];
+  let route = "";
   let leader: Node = "n1";
   let term = 1n;
   let askedMs = 0;
   const pooler = () => sidecars[leader].told.at(-1)?.[0];
-  const isLed = () =>
-    logged.findLast((text) => text.startsWith("clients go to"))?.includes(`:${ports[leader]}`) === true;
+  const isLed = () => route.includes(`:${ports[leader]}`);
 
   const setup = {
     at,
@@ -100,7 +100,12 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
     async startAgent(lines?: string, more: Partial<AgentOptions> = {}) {
       if (lines !== undefined) await writeFile(databases, lines);
       logged.length = 0;
-      const log = { info: (text: string) => logged.push(text), warn: (text: string) => logged.push(text) };
+      route = "";
+      const record = (text: string, mark?: string) => {
+        logged.push(text);
+        if (mark === "route_loaded") route = text;
+      };
+      const log = { info: record, warn: record };
       const options = { config, name: "app1", tls: () => null, console: place, file, reads: [], holdMs: HOLD_MS, log };
       const agent = new Agent({ ...options, databases: lines === undefined ? undefined : databases, ...more });
       onTestFinished(() => agent.close());
