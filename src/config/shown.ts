@@ -9,7 +9,7 @@ export interface ShownConfiguration {
   readonly withheld: readonly string[];
 }
 
-const WITHHELD = "(not shown)";
+export const WITHHELD = "(not shown)";
 
 /** `all`: with everything below it. A function returns null for a value that is withheld. */
 type Allowed = "all" | ((value: unknown) => unknown) | { readonly [key: string]: Allowed };

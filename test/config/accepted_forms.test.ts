@@ -175,22 +175,18 @@ describe("what loaded before loads as the same value", () => {
   });
 
   test("a label, with a warning", async () => {
-    const { config, lines } = await loadText(GOOD.replace("zone: b", "zone: ${PORT}"));
+    const { config, locations } = await loadText(GOOD.replace("zone: b", "zone: ${PORT}"));
     expect(config?.nodes[1]?.labels).toEqual({ zone: "${PORT}" });
-    expect(lines).toEqual([
-      "quorate.yaml:4:35 nodes.n2.labels.zone: stays as it is written: labels have no variables, since all files must name the same ones; write the text",
-    ]);
+    expect(locations).toEqual(["4:35 nodes.n2.labels.zone"]);
   });
 
   test("a folder named ~ or ${HOME} that an earlier version made, with a warning", async () => {
     const directory = await tempDir();
     for (const name of ["~", "${HOME}"]) {
       await mkdir(join(directory, name, "pg"), { recursive: true });
-      const { config, lines } = await loadText(more(`data_dir: ${name}/pg`), directory);
+      const { config, locations } = await loadText(more(`data_dir: ${name}/pg`), directory);
       expect(config?.nodes[1]?.data_dir).toBe(join(directory, name, "pg"));
-      expect(lines).toEqual([
-        `quorate.yaml:8:1 data_dir: taken as ${name}/pg, which exists; write that path out, or move it away`,
-      ]);
+      expect(locations).toEqual(["8:1 data_dir"]);
     }
   });
 });

@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ClusterConfig } from "../../src/config/cluster_config.js";
 import { loadConfig } from "../../src/config/load.js";
-import { formatProblem } from "../../src/config/problems.js";
+import { formatProblem, type Problem } from "../../src/config/problems.js";
 import { tempDir } from "../temp_dir.js";
 
 /** The file that the tables of accepted and refused forms change in one place. */
@@ -22,7 +22,13 @@ export interface Loaded {
   readonly config: ClusterConfig | null;
   /** Problems or warnings as they are printed, without the folder. */
   readonly lines: readonly string[];
+  readonly locations: readonly string[];
   readonly directory: string;
+}
+
+/** Where a problem is reported: `7:3 policy.at_least`, or `7:3` if it concerns no key. */
+export function locationOf({ line, column, path }: Problem): string {
+  return `${line}:${column} ${path}`.trimEnd();
 }
 
 export async function loadText(text: string | Uint8Array, directory?: string): Promise<Loaded> {
@@ -34,6 +40,7 @@ export async function loadText(text: string | Uint8Array, directory?: string): P
   return {
     config: result.kind === "loaded" ? result.config : null,
     lines: problems.map((problem) => formatProblem(problem).replaceAll(`${folder}/`, "")),
+    locations: problems.map(locationOf),
     directory: folder,
   };
 }

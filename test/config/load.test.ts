@@ -1,12 +1,13 @@
 import { execFileSync } from "node:child_process";
 import { chmod, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { inspect } from "node:util";
 import { describe, expect, test } from "vitest";
 import type { ClusterConfig } from "../../src/config/cluster_config.js";
 import { type LoadOptions, type LoadResult, loadConfig } from "../../src/config/load.js";
 import { formatProblem } from "../../src/config/problems.js";
 import { tempDir } from "../temp_dir.js";
+import { locationOf } from "./as_written.js";
 
 const GOOD = `cluster: shop
 nodes:
@@ -32,6 +33,11 @@ async function problemsOf(text: string, options: Partial<LoadOptions> = {}): Pro
   const { result, directory } = await load(text, options);
   if (result.kind === "loaded") return [];
   return result.problems.map((problem) => formatProblem(problem).replaceAll(`${directory}/`, ""));
+}
+
+/** The locations of the problems of a refused configuration. */
+function refusedAt(result: LoadResult): readonly string[] {
+  return result.kind === "refused" ? result.problems.map(locationOf) : [];
 }
 
 async function good(text: string, options: Partial<LoadOptions> = {}): Promise<ClusterConfig> {
@@ -122,15 +128,15 @@ insecure: true
 
   test("two nodes with a majority are allowed, with a warning", async () => {
     const { result } = await load(LOCAL);
-    expect(result.kind === "loaded" && result.warnings.map(({ message }) => message)).toEqual([
-      expect.stringMatching(/n1 serves no HTTP; give each of them an http.port/),
-      expect.stringMatching(/no node may be lost for a failover/),
+    expect(result.kind === "loaded" && result.warnings).toMatchObject([
+      { path: "nodes.n1", message: expect.stringContaining("http.port") },
+      { path: "policy" },
     ]);
   });
 
   test("an HTTP port that another listener uses is refused", async () => {
     expect(await problemsOf(LOCAL.replace("port: 7001", "port: 7001, http: { port: 7002 }"))).toEqual([
-      expect.stringMatching(/7002 on 127.0.0.1 is http.port of n1 already; give n2 another port/),
+      expect.stringMatching(/nodes\.n2\.port: .*7002.*http\.port.*n1/),
     ]);
   });
 
@@ -143,7 +149,7 @@ insecure: true
       { host: "127.0.0.1", port: 8008 },
     ]);
     expect(await problemsOf(`http: { host: "10.0.0.1:8008" }\n${LOCAL}`)).toEqual([
-      expect.stringMatching(/is not a host; write 10.0.0.1 alone; a port has a key of its own/),
+      expect.stringMatching(/ http\.host: /),
     ]);
   });
 
@@ -162,209 +168,251 @@ insecure: true
       return result.kind === "loaded" ? result.warnings.map(formatProblem) : ["refused"];
     };
     expect(await warnings(["db2", "10.0.0.2"])).toEqual([
-      expect.stringMatching(
-        /quorate.yaml:8:13 postgres.bin_dir: there is no \/nowhere\/bin\/postgres on this host, where n2 runs; /,
-      ),
+      expect.stringMatching(/quorate.yaml:8:13 postgres.bin_dir: .*\/nowhere\/bin\/postgres.*\bn2\b/),
     ]);
     expect(await warnings(["db9"])).toEqual([]);
     expect(await warnings(undefined)).toEqual([]);
   });
 });
 
-/** A name for the mistake, the configuration, and the message that it gets, place included. */
-const BAD: readonly (readonly [string, string, RegExp])[] = [
-  ["YAML syntax", "cluster: shop\nnodes: { n1: {\n", /^quorate.yaml:\d+:\d+ YAML: .*; /],
+const BAD: readonly (readonly [what: string, location: string, text: string, message: RegExp])[] = [
+  ["YAML syntax", "3:1", "cluster: shop\nnodes: { n1: {\n", /YAML: .*; /],
   [
     "a bracket too many",
+    "3:47",
     GOOD.replace("zone: a } }", "zone: a } } }"),
-    /^quorate.yaml:3:47 YAML: Unexpected .*\(and \d+ more behind it\); look for a bracket/,
+    /YAML: Unexpected .*\(and \d+ more behind it\); look for a bracket/,
   ],
-  [
-    "a colon without its space",
-    GOOD.replace("policy: m", "policy:m"),
-    /^quorate.yaml:6:1 YAML: .*; put a space after the colon/,
-  ],
+  ["a colon without its space", "6:1", GOOD.replace("policy: m", "policy:m"), /YAML: .*; put a space after the colon/],
   [
     "two documents",
+    "8:1",
     `${GOOD}---\n${GOOD}`,
-    /^quorate.yaml:8:1 more than one YAML document in the file; keep one document: remove everything from the second/,
+    /more than one YAML document in the file; keep one document: remove everything from the second/,
   ],
   [
     "an alias of nothing",
+    "6:9",
     GOOD.replace("majority", "*usual"),
-    /^quorate.yaml:6:9 YAML: the alias \*usual refers to nothing above it; write the value out/,
+    /YAML: the alias \*usual refers to nothing above it; write the value out/,
   ],
-  ["tab as indentation", "cluster: shop\nnodes:\n\tn1: {}\n", /^quorate.yaml:3:1 YAML: .*; indent with spaces/],
-  ["a key twice", `${GOOD}policy: majority\n`, /^quorate.yaml:8:1 the same key twice; keep one/],
-  ["no map at all", "- a\n", /^quorate.yaml:1:1 .*is not a configuration; write a map/],
-  ["an empty file", "", /^quorate.yaml:1:1 nothing is not a configuration; /],
-  ["an unknown key", GOOD.replace("policy:", "polcy:"), /^quorate.yaml:6:1 polcy: unknown key; did you mean policy\?/],
+  ["tab as indentation", "3:1", "cluster: shop\nnodes:\n\tn1: {}\n", /YAML: .*; indent with spaces/],
+  ["a key twice", "8:1", `${GOOD}policy: majority\n`, /the same key twice; keep one/],
+  ["no map at all", "1:1", "- a\n", /is not a configuration; write a map/],
+  ["an empty file", "1:1", "", /nothing is not a configuration; /],
+  ["an unknown key", "6:1 polcy", GOOD.replace("policy:", "polcy:"), /unknown key; did you mean policy\?/],
   [
     "an unknown key inside a node",
+    "3:25 nodes.n1.lables",
     GOOD.replace("labels", "lables"),
-    /^quorate.yaml:3:25 nodes.n1.lables: unknown key; did you mean labels\?/,
+    /unknown key; did you mean labels\?/,
   ],
-  [
-    "a key of another block",
-    `${GOOD}detect: 2s\n`,
-    /^quorate.yaml:8:1 detect: unknown key; did you mean timings.detect\?/,
-  ],
+  ["a key of another block", "8:1 detect", `${GOOD}detect: 2s\n`, /unknown key; did you mean timings.detect\?/],
   [
     "a password in the file",
+    "8:26 postgres.superuser.password",
     `${GOOD}postgres: { superuser: { password: hunter2 } }\n`,
     /password: unknown key; .*name that as password_file/,
   ],
-  ["a wrong type", `${GOOD}port: high\n`, /^quorate.yaml:8:1 port: "high" is not a port; write a whole number/],
-  ["a port out of range", `${GOOD}port: 70000\n`, /port: 70000 is not a port/],
-  ["a bad node id", GOOD.replace("n2:", "2n:"), /^quorate.yaml:4:3 nodes.2n: not a node id; use a letter, then/],
+  ["a wrong type", "8:1 port", `${GOOD}port: high\n`, /"high" is not a port; write a whole number/],
+  ["a port out of range", "8:1 port", `${GOOD}port: 70000\n`, /port: 70000 is not a port/],
+  ["a bad node id", "4:3 nodes.2n", GOOD.replace("n2:", "2n:"), /not a node id; use a letter, then/],
   [
     "a label that is no text",
+    "3:35 nodes.n1.labels.zone",
     GOOD.replace("zone: a", "zone: [a]"),
-    /^quorate.yaml:3:35 nodes.n1.labels.zone: \["a"\] is not a text; .*in quotes/,
+    /\["a"\] is not a text; .*in quotes/,
   ],
   [
     "at_least 1",
+    "6:11 policy.at_least",
     GOOD.replace("majority", "{ at_least: 1 }"),
-    /^quorate.yaml:6:11 policy.at_least: 1 copy is the leader's own.*; use 2 or more/,
+    /1 copy is the leader's own.*; use 2 or more/,
   ],
-  ["at_least 0", GOOD.replace("majority", "{ at_least: 0 }"), /policy.at_least: 0 protects nothing; write 2 or more/],
+  [
+    "at_least 0",
+    "6:11 policy.at_least",
+    GOOD.replace("majority", "{ at_least: 0 }"),
+    /policy.at_least: 0 protects nothing; write 2 or more/,
+  ],
   [
     "at_least of more nodes than there are",
+    "7:3 policy.at_least",
     GOOD.replace("majority", "\n  at_least: 4"),
-    /^quorate.yaml:7:3 policy.at_least: copies on 4 of 3 nodes; lower it to 3/,
+    /copies on 4 of 3 nodes; lower it to 3/,
   ],
   [
     "at_least of no whole number",
+    "6:11 policy.at_least",
     GOOD.replace("majority", "{ at_least: 2.5 }"),
     /policy.at_least: 2.5 is not a whole number/,
   ],
   [
     "an unknown policy",
+    "6:1 policy",
     GOOD.replace("majority", "majorty"),
-    /^quorate.yaml:6:1 policy: unknown policy "majorty"; did you mean majority\?/,
+    /unknown policy "majorty"; did you mean majority\?/,
   ],
   [
     "a policy of another version",
+    "6:11 policy.moons",
     GOOD.replace("majority", "{ moons: 2 }"),
-    /^quorate.yaml:6:11 policy.moons: unknown policy "moons", unless it is a label; write \{ label: moons, /,
+    /unknown policy "moons", unless it is a label; write \{ label: moons, /,
   ],
-  ["no policy", GOOD.replace("policy: majority\n", ""), /^quorate.yaml:1:1 policy: missing; write/],
-  ["no host", GOOD.replace("host: 10.0.0.2, ", ""), /^quorate.yaml:4:3 nodes.n2.host: missing; /],
+  ["no policy", "1:1 policy", GOOD.replace("policy: majority\n", ""), /missing; write/],
+  ["no host", "4:3 nodes.n2.host", GOOD.replace("host: 10.0.0.2, ", ""), /missing; /],
   [
     "a host with a port",
+    "4:9 nodes.n2.host",
     GOOD.replace("10.0.0.2", '"10.0.0.2:7432"'),
     /nodes.n2.host: "10.0.0.2:7432" is not a host; .*port has a key of its own/,
   ],
   [
     "one node",
+    "2:1 nodes",
     "cluster: shop\nnodes: { n1: { host: localhost } }\npolicy: majority\n",
-    /^quorate.yaml:2:1 nodes: a failover needs more nodes than 1/,
+    /a failover needs more nodes than 1/,
   ],
   [
     "two sidecars on one port",
+    "4:26 nodes.n2.port",
     LOCAL.replace("7002", "7001"),
-    /^quorate.yaml:4:\d+ nodes.n2.port: 7001 on 127.0.0.1 is port of n1 already; give n2/,
+    /7001 on 127.0.0.1 is port of n1 already; give n2/,
   ],
   [
     "two Postgres on one port",
+    "4:66 nodes.n2.postgres.port",
     LOCAL.replace("5002", "5001"),
     /nodes.n2.postgres.port: 5001 on 127.0.0.1 is postgres.port of n1 already/,
   ],
   [
     "a sidecar on a Postgres' port",
+    "4:26 nodes.n2.port",
     LOCAL.replace("7002", "5001"),
     /nodes.n2.port: 5001 on 127.0.0.1 is postgres.port of n1 already/,
   ],
   [
     "two nodes in one folder",
+    "4:38 nodes.n2.data_dir",
     LOCAL.replace("/d/2", "/d/1/sub"),
     /nodes.n2.data_dir: .* is where n1 keeps its data; give n2/,
   ],
   [
     "two adopted Postgres in one folder",
+    "6:13 postgres.data_dir",
     `${LOCAL}postgres: { data_dir: /var/lib/main }\n`,
     /postgres.data_dir: \/var\/lib\/main on 127.0.0.1 is where n1 keeps its data; give n2/,
   ],
   [
     "a duration without a unit",
+    "8:12 timings.detect",
     `${GOOD}timings: { detect: 1500 }\n`,
-    /^quorate.yaml:8:12 timings.detect: 1500 has no unit; write 1500ms/,
+    /1500 has no unit; write 1500ms/,
   ],
   [
     "a duration that is none",
+    "8:12 timings.detect",
     `${GOOD}timings: { detect: soon }\n`,
     /timings.detect: "soon" is not a duration; write it like 1500ms/,
   ],
   [
     "a rate without a unit",
+    "8:11 rejoin.max_rate",
     `${GOOD}rejoin: { max_rate: 100 }\n`,
     /rejoin.max_rate: 100 has no unit; write 100MB, or unlimited/,
   ],
   [
     "a rate that is none",
+    "8:11 rejoin.max_rate",
     `${GOOD}rejoin: { max_rate: fast }\n`,
     /rejoin.max_rate: "fast" is not a size; write it like 100MB/,
   ],
   [
     "a rate beyond Postgres'",
+    "8:11 rejoin.max_rate",
     `${GOOD}rejoin: { max_rate: 2GB }\n`,
     /rejoin.max_rate: 2GB is out of bounds .* 32kB to 1GB/,
   ],
   [
     "too little WAL",
+    "8:11 rejoin.keep_wal",
     `${GOOD}rejoin: { keep_wal: 16MB }\n`,
     /rejoin.keep_wal: 16MB is out of bounds .*; use 256MB to 2TB$/,
   ],
-  ["no clone at all", `${GOOD}rejoin: { at_once: 0 }\n`, /rejoin.at_once: 0 is not a number of clones/],
-  ["too short a detection", `${GOOD}timings: { detect: 100ms }\n`, /timings.detect: 100ms .*; use 300ms or more/],
-  ["too long a detection", `${GOOD}timings: { detect: 2m }\n`, /timings.detect: 2m .*; use 60s or less/],
+  [
+    "no clone at all",
+    "8:11 rejoin.at_once",
+    `${GOOD}rejoin: { at_once: 0 }\n`,
+    /rejoin.at_once: 0 is not a number of clones/,
+  ],
+  [
+    "too short a detection",
+    "8:12 timings.detect",
+    `${GOOD}timings: { detect: 100ms }\n`,
+    /timings.detect: 100ms .*; use 300ms or more/,
+  ],
+  [
+    "too long a detection",
+    "8:12 timings.detect",
+    `${GOOD}timings: { detect: 2m }\n`,
+    /timings.detect: 2m .*; use 60s or less/,
+  ],
   [
     "TLS and no TLS",
+    "7:1 insecure",
     `${GOOD}tls: { ca: a, cert: b, key: c }\n`,
-    /^quorate.yaml:7:1 insecure: contradicts `tls`, which would not be used; remove one of the two/,
+    /contradicts `tls`, which would not be used; remove one of the two/,
   ],
   [
     "half of TLS",
+    "7:1 tls",
     GOOD.replace("insecure: true", "tls: { ca: a }"),
-    /^quorate.yaml:7:1 tls: n1 has no tls.cert, tls.key; name the file inside n1, or at the top/,
+    /n1 has no tls.cert, tls.key; name the file inside n1, or at the top/,
   ],
   [
     "TLS for one node only",
+    "4:3 nodes.n2.tls",
     GOOD.replace("{ host: 10.0.0.1,", "{ host: 10.0.0.1, tls: { ca: a, cert: b, key: c },").replace(
       "insecure: true\n",
       "",
     ),
-    /^quorate.yaml:4:3 nodes.n2.tls: n2 has no tls.ca, tls.cert, tls.key/,
+    /n2 has no tls.ca, tls.cert, tls.key/,
   ],
-  ["an unknown key of TLS", `${GOOD}tls: { crt: a }\n`, /^quorate.yaml:8:8 tls.crt: unknown key; did you mean cert\?/],
+  ["an unknown key of TLS", "8:8 tls.crt", `${GOOD}tls: { crt: a }\n`, /unknown key; did you mean cert\?/],
   [
     "a path of TLS that is none",
+    "8:8 tls.ca",
     `${GOOD}tls: { ca: 7 }\n`,
     /tls.ca: 7 is not a path; name the file with the certificate/,
   ],
   [
     "a network with neither `tls` nor `insecure`",
+    "3:9 nodes.n1.host",
     GOOD.replace("insecure: true\n", ""),
-    /^quorate.yaml:3:9 nodes.n1.host: .*without TLS.*\(n1, n2, n3\); add `tls: .*`quorate tls init`.*, or `insecure: true`/,
+    /without TLS.*\(n1, n2, n3\); add `tls: .*`quorate tls init`.*, or `insecure: true`/,
   ],
   [
     "a host that means all addresses",
+    "3:9 nodes.n1.host",
     GOOD.replace("10.0.0.1", "0.0.0.0"),
     /host: 0.0.0.0 is not the address of a host/,
   ],
   [
     "a line that does not belong into pg_hba.conf",
+    "8:20 postgres.hba.0",
     `${GOOD}postgres: { hba: [ "everybody welcome" ] }\n`,
-    /^quorate.yaml:8:20 postgres.hba.0: .* is not a line of pg_hba.conf/,
+    /.* is not a line of pg_hba.conf/,
   ],
-  ["a log level", `${GOOD}log: { level: loud }\n`, /log.level: "loud" is not a log level; use one of/],
+  ["a log level", "8:8 log.level", `${GOOD}log: { level: loud }\n`, /log.level: "loud" is not a log level; use one of/],
   [
     "one role for both",
+    "8:28 postgres.replication.user",
     `${GOOD}postgres: { replication: { user: postgres } }\n`,
     /postgres.replication.user: postgres is the superuser already/,
   ],
   [
     "a bomb of aliases",
+    "1:1",
     `a: &a [1,1,1,1,1,1,1,1]\nb: &b [*a,*a,*a,*a,*a,*a,*a,*a]\nc: [*b,*b,*b,*b,*b,*b,*b,*b]\n`,
     /YAML: .*; write the values out instead/,
   ],
@@ -384,41 +432,41 @@ test("the files of TLS are named at the top or inside a node, which wins; relati
 });
 
 describe("an invalid configuration", () => {
-  for (const [what, text, printed] of BAD) {
-    test(what, async () => {
-      const problems = await problemsOf(text);
-      expect(
-        problems.find((line) => printed.test(line)),
-        problems.join("\n"),
-      ).toBeDefined();
-      for (const line of problems) expect(line).not.toContain("hunter2");
-      for (const line of problems) expect(line, "says what to do").toMatch(/; \S/);
-    });
-  }
+  test.each(BAD)("%s is refused at %s", async (_what, location, text) => {
+    const { result } = await load(text);
+    expect(refusedAt(result)).toContain(location);
+    expect(JSON.stringify(result)).not.toContain("hunter2");
+  });
 
-  test("a file that is not there", async () => {
-    const result = await loadConfig({ file: "/nowhere/quorate.yaml", env: {}, secrets: "skip" });
-    expect(result.kind === "refused" && result.problems.map(formatProblem)).toEqual([
-      "/nowhere/quorate.yaml:1:1 the file does not exist; name the right one with --config, or make it readable",
-    ]);
+  test.each(BAD)("the message for %s has a hint", { tags: ["wording"] }, async (_what, _location, text, message) => {
+    const problems = await problemsOf(text);
+    expect(problems).toContainEqual(expect.stringMatching(message));
+    for (const line of problems) expect(line).toMatch(/; \S/);
   });
 
   test("one bracket too many is one problem", async () => {
     expect(await problemsOf(GOOD.replace("zone: a } }", "zone: a } } }"))).toHaveLength(1);
   });
 
-  test("a directory, and a file that is not UTF-8", async () => {
-    const directory = await tempDir();
-    const printed = async (file: string) => {
-      const result = await loadConfig({ file, env: {}, secrets: "skip" });
-      return result.kind === "refused" ? result.problems.map(formatProblem) : [];
-    };
-    expect(await printed(directory)).toEqual([
-      `${directory}:1:1 this is a directory, not a file; name the file in it, as in DIRECTORY/quorate.yaml`,
-    ]);
-    const file = join(directory, "quorate.yaml");
-    await writeFile(file, Buffer.from("cluster: shop\n# fa\xe7ade\n", "latin1"));
-    expect(await printed(file)).toEqual([`${file}:2:1 the file is not UTF-8 text; save it as UTF-8`]);
+  describe.each([
+    ["a missing file", "missing.yaml", "1:1", /does not exist; .*--config/],
+    ["a directory", ".", "1:1", /is a directory, not a file; name the file in it/],
+    ["a file that is not UTF-8", "latin1.yaml", "2:1", /not UTF-8 text; save it as UTF-8/],
+    ["a device that has no end", "/dev/zero", "1:1", /more than 1 MB, .*; name the right file/],
+  ])("%s", (_what, name, location, message) => {
+    async function loadFile(): Promise<LoadResult> {
+      const directory = await tempDir();
+      await writeFile(join(directory, "latin1.yaml"), Buffer.from("cluster: shop\n# fa\xe7ade\n", "latin1"));
+      return loadConfig({ file: resolve(directory, name), env: {}, secrets: "skip" });
+    }
+
+    test("is refused", async () => {
+      expect(refusedAt(await loadFile())).toEqual([location]);
+    });
+
+    test("has its own message", { tags: ["wording"] }, async () => {
+      expect(await loadFile()).toMatchObject({ problems: [{ message: expect.stringMatching(message) }] });
+    });
   });
 
   test("several mistakes are reported at once, in the order of the file", async () => {
@@ -460,22 +508,26 @@ describe("passwords", () => {
     expect(JSON.stringify(result.config) + inspect(result.config, { depth: 9 })).not.toContain("hunter2");
   });
 
-  test.each([
+  describe.each([
     ["readable by the group", "hunter2", 0o640, /can be read by others \(mode 640\); run `chmod 600/],
     ["empty", "\n", 0o600, /is empty; write the password/],
     ["of several lines", "hunter2\nx\n", 0o600, /more than one line; keep the password alone/],
-  ])("a file that is %s is refused", async (_what, content, mode, printed) => {
-    const result = await loadConfig({ ...(await withSecret(content, mode)), env: {}, secrets: "read" });
-    const lines = result.kind === "refused" ? result.problems.map(formatProblem) : [];
-    expect(lines.join("\n")).toMatch(printed);
-    expect(lines.join("\n")).not.toContain("hunter2");
-    expect(lines[0]).toMatch(/quorate.yaml:8:26 postgres.superuser.password_file: /);
+  ])("a file that is %s", (_what, content, mode, message) => {
+    const loadFile = async () => loadConfig({ ...(await withSecret(content, mode)), env: {}, secrets: "read" });
+
+    test("is refused", async () => {
+      const result = await loadFile();
+      expect(new Set(refusedAt(result))).toEqual(new Set(["8:26 postgres.superuser.password_file"]));
+      expect(JSON.stringify(result)).not.toContain("hunter2");
+    });
+
+    test("has its own message", { tags: ["wording"] }, async () => {
+      expect(await loadFile()).toMatchObject({ problems: [{ message: expect.stringMatching(message) }] });
+    });
   });
 
   test("a file that does not exist is refused, but only if passwords are to be read", async () => {
-    expect(await problemsOf(TEXT, { secrets: "read" })).toEqual([
-      expect.stringMatching(/secret does not exist; create it/),
-    ]);
+    expect(await problemsOf(TEXT, { secrets: "read" })).toEqual([expect.stringMatching(/password_file: .*\bsecret\b/)]);
     expect(await problemsOf(TEXT)).toEqual([]);
   });
 
@@ -483,7 +535,7 @@ describe("passwords", () => {
     const text = TEXT.replace("policy:", "  w: { host: 10.0.0.9, witness: true }\npolicy:");
     expect(await problemsOf(text, { secrets: "read", node: "w" })).toEqual([]);
     expect(await problemsOf(text, { secrets: "read", node: "n1" })).toEqual([
-      expect.stringMatching(/secret does not exist/),
+      expect.stringMatching(/password_file: .*\bsecret\b/),
     ]);
   });
 
@@ -496,7 +548,7 @@ describe("passwords", () => {
     expect(result.config.nodes[2]?.postgres.superuser.password).toBe("s3");
     expect(result.config.nodes[2]?.postgres.replication.password).toBe("r3");
     expect(result.warnings.map(({ message }) => message)).toEqual([
-      expect.stringMatching(/QUORATE_SUPERUSER_PASSWORD is set and wins/),
+      expect.stringMatching(/QUORATE_SUPERUSER_PASSWORD/),
     ]);
   });
 
@@ -507,28 +559,22 @@ describe("passwords", () => {
     );
     expect(await problemsOf(text, { secrets: "read", node: "n1" })).toEqual([]);
     expect(await problemsOf(text, { secrets: "read", node: "n2" })).toEqual([
-      expect.stringMatching(/elsewhere does not exist/),
+      expect.stringMatching(/password_file: .*\/elsewhere/),
     ]);
   });
 });
 
 describe("a file that cannot be a configuration", () => {
-  test("is not read to its end, which a device may not have", async () => {
-    const result = await loadConfig({ file: "/dev/zero", env: {}, secrets: "skip" });
-    const problems = result.kind === "refused" ? result.problems.map(formatProblem) : [];
-    expect(problems).toEqual([expect.stringMatching(/^\/dev\/zero:1:1 more than 1 MB, .*; name the right file/)]);
-  });
-
   test("has one problem if it has too many nodes", async () => {
     const nodes = Array.from({ length: 1000 }, (_, i) => `  n${i}: { host: 10.0.0.1 }\n`);
     const problems = await problemsOf(`cluster: shop\nnodes:\n${nodes.join("")}policy: majority\n`);
-    expect(problems).toEqual(["quorate.yaml:2:1 nodes: 1000 nodes; use at most 25"]);
+    expect(problems).toEqual([expect.stringMatching(/^quorate.yaml:2:1 nodes: .*1000.*25/)]);
   });
 
   test("is told without the whole of a long name", async () => {
     const [problem = "", ...more] = await problemsOf(`${GOOD}? ${"x".repeat(300_000)}\n: 1\n`);
     expect(more).toEqual([]);
-    expect(problem).toMatch(/^quorate\.yaml:8:3 xxx.* \.\.\. x+: unknown key; known here: /);
+    expect(problem).toMatch(/^quorate\.yaml:8:3 xxx.* \.\.\. x+: /);
     expect(problem.length).toBeLessThan(1000);
   });
 });

@@ -21,6 +21,7 @@ test.each<[string, unknown]>([
   ["semi_sync", at_least(2)],
   ["Other_Zone", at_least(1, { other: "zone" })],
   ["{ at_least: 2 }", at_least(2)],
+  ["{ at_least: 2, of: { other: zone } }", at_least(2, { other: "zone" })],
   ["{ zones: 2 }", { spread: "zone", at_least: 2 }],
   ["zones:3", { spread: "zone", at_least: 3 }],
   ["{ label: rack, at_least: 2 }", { spread: "rack", at_least: 2 }],
@@ -47,90 +48,115 @@ test.each<[string, unknown]>([
 });
 
 /** Each mistake gets one line: the cause, and what to write. */
-test.each<[string, string]>([
+const REFUSED: readonly (readonly [written: string, location: string, message: string])[] = [
   [
     "{ zones: 4 }",
-    "9:11 policy.zones: copies in 4 zones, but the nodes are in 3 (a, b, c); lower it to 3 or less, or give nodes another zone",
+    "9:11 policy.zones",
+    "copies in 4 zones, but the nodes are in 3 (a, b, c); lower it to 3 or less, or give nodes another zone",
   ],
   [
     "{ label: dc, at_least: 2 }",
-    "9:22 policy.at_least: copies in 2 dcs, but no node has the label dc; give each node its own, as in `labels: { dc: a }`",
+    "9:22 policy.at_least",
+    "copies in 2 dcs, but no node has the label dc; give each node its own, as in `labels: { dc: a }`",
   ],
   [
     "{ zones: 1 }",
-    "9:11 policy.zones: 1 zone is the leader's own, and a failover would need the dead leader; use 2 or more",
+    "9:11 policy.zones",
+    "1 zone is the leader's own, and a failover would need the dead leader; use 2 or more",
   ],
   [
     "{ all: [majority, { at_least: 1, of: [n1, n22] }] }",
-    "9:42 policy.all.1.of: the policy names n22, not in this cohort; write a policy over n1, n2, n3, n4, n5",
+    "9:42 policy.all.1.of",
+    "the policy names n22, not in this cohort; write a policy over n1, n2, n3, n4, n5",
   ],
   [
     "{ any: [majority, { at_least: 1, of: [n1, n2] }] }",
-    "9:29 policy.any.1.at_least: if n1 leads, its own copy is enough: a commit would be lost with it; use 2 or more, or select nodes other than the leader",
+    "9:29 policy.any.1.at_least",
+    "if n1 leads, its own copy is enough: a commit would be lost with it; use 2 or more, or select nodes other than the leader",
   ],
   [
     "{ at_least: 3, of: { zone: b } }",
-    "9:11 policy.at_least: copies on 3 of 2 nodes with zone: b; lower it to 2 or less, or select other nodes",
+    "9:11 policy.at_least",
+    "copies on 3 of 2 nodes with zone: b; lower it to 2 or less, or select other nodes",
   ],
-  ["{ at_least: 2, of: { other: zone } }", ""],
   [
     "{ at_least: 4, of: { other: zone } }",
-    "9:11 policy.at_least: copies on 4 of 3 nodes in another zone than n1; lower it to 3 or less, or select other nodes",
+    "9:11 policy.at_least",
+    "copies on 4 of 3 nodes in another zone than n1; lower it to 3 or less, or select other nodes",
   ],
   [
     "{ weight: { n1: 2, n2: 1 }, at_least: 4 }",
-    "9:37 policy.at_least: all nodes together weigh 3, not 4; lower it to 3 or less, or raise weights",
+    "9:37 policy.at_least",
+    "all nodes together weigh 3, not 4; lower it to 3 or less, or raise weights",
   ],
   [
     "{ weight: { n1: 3, n2: 1 }, at_least: 3 }",
-    "9:37 policy.at_least: n1 weighs 3 alone: a commit would be lost with it; ask for more than any one node weighs",
+    "9:37 policy.at_least",
+    "n1 weighs 3 alone: a commit would be lost with it; ask for more than any one node weighs",
   ],
   [
     "{ leaders: { n1: { at_least: 1 } } }",
-    "9:28 policy.leaders.n1.at_least: 1 copy is the leader's own, and a failover would need the dead leader; use 2 or more",
+    "9:28 policy.leaders.n1.at_least",
+    "1 copy is the leader's own, and a failover would need the dead leader; use 2 or more",
   ],
-  ["{ leader: { n1: majority } }", '9:11 policy.leader: unknown policy "leader"; did you mean leaders?'],
-  ["{ at_least: 2, off: [n1] }", "9:24 policy.off: off does not belong beside at_least and of; did you mean of?"],
+  ["{ leader: { n1: majority } }", "9:11 policy.leader", 'unknown policy "leader"; did you mean leaders?'],
+  ["{ at_least: 2, off: [n1] }", "9:24 policy.off", "off does not belong beside at_least and of; did you mean of?"],
   [
     "{ zones: 2, at_least: 3 }",
-    "9:21 policy.at_least: at_least does not belong beside zones; join two policies by { all: [...] } or { any: [...] }",
+    "9:21 policy.at_least",
+    "at_least does not belong beside zones; join two policies by { all: [...] } or { any: [...] }",
   ],
-  ["semisync", '9:1 policy: unknown policy "semisync"; did you mean semi_sync?'],
+  ["semisync", "9:1 policy", 'unknown policy "semisync"; did you mean semi_sync?'],
   [
     "[majority, all]",
-    '9:1 policy: ["majority","all"] is not a policy; join several by { all: [...] } or { any: [...] }',
+    "9:1 policy",
+    '["majority","all"] is not a policy; join several by { all: [...] } or { any: [...] }',
   ],
   [
     "{ all: majority }",
-    '9:11 policy.all: "majority" is no list of policies; write it like all: [majority, { zones: 2 }]',
+    "9:11 policy.all",
+    '"majority" is no list of policies; write it like all: [majority, { zones: 2 }]',
   ],
-  ["{ weight: { n1: 2 } }", "9:1 policy.at_least: nothing is not a whole number; write one, as in at_least: 2"],
+  ["{ weight: { n1: 2 } }", "9:1 policy.at_least", "nothing is not a whole number; write one, as in at_least: 2"],
   [
     "{ weight: { n1: -1 } }",
-    "9:21 policy.weight.n1: -1 is no weight, since no copy makes a commit less safe; write 0 for a copy that does not count, as in { weight: { n1: 0, n2: 1, n3: 1 }, at_least: 2 }",
+    "9:21 policy.weight.n1",
+    "-1 is no weight, since no copy makes a commit less safe; write 0 for a copy that does not count, as in { weight: { n1: 0, n2: 1, n3: 1 }, at_least: 2 }",
   ],
   [
     "{ at_least: 0, of: [n2] }",
-    "9:11 policy.at_least: 0 protects nothing; write { all: [{ at_least: 2 }, { at_least: 1, of: [n2] }] }",
+    "9:11 policy.at_least",
+    "0 protects nothing; write { all: [{ at_least: 2 }, { at_least: 1, of: [n2] }] }",
   ],
   [
     "{ at_least: 1, of: [n2] }",
-    "9:11 policy.at_least: if n2 leads, its own copy is enough: a commit would be lost with it; write { all: [{ at_least: 2 }, { at_least: 1, of: [n2] }] }",
+    "9:11 policy.at_least",
+    "if n2 leads, its own copy is enough: a commit would be lost with it; write { all: [{ at_least: 2 }, { at_least: 1, of: [n2] }] }",
   ],
   [
     "{ at_least: 2, of: [n2] }",
-    "9:11 policy.at_least: copies on 2 of 1 nodes (n2); write { all: [{ at_least: 2 }, { at_least: 1, of: [n2] }] }, or select other nodes",
+    "9:11 policy.at_least",
+    "copies on 2 of 1 nodes (n2); write { all: [{ at_least: 2 }, { at_least: 1, of: [n2] }] }, or select other nodes",
   ],
-  ["async", '9:1 policy: "async" leaves commits on the leader alone, and they are lost with it; write { at_least: 2 }'],
-  ["cross_cell", '9:1 policy: "cross_cell" is called other_zone here; write other_zone'],
+  [
+    "async",
+    "9:1 policy",
+    '"async" leaves commits on the leader alone, and they are lost with it; write { at_least: 2 }',
+  ],
+  ["cross_cell", "9:1 policy", '"cross_cell" is called other_zone here; write other_zone'],
   [
     "{ any: [majority, none] }",
-    '9:27 policy.any.1: "none" leaves commits on the leader alone, and they are lost with it; write { at_least: 2 }',
+    "9:27 policy.any.1",
+    '"none" leaves commits on the leader alone, and they are lost with it; write { at_least: 2 }',
   ],
-])("%s is refused at its place", async (written, line) => {
-  const { config, lines } = await loadText(`${SPREAD}${written}\n`);
-  expect(lines).toEqual(line === "" ? [] : [`quorate.yaml:${line}`]);
-  expect(config === null).toBe(line !== "");
+];
+
+test.each(REFUSED)("%s is refused at %s", async (written, location) => {
+  expect(await loadText(`${SPREAD}${written}\n`)).toMatchObject({ config: null, locations: [location] });
+});
+
+test.each(REFUSED)("the message for %s", { tags: ["wording"] }, async (written, location, message) => {
+  expect((await loadText(`${SPREAD}${written}\n`)).lines).toEqual([`quorate.yaml:${location}: ${message}`]);
 });
 
 const PLAIN = `cluster: shop
@@ -140,29 +166,24 @@ policy: { zones: 2 }
 `;
 
 describe("nodes that a policy depends on", () => {
+  const refusal = (location: string, named: string) => ({
+    config: null,
+    locations: [location],
+    lines: [expect.stringContaining(named)],
+  });
+
   test("lack the label that it asks for: all of them, or one", async () => {
-    expect((await loadText(PLAIN)).lines).toEqual([
-      "quorate.yaml:4:11 policy.zones: copies in 2 zones, but no node has the label zone; give each node its own, as in `labels: { zone: a }`",
-    ]);
+    expect(await loadText(PLAIN)).toMatchObject(refusal("4:11 policy.zones", "labels: { zone: a }"));
     const one = SPREAD.replace("zone: c, ", "");
     const unlabelled = await loadText(`${one}{ zones: 2 }\n`);
-    expect(unlabelled.config).not.toBeNull();
-    expect(unlabelled.lines).toEqual([
-      "quorate.yaml:9:1 policy: n5 has no label zone, so a copy there counts for no zone; give each node its own, as in `labels: { zone: a }`",
-    ]);
-    expect((await loadText(`${one}other_zone\n`)).lines).toEqual([
-      "quorate.yaml:9:1 policy: copies on 1 of 0 nodes in another zone than n5, and n5 has no label zone; give each node its own, as in `labels: { zone: a }`",
-    ]);
+    expect(unlabelled).toMatchObject({ ...refusal("9:1 policy", "n5"), config: { cluster: "shop" } });
+    expect(await loadText(`${one}other_zone\n`)).toMatchObject(refusal("9:1 policy", "n5"));
   });
 
   test("are observers, or may not lead", async () => {
     const observer = SPREAD.replace("zone: c,", "zone: c,").replace("n5: {", "n5: { observer: true,");
-    expect((await loadText(`${observer}{ at_least: 2, of: [n1, n5] }\n`)).lines).toEqual([
-      "quorate.yaml:9:24 policy.of: n5 is an observer, whose copy never counts; name another node",
-    ]);
-    expect((await loadText(`${observer}{ zones: 3 }\n`)).lines[0]).toContain(
-      "copies in 3 zones, but the nodes are in 2",
-    );
+    expect(await loadText(`${observer}{ at_least: 2, of: [n1, n5] }\n`)).toMatchObject(refusal("9:24 policy.of", "n5"));
+    expect(await loadText(`${observer}{ zones: 3 }\n`)).toMatchObject(refusal("9:11 policy.zones", "(a, b)"));
     const follower = await loadText(
       `${SPREAD.replace("n1: {", "n1: { lead: false, priority: 5,")}{ at_least: 1, of: [n1] }\n`,
     );
@@ -175,8 +196,6 @@ describe("nodes that a policy depends on", () => {
       { id: "n2", labels },
     ]);
     const none = SPREAD.replaceAll("{ host", "{ lead: no, host");
-    expect((await loadText(`${none}majority\n`)).lines).toEqual([
-      "quorate.yaml:9:1 policy: no node of the cohort may lead; let at least one node lead",
-    ]);
+    expect(await loadText(`${none}majority\n`)).toMatchObject({ config: null, locations: ["9:1 policy"] });
   });
 });

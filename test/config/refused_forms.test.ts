@@ -7,177 +7,194 @@ const policy = (written: string) => GOOD.replace("majority", written);
 const more = (line: string) => `${GOOD}${line}\n`;
 
 /** One mistake each, and the only line that it gets. */
-const REFUSED: readonly (readonly [text: string, printed: string])[] = [
+const REFUSED: readonly (readonly [text: string, location: string, message: string])[] = [
   [
     host("10.0.0.2:7432"),
-    'quorate.yaml:4:9 nodes.n2.host: "10.0.0.2:7432" is not a host; write 10.0.0.2 alone; a port has a key of its own',
+    "4:9 nodes.n2.host",
+    '"10.0.0.2:7432" is not a host; write 10.0.0.2 alone; a port has a key of its own',
   ],
   [
     host('"[fe80::2]:7432"'),
-    'quorate.yaml:4:9 nodes.n2.host: "[fe80::2]:7432" is not a host; write fe80::2 alone; a port has a key of its own',
+    "4:9 nodes.n2.host",
+    '"[fe80::2]:7432" is not a host; write fe80::2 alone; a port has a key of its own',
   ],
   [
     host("http://10.0.0.2/"),
-    'quorate.yaml:4:9 nodes.n2.host: "http://10.0.0.2/" is not a host; write 10.0.0.2 alone; a port has a key of its own',
+    "4:9 nodes.n2.host",
+    '"http://10.0.0.2/" is not a host; write 10.0.0.2 alone; a port has a key of its own',
   ],
   [
     host("10.0.0.256"),
-    'quorate.yaml:4:9 nodes.n2.host: "10.0.0.256" is not a host; each part of an address is a number from 0 to 255, without zeros before it',
+    "4:9 nodes.n2.host",
+    '"10.0.0.256" is not a host; each part of an address is a number from 0 to 255, without zeros before it',
   ],
   [
     host("010.0.0.2"),
-    'quorate.yaml:4:9 nodes.n2.host: "010.0.0.2" is not a host; each part of an address is a number from 0 to 255, without zeros before it',
+    "4:9 nodes.n2.host",
+    '"010.0.0.2" is not a host; each part of an address is a number from 0 to 255, without zeros before it',
   ],
   [
     host("müller.example"),
-    'quorate.yaml:4:9 nodes.n2.host: "müller.example" is not a host; write xn--mller-kva.example, as this name is known to the DNS',
+    "4:9 nodes.n2.host",
+    '"müller.example" is not a host; write xn--mller-kva.example, as this name is known to the DNS',
   ],
   [
     host("db1 db2"),
-    'quorate.yaml:4:9 nodes.n2.host: "db1 db2" is not a host; write one name or address: letters, digits, `-`, `_` and dots',
+    "4:9 nodes.n2.host",
+    '"db1 db2" is not a host; write one name or address: letters, digits, `-`, `_` and dots',
   ],
-  [host("7"), "quorate.yaml:4:9 nodes.n2.host: 7 is not a host; write its name or address"],
-  [
-    host('""'),
-    'quorate.yaml:4:9 nodes.n2.host: "" is not a host; write one name or address: letters, digits, `-`, `_` and dots',
-  ],
-  [host("[a, b]"), 'quorate.yaml:4:9 nodes.n2.host: ["a","b"] is not a host; write its name or address'],
+  [host("7"), "4:9 nodes.n2.host", "7 is not a host; write its name or address"],
+  [host('""'), "4:9 nodes.n2.host", '"" is not a host; write one name or address: letters, digits, `-`, `_` and dots'],
+  [host("[a, b]"), "4:9 nodes.n2.host", '["a","b"] is not a host; write its name or address'],
   [
     host("${MISSING}"),
-    "quorate.yaml:4:9 nodes.n2.host: the variable MISSING is not set; set it where this command runs, or write ${MISSING:-DEFAULT}",
+    "4:9 nodes.n2.host",
+    "the variable MISSING is not set; set it where this command runs, or write ${MISSING:-DEFAULT}",
   ],
   [
     host("${EMPTY}"),
-    "quorate.yaml:4:9 nodes.n2.host: the variable EMPTY is empty; set it where this command runs, or write ${EMPTY:-DEFAULT}",
+    "4:9 nodes.n2.host",
+    "the variable EMPTY is empty; set it where this command runs, or write ${EMPTY:-DEFAULT}",
   ],
   [
     host("${MISSING:?set it}"),
-    "quorate.yaml:4:9 nodes.n2.host: ${MISSING:?set it} is no variable; write ${NAME} or ${NAME:-DEFAULT}, or $${MISSING:?set it} for this very text",
+    "4:9 nodes.n2.host",
+    "${MISSING:?set it} is no variable; write ${NAME} or ${NAME:-DEFAULT}, or $${MISSING:?set it} for this very text",
   ],
   [
     host("${WORDS}"),
-    'quorate.yaml:4:9 nodes.n2.host: "a b" is not a host (the file has ${WORDS}); write one name or address: letters, digits, `-`, `_` and dots',
+    "4:9 nodes.n2.host",
+    '"a b" is not a host (the file has ${WORDS}); write one name or address: letters, digits, `-`, `_` and dots',
   ],
   [
     host("{{ address }}"),
-    "quorate.yaml:4:13 a template that was not filled in; run the program that it is for, or write the value",
+    "4:13",
+    "a template that was not filled in; run the program that it is for, or write the value",
   ],
-  [host("“10.0.0.2”"), 'quorate.yaml:4:9 nodes.n2.host: "“10.0.0.2”" is not a host; type " or no quotes at all'],
+  [host("“10.0.0.2”"), "4:9 nodes.n2.host", '"“10.0.0.2”" is not a host; type " or no quotes at all'],
   [
     GOOD.replace(N2, "10.0.0.2:7432"),
-    'quorate.yaml:4:3 nodes.n2.host: "10.0.0.2:7432" is not a host; write 10.0.0.2 alone; a port has a key of its own',
+    "4:3 nodes.n2.host",
+    '"10.0.0.2:7432" is not a host; write 10.0.0.2 alone; a port has a key of its own',
   ],
-  [GOOD.replace(N2, ""), "quorate.yaml:4:3 nodes.n2: nothing is not a node; write it like { host: 10.0.0.1 }"],
-  [GOOD.replace(N2, "7"), "quorate.yaml:4:3 nodes.n2: 7 is not a node; write it like { host: 10.0.0.1 }"],
+  [GOOD.replace(N2, ""), "4:3 nodes.n2", "nothing is not a node; write it like { host: 10.0.0.1 }"],
+  [GOOD.replace(N2, "7"), "4:3 nodes.n2", "7 is not a node; write it like { host: 10.0.0.1 }"],
   [
     GOOD.replace("  n2", "\u00a0 n2"),
-    "quorate.yaml:4:1 no ordinary space, but one that web pages and word processors write; type a space there",
+    "4:1",
+    "no ordinary space, but one that web pages and word processors write; type a space there",
   ],
   [
     GOOD.replaceAll("  n", "\tn"),
-    "quorate.yaml:3:1 YAML: Tabs are not allowed as indentation (and 2 more behind it); indent with spaces",
+    "3:1",
+    "YAML: Tabs are not allowed as indentation (and 2 more behind it); indent with spaces",
   ],
   [
     GOOD.replace("n2:", "2nd:"),
-    "quorate.yaml:4:3 nodes.2nd: not a node id; use a letter, then letters, digits, `-`, `_` and `.`, at most 40",
+    "4:3 nodes.2nd",
+    "not a node id; use a letter, then letters, digits, `-`, `_` and `.`, at most 40",
   ],
   [
     GOOD.replace("n1:", "pg-1:").replace("n2:", "PG_1:"),
-    "quorate.yaml:4:3 nodes.PG_1: Postgres takes PG_1 and pg-1 for the same name; let them differ in more than capitals, `-`, `_` and `.`",
+    "4:3 nodes.PG_1",
+    "Postgres takes PG_1 and pg-1 for the same name; let them differ in more than capitals, `-`, `_` and `.`",
   ],
-  [GOOD.replace("nodes:", "node:"), "quorate.yaml:2:1 node: unknown key; did you mean nodes?"],
-  [GOOD.replace("clust", "clus"), "quorate.yaml:1:1 cluser: unknown key; did you mean cluster?"],
+  [GOOD.replace("nodes:", "node:"), "2:1 node", "unknown key; did you mean nodes?"],
+  [GOOD.replace("clust", "clus"), "1:1 cluser", "unknown key; did you mean cluster?"],
   [
     GOOD.replace("shop", "my shop"),
-    'quorate.yaml:1:1 cluster: "my shop" is not a cluster name; begin with a letter or a digit, then use those, `_`, `.` and `-`, at most 63',
+    "1:1 cluster",
+    '"my shop" is not a cluster name; begin with a letter or a digit, then use those, `_`, `.` and `-`, at most 63',
   ],
-  [GOOD.replace("shop", ""), "quorate.yaml:1:1 cluster: nothing is not a cluster name; write a text"],
-  [`\`\`\`yaml\n${GOOD}\`\`\`\n`, "quorate.yaml:1:1 the fence of a code block, copied along; remove this line"],
+  [GOOD.replace("shop", ""), "1:1 cluster", "nothing is not a cluster name; write a text"],
+  [`\`\`\`yaml\n${GOOD}\`\`\`\n`, "1:1", "the fence of a code block, copied along; remove this line"],
   [
     policy("at_least: 2"),
-    "quorate.yaml:6:9 YAML: Nested mappings are not allowed in compact mappings; put the nested keys on lines of their own",
+    "6:9",
+    "YAML: Nested mappings are not allowed in compact mappings; put the nested keys on lines of their own",
   ],
-  [
-    policy("at_least:9"),
-    "quorate.yaml:6:1 policy.at_least: copies on 9 of 3 nodes; lower it to 3 or less, or add nodes",
-  ],
-  [
-    policy("at_least:two"),
-    'quorate.yaml:6:1 policy.at_least: "two" is not a whole number; write one, as in at_least: 2',
-  ],
-  [policy("2"), "quorate.yaml:6:1 policy: 2 does not say what it counts; write { at_least: 2 }"],
+  [policy("at_least:9"), "6:1 policy.at_least", "copies on 9 of 3 nodes; lower it to 3 or less, or add nodes"],
+  [policy("at_least:two"), "6:1 policy.at_least", '"two" is not a whole number; write one, as in at_least: 2'],
+  [policy("2"), "6:1 policy", "2 does not say what it counts; write { at_least: 2 }"],
   [
     policy(""),
-    "quorate.yaml:6:1 policy: nothing is not a policy; write majority, all, semi_sync, other_zone, { at_least: N } or { zones: N }, or a tree of these",
+    "6:1 policy",
+    "nothing is not a policy; write majority, all, semi_sync, other_zone, { at_least: N } or { zones: N }, or a tree of these",
   ],
   [
     GOOD.replace("insecure: true", "insecure: maybe"),
-    'quorate.yaml:7:1 insecure: "maybe" is not true or false; write `insecure: true` or remove it',
+    "7:1 insecure",
+    '"maybe" is not true or false; write `insecure: true` or remove it',
   ],
   [
     GOOD.replace("insecure: true", "tls: yes"),
-    'quorate.yaml:7:1 tls: "yes" is not a block of keys; write { ca: PATH, cert: PATH, key: PATH }, or remove it',
+    "7:1 tls",
+    '"yes" is not a block of keys; write { ca: PATH, cert: PATH, key: PATH }, or remove it',
   ],
-  [more("founded: 1"), "quorate.yaml:8:1 founded: 1 is not true or false; write `founded: true` or remove it"],
-  [more("port: 7,432"), 'quorate.yaml:8:1 port: "7,432" is not a port; write a whole number from 1 to 65535'],
+  [more("founded: 1"), "8:1 founded", "1 is not true or false; write `founded: true` or remove it"],
+  [more("port: 7,432"), "8:1 port", '"7,432" is not a port; write a whole number from 1 to 65535'],
   [
     more("port: ${ADDRESS}"),
-    'quorate.yaml:8:1 port: "10.9.9.9" is not a port (the file has ${ADDRESS}); write a whole number from 1 to 65535',
+    "8:1 port",
+    '"10.9.9.9" is not a port (the file has ${ADDRESS}); write a whole number from 1 to 65535',
   ],
-  [more("timings: { detect: 1500 }"), "quorate.yaml:8:12 timings.detect: 1500 has no unit; write 1500ms"],
-  [
-    more("timings: { detect: 2M }"),
-    'quorate.yaml:8:12 timings.detect: "2M" is not a duration; write it like 1500ms or 2s',
-  ],
-  [
-    more("timings: 2s"),
-    'quorate.yaml:8:1 timings: "2s" is not a block of keys; write { detect: 1500ms }, or remove it',
-  ],
+  [more("timings: { detect: 1500 }"), "8:12 timings.detect", "1500 has no unit; write 1500ms"],
+  [more("timings: { detect: 2M }"), "8:12 timings.detect", '"2M" is not a duration; write it like 1500ms or 2s'],
+  [more("timings: 2s"), "8:1 timings", '"2s" is not a block of keys; write { detect: 1500ms }, or remove it'],
   [
     more("postgres: { locale: de_DE }"),
-    'quorate.yaml:8:13 postgres.locale: "de_DE" is not a locale with UTF-8; write it like C.UTF-8 or de_DE.UTF-8 (`locale -a` lists those of a host)',
+    "8:13 postgres.locale",
+    '"de_DE" is not a locale with UTF-8; write it like C.UTF-8 or de_DE.UTF-8 (`locale -a` lists those of a host)',
   ],
   [
     more("postgres: { wal_segment_size: 5MB }"),
-    "quorate.yaml:8:13 postgres.wal_segment_size: a WAL segment has 1, 2, 4, 8 MB and so on; write 4MB or 16MB",
+    "8:13 postgres.wal_segment_size",
+    "a WAL segment has 1, 2, 4, 8 MB and so on; write 4MB or 16MB",
   ],
   [
     more("rejoin: { max_rate: 100Mb }"),
-    'quorate.yaml:8:11 rejoin.max_rate: "100Mb" is not a size; write it like 100MB, or unlimited',
+    "8:11 rejoin.max_rate",
+    '"100Mb" is not a size; write it like 100MB, or unlimited',
   ],
   [
     more("rejoin: { max_rate: 100Mbit/s }"),
-    'quorate.yaml:8:11 rejoin.max_rate: "100Mbit/s" is not a size; write it like 100MB, or unlimited',
+    "8:11 rejoin.max_rate",
+    '"100Mbit/s" is not a size; write it like 100MB, or unlimited',
   ],
-  [
-    more("data_dir: ~joe/pg"),
-    "quorate.yaml:8:1 data_dir: ~joe/pg names the home of another user; write the whole path",
-  ],
-  [more("data_dir: ~"), "quorate.yaml:8:1 data_dir: nothing is not a path; name the folder for this node's data"],
+  [more("data_dir: ~joe/pg"), "8:1 data_dir", "~joe/pg names the home of another user; write the whole path"],
+  [more("data_dir: ~"), "8:1 data_dir", "nothing is not a path; name the folder for this node's data"],
   [
     more("postgres: 5432"),
-    "quorate.yaml:8:1 postgres: 5432 is not a block of keys; write keys like `port: 5432` below it, or remove it",
+    "8:1 postgres",
+    "5432 is not a block of keys; write keys like `port: 5432` below it, or remove it",
   ],
   [
     more("postgres: { settings: { Work_Mem: 8MB } }"),
-    "quorate.yaml:8:25 postgres.settings.Work_Mem: Postgres' names are lower case; write work_mem",
+    "8:25 postgres.settings.Work_Mem",
+    "Postgres' names are lower case; write work_mem",
   ],
   [
     more('postgres: { hba: "everybody welcome" }'),
-    'quorate.yaml:8:13 postgres.hba.0: "everybody welcome" is not a line of pg_hba.conf; write it like `host all all 10.0.0.0/8 scram-sha-256`',
+    "8:13 postgres.hba.0",
+    '"everybody welcome" is not a line of pg_hba.conf; write it like `host all all 10.0.0.0/8 scram-sha-256`',
   ],
   [
     `x-node: &node { port: high }\n${GOOD.replaceAll("{ host", "{ <<: *node, host")}`,
-    'quorate.yaml:1:17 nodes.n1.port: "high" is not a port; write a whole number from 1 to 65535',
+    "1:17 nodes.n1.port",
+    '"high" is not a port; write a whole number from 1 to 65535',
   ],
   [
     `default: { port: 1 }\n${GOOD}`,
-    "quorate.yaml:1:1 default: unknown key; known here: data_dir, port, postgres, http, tls, rejoin, callbacks, timings, log, cluster, nodes, policy, insecure, founded",
+    "1:1 default",
+    "unknown key; known here: data_dir, port, postgres, http, tls, rejoin, callbacks, timings, log, cluster, nodes, policy, insecure, founded",
   ],
 ];
 
-test.each(REFUSED)("%j", async (text, printed) => {
-  const { config, lines } = await loadText(text);
-  expect(config).toBeNull();
-  expect(lines).toEqual([printed]);
+test.each(REFUSED)("%j is refused at %s", async (text, location) => {
+  expect(await loadText(text)).toMatchObject({ config: null, locations: [location] });
+});
+
+test.each(REFUSED)("the message for %j", { tags: ["wording"] }, async (text, location, message) => {
+  const { lines } = await loadText(text);
+  expect(lines).toEqual([`quorate.yaml:${location}${location.includes(" ") ? ":" : ""} ${message}`]);
 });

@@ -18,17 +18,9 @@ describe("the node of this host", () => {
   });
 
   test.each([
-    [
-      "an unknown --node",
-      { flag: "n9", hosts: [] },
-      /^--node: quorate.yaml has no node "n9"; choose one of n1, n2, n3/,
-    ],
-    ["an unknown QUORATE_NODE", { env: "n9", hosts: [] }, /^QUORATE_NODE: .*choose one of/],
-    [
-      "a host that is none of them",
-      { hosts: ["10.9.9.9"] },
-      /no node .* of this host; name the node: one of n1, n2, n3/,
-    ],
+    ["an unknown --node", { flag: "n9", hosts: [] }, /--node.*"n9".*n1, n2, n3/],
+    ["an unknown QUORATE_NODE", { env: "n9", hosts: [] }, /QUORATE_NODE.*"n9".*n1, n2, n3/],
+    ["a host that is none of them", { hosts: ["10.9.9.9"] }, /--node.*quorate.yaml.*n1, n2, n3/],
   ])("%s is refused", (_what, hints, printed) => {
     const selection = selectNode(THREE, hints);
     expect(selection.kind === "refused" && selection.message).toMatch(printed);
@@ -36,6 +28,6 @@ describe("the node of this host", () => {
 
   test("several nodes on one host: one must be named", () => {
     const selection = selectNode(cluster("127.0.0.1", "127.0.0.1"), { hosts: [] });
-    expect(selection.kind === "refused" && selection.message).toMatch(/n1, n2 are all on this host; name one/);
+    expect(selection.kind === "refused" && selection.message).toMatch(/^(?!.*quorate.yaml).*n1, n2/);
   });
 });

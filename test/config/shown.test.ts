@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { shownConfiguration } from "../../src/config/shown.js";
+import { shownConfiguration, WITHHELD } from "../../src/config/shown.js";
 
 test("a value is shown only if a list names it", () => {
   const { shown, withheld } = shownConfiguration({
@@ -23,19 +23,15 @@ test("a value is shown only if a list names it", () => {
   });
   expect(shown).toEqual({
     cluster: "shop",
-    later: "(not shown)",
+    later: WITHHELD,
     nodes: [
       {
         id: "n1",
-        callbacks: { on_start: "(not shown)" },
+        callbacks: { on_start: WITHHELD },
         postgres: {
-          superuser: { user: "postgres", password: "(not shown)" },
-          settings: { work_mem: "8MB", "my.key": "(not shown)", max_connections: "(not shown)" },
-          hba: [
-            "host all all 10.0.0.0/8 scram-sha-256",
-            "host shop app 10.0.0.0 255.0.0.0 ldap (not shown)",
-            "(not shown)",
-          ],
+          superuser: { user: "postgres", password: WITHHELD },
+          settings: { work_mem: "8MB", "my.key": WITHHELD, max_connections: WITHHELD },
+          hba: ["host all all 10.0.0.0/8 scram-sha-256", `host shop app 10.0.0.0 255.0.0.0 ldap ${WITHHELD}`, WITHHELD],
         },
       },
     ],
@@ -45,6 +41,6 @@ test("a value is shown only if a list names it", () => {
 });
 
 test("what is no configuration is withheld", () => {
-  expect(shownConfiguration("text").shown).toBe("(not shown)");
-  expect(shownConfiguration({ nodes: "text", cluster: null }).shown).toEqual({ nodes: "(not shown)", cluster: null });
+  expect(shownConfiguration("text").shown).toBe(WITHHELD);
+  expect(shownConfiguration({ nodes: "text", cluster: null }).shown).toEqual({ nodes: WITHHELD, cluster: null });
 });
