@@ -30,6 +30,7 @@ export async function refuseOthersPlace(node: Folders & Pick<NodeConfig, "id">):
     throw new StartRefused(
       `data_dir: ${data_dir} of ${id} ${postgres === data_dir ? "is" : `lies in ${postgres}, which is`} the data directory of a Postgres, and ${UNTOUCHED}; ` +
         `Quorate makes folders of its own in data_dir, so write ${ownPlace(postgres) ?? "an empty folder, such as /var/lib/quorate/CLUSTER/NODE"}; to adopt that Postgres, name its folder in postgres.data_dir instead`,
+      "data_dir_in_pgdata",
     );
   const fstab = await readFile("/etc/fstab", "utf8").catch(() => "");
   const mountinfo = await readFile("/proc/self/mountinfo", "utf8").catch(() => null);
@@ -103,6 +104,7 @@ export async function holdsOthersData({ durable, dataDir, user }: Ground): Promi
     throw new StartRefused(
       `${dataDir} belongs to user id ${owner}, and the sidecar runs as ${user.name}; ${UNTOUCHED}. Postgres takes no data of another user: ` +
         "start the sidecar as its owner (User= in the unit, or QUORATE_OS_USER), or give it the whole directory by chown -R",
+      "wrong_data_owner",
     );
   const present = (await holdsDataOrNothing(dataDir)) || existsSync(swapMarkerPath(dataDir));
   if (!present) return false;
@@ -115,6 +117,7 @@ export async function holdsOthersData({ durable, dataDir, user }: Ground): Promi
     if (fault === null) return true;
     throw new StartRefused(
       `${dataDir} holds a Postgres that this node knows nothing of (its state file is new), and that cannot be adopted as it is: ${fault}; ${UNTOUCHED}. Bring back the state directory that belongs to it, or move the data aside`,
+      "unknown_data",
     );
   }
   if (!hadData || systemIdentifier === null) return false;

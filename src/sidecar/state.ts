@@ -17,6 +17,14 @@ const IDENTITY_BYTES = 8;
 /** A start that was refused: what is wrong and what to do, for the operator. */
 export class StartRefused extends Error {
   override readonly name = "StartRefused";
+
+  /** @param code identifies the cause. The message may be reworded. */
+  constructor(
+    message: string,
+    readonly code = "start_refused",
+  ) {
+    super(message);
+  }
 }
 
 /** An incarnation, or the name of one start. */
@@ -42,7 +50,7 @@ export async function openState(config: ClusterConfig, node: NodeConfig, directo
       ),
     );
   const read = await file.read();
-  if (read.kind === "refused") throw new StartRefused(read.refusal.message);
+  if (read.kind === "refused") throw new StartRefused(read.refusal.message, read.refusal.code);
   const place = await placeOf(directory);
   const kept = read.kind === "ok" ? read.value : freshDurable(cluster, node.id, newIdentity());
   const isHome = existsSync(onlyCopy) || kept.place === undefined || !kept.hadData;

@@ -88,10 +88,12 @@ export class StateFile<T> {
    * of the program. Errors of the disk come as they are. The file then holds either the old or the new state.
    */
   async write(identity: StateIdentity, value: T): Promise<void> {
-    if (!this.#mayWrite) throw new Error(`${this.path} must be read, and not refused, before it is written`);
-    if (this.#writing) throw new Error(`${this.path} is being written; wait for that write before the next`);
+    if (!this.#mayWrite) throw misuse("not_read", `${this.path} must be read, and not refused, before it is written`);
+    if (this.#writing)
+      throw misuse("write_in_progress", `${this.path} is being written; wait for that write before the next`);
     if (identity.cluster !== this.#options.cluster || identity.node !== this.#options.node) {
-      throw new Error(
+      throw misuse(
+        "foreign",
         `${this.path} is for ${this.#options.node} of ${this.#options.cluster}, not for ${identity.node}`,
       );
     }
@@ -161,4 +163,8 @@ export async function syncDirectory(directory: string): Promise<void> {
   } finally {
     await handle.close();
   }
+}
+
+function misuse(code: string, message: string): Error {
+  return Object.assign(new Error(message), { code });
 }

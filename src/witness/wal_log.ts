@@ -9,6 +9,7 @@ import { historyAt } from "../postgres/data_directory/history_file.js";
 import type { Segment } from "../postgres/data_directory/segment_name.js";
 import { continuedBytes, PAGE_HEADER_LONG_BYTES, WalWalk } from "../postgres/data_directory/wal_walk.js";
 import { writeFileDurably } from "../postgres/os/durable_files.js";
+import { CodedError } from "../postgres/os/error_code.js";
 import { explain } from "../postgres/os/explain.js";
 import type { OsUser } from "../postgres/os/os_user.js";
 import { hearing, NO_RULES, type RulesKept } from "./rules_heard.js";
@@ -273,14 +274,18 @@ export class WalLog {
       for (const segment of read) {
         // Each is complete before the next one is made.
         if (!(await this.readThrough(segment, part)) && segment !== read.at(-1))
-          throw new Error(`its WAL is damaged in the segment that begins at ${formatLsn(this.files.startOf(segment))}`);
+          throw new CodedError(
+            "wal_damaged",
+            `its WAL is damaged in the segment that begins at ${formatLsn(this.files.startOf(segment))}`,
+          );
       }
       this.end = this.walk.end;
       // One record may fill several segments. Its end counts only with its beginning, or if the leader has heard of both.
       if (last >= chain.length || (this.end !== null && this.walk.unseenBytes < this.kept.segment_bytes)) break;
     }
     // With less than it has acknowledged, its vote would let a node lead that lacks commits.
-    if (this.end === null || this.end < BigInt(this.kept.rules.at)) throw new Error("files with its WAL are gone");
+    if (this.end === null || this.end < BigInt(this.kept.rules.at))
+      throw new CodedError("wal_missing", "files with its WAL are gone");
     // What they say now is written with the next WAL: a full disk must not keep this node from voting.
     this.beginAt(this.end);
   }

@@ -78,15 +78,13 @@ describe("a transaction is shown once a later commit has returned", () => {
       session.emit("notice", { message: "an extension is old" });
       await session.returns("0/20");
     }
-    expect(settled).toEqual([
-      expect.stringContaining("warns with each commit, so nothing is known to be durable: an ext"),
-    ]);
+    expect(settled).toEqual([expect.stringContaining("an extension is old")]);
   });
 
   test("a Postgres that waits for no other node is refused", async () => {
     const { session, settled, wait } = setUp();
     wait(0x10n);
     await session.returns("0/20", "");
-    expect(settled).toEqual([expect.stringContaining("synchronous_standby_names is empty")]);
+    expect(settled).toEqual([expect.stringContaining("synchronous_standby_names")]);
   });
 });

@@ -21,7 +21,7 @@ test("comments and the restrict commands of psql are no statements", () => {
 test.each(["SELECT 'a;", 'SELECT "a;', "SELECT $x$ a $y$;", "SELECT E'a\\';", "/* /* */", "\\connect other"])(
   "%j is rejected",
   (script) => {
-    expect(() => statementsOf(script)).toThrow(/could not parse SQL/);
+    expect(() => statementsOf(script)).toThrow(SyntaxError);
   },
 );
 

@@ -14,12 +14,13 @@ async function shown(isTTY: boolean): Promise<string> {
 }
 
 test("progress is redrawn on a terminal and printed as plain lines elsewhere, with control characters escaped", async () => {
-  const line = "##########.......... 50 %, 50 MB of 100 MB, public.\\u001b[2Jorders";
-  expect(await shown(false)).toBe(`${line}\nwaiting\n`);
+  const [line = "", ...rest] = (await shown(false)).split("\n");
+  expect(line).toMatch(/50 %.*public\.\\u001b\[2Jorders/);
+  expect(rest).toEqual(["waiting", ""]);
   expect((await shown(true)).split("\r\u001b[K")).toEqual(["", line, "waiting\n", ""]);
 });
 
-test("the report names key ranges and the tables that were not compared", () => {
+test("the report names key ranges and the tables that were not compared", { tags: ["wording"] }, () => {
   const ranges = [
     { first: ["17"], last: ["17"], source_rows: 1, target_rows: 1 },
     { first: ["20"], last: ["29"], source_rows: 10, target_rows: 0 },

@@ -36,14 +36,14 @@ test("a node that was added to the configuration is heard when it leads", async 
   const { agent, pgbouncer, configOf } = await agentOf([{ id: "n1", port: first.port }]);
   first.desk.publish({ state: "serves", term: 2n, askedMs: null, port: 5001 });
   second.desk.publish({ state: "serves", term: 3n, askedMs: null, port: 5002 });
-  await expect.poll(() => agent.does).toBe("leads the clients to n1");
+  await expect.poll(() => agent.does).toContain("n1");
   agent.know(
     configOf([
       { id: "n1", port: first.port },
       { id: "n2", port: second.port },
     ]),
   );
-  await expect.poll(() => agent.does).toBe("leads the clients to n2");
+  await expect.poll(() => agent.does).toContain("n2");
   const text = () => readFile(join(pgbouncer.place.folder, "quorate.ini"), "utf8");
   await expect.poll(text).toContain("port=5002");
 });

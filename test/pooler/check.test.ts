@@ -44,6 +44,10 @@ describe("quorate pooler --check", () => {
     expect(["1.18.0", "1.20", "1.22.1", "1.24.0", "1.25.2", "2.0"].map((one) => judgeVersion(one).length)).toEqual([
       1, 1, 1, 0, 0, 0,
     ]);
+  });
+
+  it("describes only what a version lacks", { tags: ["wording"] }, () => {
+    expect(judgeVersion("1.20")[0]?.what).toMatch(/prepared/);
     expect(judgeVersion("1.22.1")[0]?.what).not.toMatch(/prepared/);
   });
 
@@ -101,7 +105,7 @@ shop_ro = pool_size=5
 
   it.each(["shop", "shop = password=secret x", "shop = password='secret", "[users]", "%include other.ini"])(
     "rejects the line %s, and does not quote it",
-    (line) => expect(() => parseLines(`a =\n${line}`)).toThrow(/^line 2 is not of the form NAME = KEY=VALUE \.\.\.$/),
+    (line) => expect(() => parseLines(`a =\n${line}`)).toThrow(/^(?!.*(shop|secret|users|other\.ini)).*\b2\b/),
   );
 
   it("quotes what people call their databases", () => {

@@ -37,5 +37,5 @@ test("systemd hears that the service is ready once PgBouncer knows the leader", 
   desk.publish({ state: "serves", term: 2n, askedMs: null, port: 5001 });
   await socket.until("the service to be ready", () => socket.messages.length > 0);
   expect(knows).toBe(true);
-  expect(socket.messages).toEqual(["READY=1\tSTATUS=leads the clients to n1"]);
+  expect(socket.messages).toEqual([expect.stringMatching(/^READY=1\tSTATUS=.*\bn1\b/)]);
 });

@@ -12,17 +12,19 @@ async function postgresIn(folder: string): Promise<string> {
   return folder;
 }
 
+const refusal = (code: string, path: string) => ({ code, message: expect.stringContaining(path) });
+
 describe("the place of a new node", () => {
   const refused = (data_dir: string) =>
     refuseOthersPlace({ id: "n1", data_dir, postgres: { data_dir: null } }).then(
       () => null,
-      (error: Error) => error.message,
+      (error: unknown) => error,
     );
 
   test("is not the data directory of a Postgres, as Patroni has it, and not a folder in one", async () => {
     const main = await postgresIn(join(await tempDir(), "15/main"));
-    expect(await refused(main)).toContain(`data_dir: ${main} of n1 is the data directory of a Postgres`);
-    expect(await refused(join(main, "quorate/n1"))).toContain(`lies in ${main}, which is the data directory`);
+    expect(await refused(main)).toMatchObject(refusal("data_dir_in_pgdata", main));
+    expect(await refused(join(main, "quorate/n1"))).toMatchObject(refusal("data_dir_in_pgdata", main));
     expect(await readdir(main)).toEqual(["PG_VERSION"]);
   });
 
@@ -31,7 +33,10 @@ describe("the place of a new node", () => {
     await postgresIn(join(node, "pgdata"));
     await mkdir(join(node, "state"));
     await writeFile(join(node, "state/quorate.state"), "");
-    expect(await refused(join(node, "pgdata"))).toContain(`so write ${node}`);
+    expect(await refused(join(node, "pgdata"))).toMatchObject({
+      code: "data_dir_in_pgdata",
+      message: expect.stringMatching(`${node}(?!/)`),
+    });
     expect(await refused(node)).toBeNull();
   });
 
@@ -78,12 +83,12 @@ describe("the data of a node", () => {
   const refused = (ground: Parameters<typeof holdsOthersData>[0]) =>
     holdsOthersData(ground).then(
       () => null,
-      (error: Error) => error.message,
+      (error: unknown) => error,
     );
 
   test("is what its state file knows of", async () => {
     const dataDir = await postgresIn(join(await tempDir(), "pgdata"));
-    expect(await refused({ durable: fresh, dataDir, user })).toContain("that this node knows nothing of");
+    expect(await refused({ durable: fresh, dataDir, user })).toMatchObject(refusal("unknown_data", dataDir));
     expect(await refused({ durable: { ...fresh, hadData: true }, dataDir, user })).toBeNull();
     expect(await refused({ durable: { ...fresh, joining: 3n }, dataDir, user })).toBeNull();
     expect(await refused({ durable: fresh, dataDir: `${dataDir}.none`, user })).toBeNull();
@@ -92,13 +97,13 @@ describe("the data of a node", () => {
   test("belongs to the user of the sidecar", async () => {
     const dataDir = await postgresIn(join(await tempDir(), "pgdata"));
     const other = { name: "other", uid: user.uid + 1 };
-    const message = await refused({ durable: { ...fresh, hadData: true }, dataDir, user: other });
-    expect(message).toContain(`${dataDir} belongs to user id ${user.uid}, and the sidecar runs as other`);
+    const error = await refused({ durable: { ...fresh, hadData: true }, dataDir, user: other });
+    expect(error).toMatchObject(refusal("wrong_data_owner", dataDir));
   });
 
   test("is refused before an interrupted swap is finished, if the node knows of none", async () => {
     const dataDir = join(await tempDir(), "pgdata");
     await writeFile(`${dataDir}.swap`, "{}");
-    expect(await refused({ durable: fresh, dataDir, user })).toContain("that this node knows nothing of");
+    expect(await refused({ durable: fresh, dataDir, user })).toMatchObject(refusal("unknown_data", dataDir));
   });
 });

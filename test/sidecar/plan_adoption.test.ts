@@ -46,11 +46,11 @@ test("the configuration for a Postgres of Debian carries what it can, and says w
     "primary_conninfo",
   ]);
   const text = configFor(plan, "10.0.0.1");
-  expect(text).toContain('listen_addresses = "*": managed by Quorate');
+  expect(text).toContain('listen_addresses = "*"');
   expect(text).toContain("user=standby");
   expect(text).not.toContain("sesame");
-  expect(text).toContain("cron is connected by the local socket");
-  expect(text).toContain("Replication slot old_standby stays and holds WAL");
+  expect(plan.notes).toContainEqual(expect.stringMatching(/\bcron\b/));
+  expect(text).toContain("old_standby");
   expect(text).toContain("select pg_drop_replication_slot('db2'), pg_drop_replication_slot('db3');");
   expect(text).toMatch(/^cluster: main$/m);
   const file = join(await tempDir(), "quorate.yaml");
@@ -74,7 +74,7 @@ test("a manager's name of the cluster is kept, and a file that says who is who h
   const plan = planOf({ ...FACTS, ident: "admins ada postgres\n" }, rows);
   expect([plan.cluster, plan.settings.ident_file]).toEqual(["shop", IDENT]);
   expect(configFor(plan, "10.0.0.1")).toMatch(/^cluster: shop$/m);
-  expect(plan.notes).toContain(`Copy ${IDENT} to the same path on every host: it says who may log in as whom.`);
+  expect(plan.notes).toContainEqual(expect.stringContaining(IDENT));
 });
 
 test("the name that Debian gives a cluster of Patroni is kept, although it begins with a digit", () => {

@@ -11,8 +11,12 @@ test("a machine is slow for `detect` after three delays, until they are long ago
   slowness.took("writing the state file", 370, 1500);
   expect(told).toEqual([]);
   slowness.took("the next turn of the sidecar", 400, 2000);
-  expect(told.map(({ code, text, next }) => `${code}: ${text}; ${next}`)).toEqual([
-    "slow_for_detect: this machine is too slow for detect: 1.5 s: writing the state file took 2.1 s; give it a quicker disk or more processor time, or set timings.detect to 9s on all nodes, so that no leader is replaced for being slow",
+  expect(told).toEqual([
+    {
+      code: "slow_for_detect",
+      text: expect.stringMatching(/writing the state file.*2\.1 s/),
+      next: expect.stringMatching(/timings\.detect.*\b9s/),
+    },
   ]);
   slowness.took("writing the state file", 2, 601_500);
   expect(told).toEqual([]);

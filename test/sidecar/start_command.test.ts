@@ -27,6 +27,6 @@ test("a witness has no data that could become a standby", () => {
     files: { config: { folder: "/d", debian: null }, kept: [], revived: [], refused: null },
     ended: { roles: ["standby"], refused: [] },
   } as unknown as Parameters<typeof nextSteps>[0]);
-  expect(steps.filter((step) => step.includes("--standby"))).toEqual([expect.stringMatching(/^on the hosts of n2, /)]);
-  expect(steps.at(-1)).toMatch(/^on the hosts of n3, .* stop the sidecar for good$/);
+  expect(steps.filter((step) => step.includes("--standby"))).toEqual([expect.stringMatching(/^(?!.*\bn3\b).*\bn2\b/)]);
+  expect(steps.at(-1)).toMatch(/^(?!.*--standby).*\bn3\b/);
 });

@@ -39,10 +39,10 @@ test("a copy of the state directory is told from the first one, until an operato
 
 test("a cluster gets another name only if an operator says so, and keeps all else", async () => {
   const directory = await withData();
-  await expect(open(directory, "store")).rejects.toThrow("belongs to n1 of shop, not to n1 of store");
+  await expect(open(directory, "store")).rejects.toMatchObject({ code: "foreign" });
   await writeFile(join(directory, "renamed"), "");
   const renamed = await open(directory, "store");
   expect(renamed.durable).toMatchObject({ cluster: "store", hadData: true });
   expect((await open(directory, "store")).durable).toEqual(renamed.durable);
-  await expect(open(directory)).rejects.toThrow("belongs to n1 of store, not to n1 of shop");
+  await expect(open(directory)).rejects.toMatchObject({ code: "foreign" });
 });

@@ -49,7 +49,7 @@ describe("the state of a node in its file", () => {
     };
     expect(durableCodec.decode(durableCodec.encode(moved), 3)).toEqual(moved);
     const broken = { ...moved, moves: [{ node: "n2" }] } as unknown as Durable;
-    expect(() => durableCodec.decode(durableCodec.encode(broken), 3)).toThrow("not a node's durable state");
+    expect(() => durableCodec.decode(durableCodec.encode(broken), 3)).toThrow(SyntaxError);
   });
 
   test("of format 2 is read: elections are not paused, all else is as written", () => {

@@ -27,7 +27,7 @@ describe("lock of a state directory", () => {
     const lock = await take(directory);
     const second = await lockDirectory(directory);
     expect(second).toMatchObject({ kind: "refused", ownerPid: process.pid });
-    expect(second.kind === "refused" && second.message).toMatch(/stop that one first/);
+    expect(second.kind === "refused" && second.message).toContain(String(process.pid));
     await lock.release();
     expect(await readdir(directory)).toEqual([]);
     await (await take(directory)).release();
@@ -108,7 +108,7 @@ describe("lock of a state directory", () => {
     const directory = await tempDir();
     await writeFile(join(directory, NAME), "mine");
     const result = await lockDirectory(directory);
-    expect(result.kind === "refused" && result.message).toMatch(/not a lock of Quorate's/);
+    expect(result).toMatchObject({ kind: "refused", ownerPid: null, message: expect.stringContaining(NAME) });
     expect(await readFile(join(directory, NAME), "utf8")).toBe("mine");
   });
 });

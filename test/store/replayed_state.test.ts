@@ -9,5 +9,5 @@ it("a run goes on with the state that the run before wrote to its file, and with
   const before = { steps: 1, problem: null, onDisk, inFlight: null };
   const read = durableCodec.decode(durableCodec.encode(onDisk), STATE_FORMAT);
   expect(goesOn(before, false, read)).toBeNull();
-  expect(goesOn(before, false, { ...read, hadData: true })).toMatch(/^it began with /);
+  expect(goesOn(before, false, { ...read, hadData: true })).toContain('"hadData":true');
 });

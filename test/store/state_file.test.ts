@@ -58,14 +58,14 @@ describe("state file", () => {
     expect((await stat(directory)).mode & 0o777).toBe(0o700);
   });
 
-  test("a file that is cut off anywhere is refused, with what to do, and left as it is", async () => {
+  test("a file that is cut off anywhere is refused by name, and left as it is", async () => {
     const { directory, path, bytes } = await written();
     for (let length = 0; length < bytes.length; length++) {
       await writeFile(path, bytes.subarray(0, length));
       expect(await codeOf(directory), `length ${length}`).toBe("torn");
     }
     const read = await open(directory).read();
-    expect(read.kind === "refused" && read.refusal.message).toMatch(/restore the state directory/);
+    expect(read.kind === "refused" && read.refusal.message).toContain(path);
     expect(await readFile(path)).toEqual(bytes.subarray(0, -1));
   });
 
@@ -92,7 +92,7 @@ describe("state file", () => {
     for (const other of [open(directory, "n2"), open(directory, "n1", "stage")]) {
       const read = await other.read();
       expect(read.kind === "refused" && read.refusal.code).toBe("foreign");
-      expect(read.kind === "refused" && read.refusal.message).toContain("belongs to n1 of shop");
+      expect(read.kind === "refused" && read.refusal.message).toMatch(/\bn1\b.*\bshop\b/);
     }
   });
 
@@ -122,20 +122,20 @@ describe("state file", () => {
     await writeFile(path, "rubbish");
     const file = open(directory);
     await file.read();
-    await expect(file.write(IDENTITY, VALUE)).rejects.toThrow(/must be read, and not refused/);
+    await expect(file.write(IDENTITY, VALUE)).rejects.toMatchObject({ code: "not_read" });
     expect(await readFile(path, "utf8")).toBe("rubbish");
   });
 
   test("refuses a write before the first read, during another write, and for another node", async () => {
     const { directory } = await written();
     const file = open(directory);
-    await expect(file.write(IDENTITY, VALUE)).rejects.toThrow(/must be read/);
+    await expect(file.write(IDENTITY, VALUE)).rejects.toMatchObject({ code: "not_read" });
     await file.read();
     const first = file.write(IDENTITY, VALUE);
-    await expect(file.write(IDENTITY, VALUE)).rejects.toThrow(/wait for that write/);
+    await expect(file.write(IDENTITY, VALUE)).rejects.toMatchObject({ code: "write_in_progress" });
     await first;
     await file.write(IDENTITY, { ...VALUE, promised: 8n });
-    await expect(file.write({ ...IDENTITY, node: "n2" }, VALUE)).rejects.toThrow(/not for n2/);
+    await expect(file.write({ ...IDENTITY, node: "n2" }, VALUE)).rejects.toMatchObject({ code: "foreign" });
     expect(await open(directory).read()).toMatchObject({ value: { promised: 8n } });
   });
 

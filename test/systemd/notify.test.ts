@@ -48,7 +48,7 @@ describe("what systemd is told", () => {
     const { manager, warnings } = managerOf("/some/socket", {}, "/nowhere/at/all");
     await manager.send({ READY: "1" });
     await manager.send({ WATCHDOG: "1" });
-    expect(warnings).toEqual([expect.stringMatching(/systemd hears nothing of this sidecar.*ENOENT/)]);
+    expect(warnings).toEqual([expect.stringContaining("ENOENT")]);
   });
 
   test.each([
@@ -74,9 +74,9 @@ describe("the watchdog", () => {
     watchdog.start();
     const beats = () => socket.count("WATCHDOG=1\tSTATUS=leads term 3");
     await socket.until("three signs of life", () => beats() >= 3);
+    expect(warnings).toEqual([]);
     turns = false;
     await until(() => warnings.length >= 2);
-    expect(warnings[0]).toMatch(/the loop does not turn/);
     // A message that was sent just before may still arrive.
     const heard = beats();
     await until(() => warnings.length >= 6);

@@ -10,10 +10,7 @@ test("a start is silent for two seconds, and then says what it does until it end
   vi.advanceTimersByTime(1_900);
   expect(told).toEqual([]);
   vi.advanceTimersByTime(10_200);
-  expect(told).toEqual([
-    "founds a cluster of 3 nodes, for 2 s now; the logs are in /tmp/home",
-    "founds a cluster of 3 nodes, for 12 s now; the logs are in /tmp/home",
-  ]);
+  expect(told).toEqual([expect.stringMatching(/\b2 s\b.*\/tmp\/home/), expect.stringMatching(/\b12 s\b.*\/tmp\/home/)]);
   end();
   vi.advanceTimersByTime(60_000);
   expect(told).toHaveLength(2);

@@ -105,14 +105,17 @@ describe("the log of a witness", () => {
     const { log } = await logOf(2);
     await log.close();
     for (const file of await filesOf(log)) await rm(file);
-    await expect(WalLog.open(log.dir, AS_OURSELVES)).rejects.toThrow("files with its WAL are gone");
+    await expect(WalLog.open(log.dir, AS_OURSELVES)).rejects.toMatchObject({ code: "wal_missing" });
   });
 
   it("is refused if it is damaged where no crash can have torn it", async () => {
     const { log } = await logOf(4);
     await log.close();
     await writeFile((await filesOf(log)).at(-2) ?? "", Buffer.alloc(SEGMENT));
-    await expect(WalLog.open(log.dir, AS_OURSELVES)).rejects.toThrow("damaged in the segment that begins at 0/300000");
+    await expect(WalLog.open(log.dir, AS_OURSELVES)).rejects.toMatchObject({
+      code: "wal_damaged",
+      message: expect.stringContaining("0/300000"),
+    });
   });
 
   it("may begin within a switch record", async () => {

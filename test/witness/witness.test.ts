@@ -64,5 +64,5 @@ it("goes on when a later version wrote the rules in its log, and does not vote b
     { kind: "observed", observation: { rulesets: null } },
     { kind: "failed", op: 2 },
   ]);
-  expect(warnings).toEqual(["the rules in the log of this witness cannot be read"]);
+  expect(warnings).toHaveLength(1);
 });

@@ -35,7 +35,8 @@ export function mask(sql: string): MaskedSql {
   for (let match = TOKEN.exec(sql); match !== null; match = TOKEN.exec(sql)) {
     const [token] = match;
     const { comment, identifier, string, invalid } = match.groups ?? {};
-    if (invalid !== undefined) throw new Error(`could not parse SQL: unexpected ${token} at offset ${match.index}`);
+    if (invalid !== undefined)
+      throw new SyntaxError(`could not parse SQL: unexpected ${token} at offset ${match.index}`);
     if ((comment ?? identifier ?? string) === undefined) continue;
     text += sql.slice(position, match.index);
     if (comment === "/*") TOKEN.lastIndex = endOfBlockComment(sql, match.index);
@@ -61,7 +62,7 @@ function endOfBlockComment(sql: string, start: number): number {
     depth += match[0] === "/*" ? 1 : -1;
     if (depth === 0) return start + match.index + 2;
   }
-  throw new Error(`could not parse SQL: unterminated comment at offset ${start}`);
+  throw new SyntaxError(`could not parse SQL: unterminated comment at offset ${start}`);
 }
 
 /** For roles, grants and settings. Rules and `BEGIN ATOMIC` bodies contain unquoted semicolons, and must not be split. */

@@ -106,8 +106,8 @@ describe("swap", () => {
     await refuseOnlyCopy(places);
   });
 
-  it.each([["no directory"], ["an empty directory"]])("takes a first clone where there is %s", async (kind) => {
-    if (kind === "an empty directory") await mkdir(places.dataDir);
+  it.each(["missing", "empty"])("takes a first clone if the directory is %s", async (kind) => {
+    if (kind === "empty") await mkdir(places.dataDir);
     await directory(places.cloneDir, "clone");
     await markComplete(marked(), ENDS);
     await swap({ ...places, user });

@@ -119,7 +119,7 @@ describe("the answer to the probe", () => {
   it("is unknown for any other answer", () => {
     expect(readAnswer(message("E", Buffer.from("C57P03\0Mstarting up\0\0")))).toEqual({
       kind: "unknown",
-      reason: "57P03: starting up",
+      reason: expect.stringContaining("57P03"),
     });
     expect(readAnswer(Buffer.from("HTTP/1.1 400 Bad"))).toMatchObject({ kind: "unknown" });
   });

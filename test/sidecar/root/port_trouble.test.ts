@@ -11,7 +11,7 @@ test("a changed port that something else listens on is found before the sidecar 
   onTestFinished(() => void other.close());
   await once(other, "listening");
   const { port } = other.address() as AddressInfo;
-  expect(await portTrouble(on(1), on(port))).toMatch(`port ${port} is in use`);
+  expect(await portTrouble(on(1), on(port))).toContain(String(port));
   // The sidecar itself listens there.
   expect(await portTrouble(on(port), on(port))).toBe(null);
   other.close();
