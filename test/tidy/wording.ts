@@ -15,7 +15,8 @@ const PHRASE = /(?<![\w\\./-])[A-Za-z][a-z']*(?:,? [a-z][a-z']*(?![\w/-]|\.\w))+
 /** A message is put together from parts and values, so this many consecutive words of a longer phrase count too. */
 const RUN_WORDS = 3;
 /** SQL and pg_hba.conf rules are PostgreSQL's syntax, not our wording. */
-const SQL = /^\/?\^?\s*(?:select|insert|alter|create|drop|grant|revoke|comment on)\s|\b(?:SELECT|WHERE|CREATE|ALTER)\b/;
+const SQL =
+  /^\/?\^?\s*(?:select|insert|alter|create|drop|grant|revoke|comment on)\s|\b(?:SELECT|WHERE|CREATE|ALTER)\b|\b(?:from|join) pg_/;
 const HBA = /^(?:host|hostssl|local) +(?:all\b|replication\b|.* (?:trust|reject|peer|md5|scram-sha-256)$)/;
 /** Text that a test may assert, because it is an interface or because another program wrote it. */
 const NOT_WORDING = [
