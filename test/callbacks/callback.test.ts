@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { Callback, type CallbackOptions, type Role } from "../../src/callbacks/callback.js";
 import { roleNews, startNews } from "../../src/callbacks/news.js";
+import { readLine } from "../../src/telemetry/recent_lines.js";
 import { tempDir } from "../temp_dir.js";
 
 async function callback(
@@ -138,10 +139,12 @@ test("changes during a run are left out, except for the last one", async () => {
 test("a failure and a deadline are told, with what the command printed", async () => {
   const fails = await callback("echo no such address >&2; exit 7");
   fails.made.start();
-  await expect.poll(() => fails.warnings).toEqual([expect.stringContaining("exit code 7: no such address; run it")]);
+  await expect.poll(() => fails.warnings).toEqual([expect.stringMatching(/\b7\b.*no such address/)]);
+  const reported = readLine(JSON.stringify({ msg: fails.warnings[0] })).text;
+  expect(reported, "a report omits the output, which may contain secrets").not.toContain("no such address");
   const hangs = await callback("sleep 60", { deadlineS: 1 });
   hangs.made.start();
-  await expect.poll(() => hangs.warnings, { timeout: 8000 }).toEqual([expect.stringContaining("ended after 1 s")]);
+  await expect.poll(() => hangs.warnings, { timeout: 8000 }).toEqual([expect.stringMatching(/\b1 s\b/)]);
 });
 
 test("on_start tells that Postgres serves, and on_stop that it is gone, with its last role", () => {

@@ -7,7 +7,7 @@ import { type Route, routeInMove } from "../../src/core/view/route.js";
 import { type Access, type StepName, take } from "../../src/migration/cutover/write_block_rules.js";
 import { askedBy, freshHolder, type Holder, hear, type News } from "../../src/pooler/holder.js";
 import { hostsText } from "../../src/pooler/hosts_file.js";
-import { singleAt } from "../../src/pooler/single_postgres.js";
+import { SINGLE_NODE, singleAt } from "../../src/pooler/single_postgres.js";
 import { tempDir } from "../temp_dir.js";
 
 /** Two clusters between which databases move. The old one has had more leaders, which says nothing. */
@@ -123,7 +123,7 @@ describe("clients of a single Postgres whose databases move to a cluster", () =>
       (holder, one, i) => hear(holder, one, 1_000 * i, HOLD_MS),
       freshHolder({ fresh: NODES.fresh }, { ...single, left }),
     );
-  const at = { node: "the single Postgres", host: "10.0.0.9", port: 5432 };
+  const at = { node: SINGLE_NODE, host: "10.0.0.9", port: 5432 };
   const wanted = { ...noted("follows", 0), wish: "a", near: true };
   const follows = [says("fresh", null), says("fresh", noted("follows", 0))];
   const asked = [...follows, says("fresh", wanted, 77)];
