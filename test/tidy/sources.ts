@@ -14,6 +14,6 @@ export function sourcesBelow(folder: string): readonly Source[] {
   if (!existsSync(`${ROOT}${folder}`)) return [];
   return readdirSync(`${ROOT}${folder}`, { recursive: true, encoding: "utf8" })
     .map((name) => `${folder}/${name.replaceAll("\\", "/")}`)
-    .filter((path) => path.endsWith(".ts"))
+    .filter((path) => path.endsWith(".ts") && !path.startsWith("src/transport/gen/"))
     .map((path) => ({ path, text: readFileSync(`${ROOT}${path}`, "utf8") }));
 }
