@@ -1,10 +1,11 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { FollowRequest, NodeStatus } from "../../src/core/messages/nodes.js";
+import { type FollowRequest, NEVER_PAUSED, type NodeStatus } from "../../src/core/messages/nodes.js";
 import type { Ruleset } from "../../src/core/ruleset/ruleset.js";
 import type { Envelope } from "../../src/transport/envelope.js";
 import type { Codec } from "../../src/transport/wire/codec.js";
 import { EDGE_LIMITS } from "../../src/transport/wire/edge_limits.js";
+import type { MalformedCode } from "../../src/transport/wire/malformed.js";
 import * as codecs from "../../src/transport/wire/nodes.js";
 import * as orders from "../../src/transport/wire/orders.js";
 import * as poolers from "../../src/transport/wire/poolers.js";
@@ -34,11 +35,19 @@ function roundTrips<T>(name: string, codec: Codec<T>, body: fc.Arbitrary<T>): vo
   });
 }
 
-function refusalOf<T>(codec: Codec<T>, body: T, envelope: Envelope = ENVELOPE): string {
-  const decoded = codec.decode(codec.encode(envelope, body));
+function refusalOf<T>(codec: Codec<T>, body: T) {
+  const decoded = codec.decode(codec.encode(ENVELOPE, body));
   if (decoded.ok) throw new Error("was accepted");
-  return decoded.reason;
+  return decoded;
 }
+
+/** @param value What the reason must name. */
+const refusal = (code: MalformedCode, field: string, value: string | RegExp = /./) => ({
+  ok: false,
+  code,
+  field,
+  reason: expect.stringMatching(value),
+});
 
 describe("a node whose name earlier versions refuse", () => {
   it("stands only in fields that they skip, until it is a member", () => {
@@ -72,7 +81,7 @@ describe("a message of empty messages", () => {
     // Field 5 of Promote, with the length 0, again and again.
     const bytes = Buffer.alloc(EDGE_LIMITS.messageBytes - 2, Buffer.from([(5 << 3) | 2, 0]));
     const decoded = codecs.promoteRequest.decode(bytes);
-    expect(decoded).toEqual({ ok: false, reason: "malformed Promote: it has more than 1000000 tags and lengths" });
+    expect(decoded).toEqual(refusal("too_large", "", `${EDGE_LIMITS.wireNumbers}`));
   });
 });
 
@@ -114,7 +123,7 @@ describe("malformed messages become a reason", () => {
     fc.assert(
       fc.property(fc.constantFrom(...everyCodec), fc.uint8Array({ maxLength: 300 }), ([, codec], bytes) => {
         const decoded = codec.decode(bytes);
-        if (!decoded.ok) expect(decoded.reason).toMatch(/^malformed /);
+        if (!decoded.ok) expect(decoded).toEqual(refusal(decoded.code, decoded.field));
       }),
       { numRuns: 2000 },
     );
@@ -134,49 +143,60 @@ describe("malformed messages become a reason", () => {
   });
 
   it.each([
-    ["a term of 2^31", { term: 1n << 31n, attempt: ATTEMPT, seen: null }, /term 2147483648 is outside/],
-    ["a term nobody leads under", { term: 1n, attempt: ATTEMPT, seen: null }, /term 1 is outside/],
+    ["a term of 2^31", { term: 1n << 31n, attempt: ATTEMPT, seen: null }, refusal("invalid", "term", "2147483648")],
+    ["a term nobody leads under", { term: 1n, attempt: ATTEMPT, seen: null }, refusal("invalid", "term", /\b1\b/)],
     [
       "a node id with a space",
       { term: 2n, attempt: { node: "n 1", nonce: "x" }, seen: null },
-      /attempt\.node is no node id: "n 1"/,
+      refusal("invalid", "attempt.node", "n 1"),
     ],
-    ["an empty nonce", { term: 2n, attempt: { node: "n1", nonce: "" }, seen: null }, /attempt\.nonce/],
-    ["an oversize nonce", { term: 2n, attempt: { node: "n1", nonce: "x".repeat(65) }, seen: null }, /attempt\.nonce/],
-  ])("%s", (_, body, reason) => {
-    expect(refusalOf(codecs.recruitRequest, body)).toMatch(reason);
+    [
+      "an empty nonce",
+      { term: 2n, attempt: { node: "n1", nonce: "" }, seen: null },
+      refusal("invalid", "attempt.nonce"),
+    ],
+    [
+      "an oversize nonce",
+      { term: 2n, attempt: { node: "n1", nonce: "x".repeat(65) }, seen: null },
+      refusal("invalid", "attempt.nonce"),
+    ],
+  ])("%s", (_, body, expected) => {
+    expect(refusalOf(codecs.recruitRequest, body)).toEqual(expected);
   });
 
   it("a negative term, as another program would write it", () => {
     const bytes = Buffer.from([0x10, ...Array<number>(9).fill(0xff), 0x01]);
     const whole = Buffer.concat([codecs.watchRequest.encode(ENVELOPE, { address: null, sidecarStart: null }), bytes]);
-    expect(codecs.recruitRequest.decode(whole)).toMatchObject({ ok: false, reason: expect.stringContaining("term") });
+    expect(codecs.recruitRequest.decode(whole)).toEqual(refusal("invalid", "term"));
   });
 
   it("missing parts, each by its name", () => {
-    expect(codecs.recruitRequest.decode(Buffer.alloc(0))).toEqual({
-      ok: false,
-      reason: "malformed Recruit: envelope is missing",
-    });
+    expect(codecs.recruitRequest.decode(Buffer.alloc(0))).toEqual(refusal("missing", "envelope"));
     const enveloped = codecs.watchRequest.encode(ENVELOPE, { address: null, sidecarStart: null });
-    expect(codecs.recruitResult.decode(enveloped)).toMatchObject({
-      reason: expect.stringContaining("result is missing"),
-    });
-    expect(codecs.watchUpdate.decode(enveloped)).toMatchObject({
-      reason: expect.stringContaining("status is missing"),
-    });
+    expect(codecs.recruitResult.decode(enveloped)).toEqual(refusal("missing", "", "result"));
+    expect(codecs.watchUpdate.decode(enveloped)).toEqual(refusal("missing", "status"));
+  });
+
+  it("a nested message that does not end at its declared length", () => {
+    const enveloped = codecs.watchRequest.encode(ENVELOPE, { address: null, sidecarStart: null });
+    const decode = (...bytes: number[]) => codecs.watchRequest.decode(Buffer.from([...enveloped, ...bytes]));
+    // WatchRequest.address with host "a" and port 1.
+    const [tag, address] = [0x12, [0x0a, 1, 0x61, 0x10, 1]];
+    expect(decode(tag, 5, ...address)).toMatchObject({ ok: true });
+    expect(decode(tag, 4, ...address)).toEqual(refusal("corrupt", "", "Address"));
+    expect(decode(tag, 8, ...address, 0, 0, 0)).toEqual(refusal("corrupt", "", "Address"));
   });
 
   it.each([
     [
       "too many members",
       Array.from({ length: EDGE_LIMITS.members + 1 }, (_, i) => ({ ...MEMBER, id: `n${i}` })),
-      /entries/,
+      refusal("too_large", "ruleset.cohort"),
     ],
-    ["nobody in the cohort", [], /cohort is empty/],
-    ["a member twice", [MEMBER, MEMBER], /n1 comes after n1/],
-    ["members out of order", [{ ...MEMBER, id: "n2" }, MEMBER], /n1 comes after n2/],
-  ])("a ruleset with %s", (_, cohort, reason) => {
+    ["nobody in the cohort", [], refusal("invalid", "ruleset", "cohort")],
+    ["a member twice", [MEMBER, MEMBER], refusal("invalid", "ruleset", /n1.*n1/)],
+    ["members out of order", [{ ...MEMBER, id: "n2" }, MEMBER], refusal("invalid", "ruleset", "n2")],
+  ])("a ruleset with %s", (_, cohort, expected) => {
     const ruleset: Ruleset = { ...RULESET, cohort };
     const request = {
       term: 2n,
@@ -186,23 +206,23 @@ describe("malformed messages become a reason", () => {
       recruited: [],
     };
     const rest = { founding: true, cause: "", voids: null, leases: [] };
-    expect(refusalOf(codecs.promoteRequest, { ...request, ruleset, ...rest })).toMatch(reason);
+    expect(refusalOf(codecs.promoteRequest, { ...request, ruleset, ...rest })).toEqual(expected);
   });
 
   it("a proposal without its ruleset", () => {
     const record = { number: { term: 2n, subterm: 0 }, state: "proposed" as const, ruleset: null, writtenBy: "n1" };
     const status = { ...sampleStatus("n1"), rulesets: [record] };
-    expect(refusalOf(codecs.watchUpdate, told(status))).toMatch(/rulesets\[0\]\.ruleset of a proposal is missing/);
+    expect(refusalOf(codecs.watchUpdate, told(status))).toEqual(refusal("invalid", "status.rulesets[0]"));
   });
 
   it("a place that is none, or too many of them", () => {
     const status = sampleStatus("n1");
     const said = (...others: codecs.Told["others"]) => refusalOf(codecs.watchUpdate, { status, others });
-    expect(said({ id: "n4", host: "10.0.0.4", port: 0 })).toMatch(/port is no port: 0/);
-    expect(said({ id: "n4", host: "-o evil", port: 1 })).toMatch(/no name or address of a host/);
-    expect(said({ id: "N 4", host: "10.0.0.4", port: 1 })).toMatch(/others\[0\]\.node/);
+    expect(said({ id: "n4", host: "10.0.0.4", port: 0 })).toEqual(refusal("invalid", "others[0].address.port"));
+    expect(said({ id: "n4", host: "-o evil", port: 1 })).toEqual(refusal("invalid", "others[0].address.host"));
+    expect(said({ id: "N 4", host: "10.0.0.4", port: 1 })).toEqual(refusal("invalid", "others[0].node"));
     const many = Array.from({ length: EDGE_LIMITS.members + 1 }, () => ({ id: "n4", host: "10.0.0.4", port: 1 }));
-    expect(said(...many)).toMatch(/entries/);
+    expect(said(...many)).toEqual(refusal("too_large", "others"));
   });
 
   it("a history that cannot be", () => {
@@ -215,18 +235,27 @@ describe("malformed messages become a reason", () => {
       ready: { systemIdentifier: "7", history: { timeline: 4n, ancestors: [{ timeline: 5n, end: 1n }] } },
       beginsAt: null,
     };
-    expect(refusalOf(codecs.followRequest, { request, credentials: null })).toMatch(
-      /history is impossible: ancestor 5/,
+    expect(refusalOf(codecs.followRequest, { request, credentials: null })).toEqual(
+      refusal("invalid", "ready.history", /\b5\b/),
     );
   });
 
-  it("an unknown enum value", () => {
+  function decodedWith(change: object) {
     const update = readByProto("WatchUpdate", codecs.watchUpdate.encode(ENVELOPE, told(sampleStatus("n1"))));
-    const bytes = writeByProto("WatchUpdate", { ...update, status: { ...(update.status as object), role: 9 } });
-    expect(codecs.watchUpdate.decode(bytes)).toEqual({
-      ok: false,
-      reason: "malformed status: role has an unknown value: 9",
-    });
+    const status = { ...(update.status as object), ...change };
+    return codecs.watchUpdate.decode(writeByProto("WatchUpdate", { ...update, status }));
+  }
+
+  it.each([0, 9, -1])("the unknown enum value %d", (role) => {
+    expect(decodedWith({ role })).toEqual(refusal("unknown_value", "status.role", `${role}`));
+  });
+
+  it("the reason names the message, the field and the fault", { tags: ["wording"] }, () => {
+    expect(decodedWith({ role: 9 })).toMatchObject({ reason: "malformed status: status.role has an unknown value: 9" });
+  });
+
+  it("a missing pause is no fault: earlier versions send none", () => {
+    expect(decodedWith({ pause: undefined })).toMatchObject({ value: { body: { status: { pause: NEVER_PAUSED } } } });
   });
 
   it("a password is never quoted", () => {
@@ -240,9 +269,9 @@ describe("malformed messages become a reason", () => {
       ready: null,
       beginsAt: null,
     };
-    const reason = refusalOf(codecs.followRequest, { request, credentials });
-    expect(reason).toMatch(/superuser_password has 1400 characters/);
-    expect(reason).not.toContain("hunter2");
+    const refused = refusalOf(codecs.followRequest, { request, credentials });
+    expect(refused).toEqual(refusal("too_large", "credentials.superuser_password", "1400"));
+    expect(refused.reason).not.toContain("hunter2");
   });
 
   it("a long sentence is cut by the sender instead, between whole characters", () => {
@@ -273,6 +302,8 @@ describe("malformed messages become a reason", () => {
     const givenUp = Array.from({ length: EDGE_LIMITS.givenUp + 1 }, (_, i) => ({ id: `n${i}`, incarnation: "a" }));
     const record = { number: { term: 2n, subterm: 0 }, state: "proposed" as const, ruleset: RULESET, writtenBy: "n1" };
     const elects = { ...sampleStatus("n1"), rulesets: [{ ...record, givenUp }] };
-    expect(refusalOf(codecs.watchUpdate, told(elects))).toMatch(/given_up has 1025 entries/);
+    expect(refusalOf(codecs.watchUpdate, told(elects))).toEqual(
+      refusal("too_large", "status.rulesets[0].given_up", "1025"),
+    );
   });
 });

@@ -21,6 +21,14 @@ export function writeByProto(name: string, message: Plain): Buffer {
   return Buffer.from(type.encode(type.fromObject(message)).finish());
 }
 
+export const fieldNumber = (message: string, field: string): number | undefined => typeOf(message).fields[field]?.id;
+
+/** The gRPC paths of all methods. */
+export const declaredPaths = (): string[] =>
+  ["Consensus", "Admin"].flatMap((service) =>
+    root.lookupService(service).methodsArray.map(({ name }) => `/quorate.v1.${service}/${name}`),
+  );
+
 /** All fields, such as `NodeStatus.flushLsn`. */
 export function declaredFields(): string[] {
   const { nested = {} } = root.lookup("quorate.v1") as protobuf.Namespace;

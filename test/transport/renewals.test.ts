@@ -4,9 +4,10 @@ import type { NodeStatus } from "../../src/core/messages/nodes.js";
 import type { Envelope } from "../../src/transport/envelope.js";
 import { LastStatus } from "../../src/transport/wire/last_status.js";
 import { type Told, watchUpdate } from "../../src/transport/wire/nodes.js";
-import { StatusWriter } from "../../src/transport/wire/renewals.js";
+import { ASK, GRANT, STATUS, StatusWriter } from "../../src/transport/wire/renewals.js";
 import * as any from "./arbitraries.js";
 import { sampleStatus } from "./cluster_of_transports.js";
+import { fieldNumber } from "./proto_files.js";
 
 const ENVELOPE: Envelope = {
   cluster: "shop",
@@ -44,6 +45,11 @@ function written(statuses: readonly NodeStatus[]) {
 }
 
 describe("statuses, one after another", () => {
+  it("are spliced by the field numbers of the .proto files", () => {
+    expect(STATUS).toBe(fieldNumber("WatchUpdate", "status"));
+    expect([ASK, GRANT]).toEqual([fieldNumber("NodeStatus", "leaseAsk"), fieldNumber("NodeStatus", "leaseGrant")]);
+  });
+
   it("earlier versions read the same as before", () => {
     const writer = new StatusWriter();
     fc.assert(

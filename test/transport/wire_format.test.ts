@@ -2,13 +2,14 @@ import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeBigintJson } from "../../src/core/bigint_json.js";
+import { HELD, NODE_CALLS, ORDERS, QUESTIONS, ROUTE, SIDECAR_ORDERS, WATCH } from "../../src/transport/calls.js";
 import type { Envelope } from "../../src/transport/envelope.js";
 import type { Codec } from "../../src/transport/wire/codec.js";
 import * as nodes from "../../src/transport/wire/nodes.js";
 import * as orders from "../../src/transport/wire/orders.js";
 import * as poolers from "../../src/transport/wire/poolers.js";
 import * as any from "./arbitraries.js";
-import { declaredFields, fieldsIn, readByProto, writeByProto } from "./proto_files.js";
+import { declaredFields, declaredPaths, fieldsIn, readByProto, writeByProto } from "./proto_files.js";
 
 interface Kind<T> {
   readonly codec: Codec<T>;
@@ -130,6 +131,11 @@ describe("the .proto files say what travels", () => {
       }),
       { numRuns: 150 },
     );
+  });
+
+  it("each method of them has a call", () => {
+    const calls = Object.values({ ...NODE_CALLS, ...ORDERS, ...QUESTIONS, ...SIDECAR_ORDERS, ROUTE, HELD });
+    expect([WATCH.path, ...calls.map(({ method }) => method.path)].sort()).toEqual(declaredPaths().sort());
   });
 
   it("each field of them was among these messages", () => {

@@ -1,6 +1,24 @@
 import { BinaryReader } from "@bufbuild/protobuf/wire";
+import * as admin from "../gen/quorate/v1/admin.js";
+import * as cluster from "../gen/quorate/v1/cluster.js";
+import * as consensus from "../gen/quorate/v1/consensus.js";
 import { EDGE_LIMITS } from "./edge_limits.js";
 import { Malformed } from "./malformed.js";
+
+// Generated decoders accept a nested message that ends before or after its declared length, and ts-proto has no option to
+// reject it. They call each other through these objects, so replacing `decode` adds the check at every level.
+for (const [name, exported] of [cluster, consensus, admin].flatMap((file) => Object.entries<unknown>(file))) {
+  const type = exported as Partial<cluster.MessageFns<unknown>>;
+  const { decode } = type;
+  if (decode === undefined) continue;
+  type.decode = (input, length) => {
+    if (length === undefined || !(input instanceof BinaryReader)) return decode(input, length);
+    const end = input.pos + length;
+    const message = decode(input, length);
+    if (input.pos !== end) throw new Malformed(`${name} does not end where it should`, "corrupt");
+    return message;
+  };
+}
 
 /**
  * Refuses a message in the middle of its decoding. Two bytes on the wire are enough for an empty message inside a message,
@@ -11,7 +29,7 @@ export function boundedReader(bytes: Uint8Array): BinaryReader {
   const read = reader.uint32;
   let left: number = EDGE_LIMITS.wireNumbers;
   reader.uint32 = () => {
-    if (left === 0) throw new Malformed(`it has more than ${EDGE_LIMITS.wireNumbers} tags and lengths`);
+    if (left === 0) throw new Malformed(`it has more than ${EDGE_LIMITS.wireNumbers} tags and lengths`, "too_large");
     left -= 1;
     return read.call(reader);
   };

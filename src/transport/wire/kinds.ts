@@ -1,80 +1,41 @@
-/** The kinds of values in messages, each with its check. */
-import { WireType } from "@bufbuild/protobuf/wire";
-import type { Lsn } from "../../core/log/lsn.js";
+/** The kinds of values in messages, each with its validation. */
 import { isEmptyPosition, type Position, TERM_FIRST, TERM_MAX } from "../../core/log/position.js";
 import { isNodeName } from "../../core/ruleset/node_names.js";
+import type * as pb from "../gen/quorate/v1/cluster.js";
 import { EDGE_LIMITS } from "./edge_limits.js";
-import { Malformed } from "./malformed.js";
-import { at, type Kind, message } from "./table.js";
+import { Malformed, type MalformedCode } from "./malformed.js";
+import { type Kind, message } from "./table.js";
 
-export const flag: Kind<boolean> = {
-  type: WireType.Varint,
-  write: (writer, value) => void writer.bool(value),
-  read: (reader) => reader.bool(),
-  isZero: (value) => !value,
-  absent: () => false,
-};
+const unchecked = <T>(): Kind<T> => ({ write: (value) => value, read: (wire) => wire });
 
-/** Stands only where it is true. */
-export const isTrue: Kind<true> = {
-  ...flag,
-  write: (writer) => void writer.bool(true),
-  read: (reader) => {
-    reader.bool();
-    return true;
-  },
-  isZero: () => false,
-  absent: () => true,
-};
+export const flag = unchecked<boolean>();
+export const count = unchecked<number>();
+export const large = unchecked<bigint>();
+export const lsn = large;
+const double = unchecked<number>();
+const characters = unchecked<string>();
 
-export const count: Kind<number> = {
-  type: WireType.Varint,
-  write: (writer, value) => void writer.uint32(value),
-  read: (reader) => reader.uint32(),
-  isZero: (value) => value === 0,
-  absent: () => 0,
-};
-
-export const large: Kind<bigint> = {
-  type: WireType.Varint,
-  write: (writer, value) => void writer.uint64(value),
-  read: (reader) => BigInt(reader.uint64()),
-  isZero: (value) => value === 0n,
-  absent: () => 0n,
-};
-
-export const lsn: Kind<Lsn> = {
-  type: WireType.Bit64,
-  write: (writer, value) => void writer.fixed64(value),
-  read: (reader) => BigInt(reader.fixed64()),
-  isZero: (value) => value === 0n,
-  absent: () => 0n,
-};
-
-const double: Kind<number> = {
-  type: WireType.Bit64,
-  write: (writer, value) => void writer.double(value),
-  read: (reader) => reader.double(),
-  isZero: (value) => value === 0,
-  absent: () => 0,
-};
-
-const characters: Kind<string> = {
-  type: WireType.LengthDelimited,
-  write: (writer, value) => void writer.string(value),
-  read: (reader) => reader.string(),
-  isZero: (value) => value === "",
-  absent: () => "",
+/** False is absent in the core. */
+export const trueOrAbsent: Kind<boolean | undefined, boolean> = {
+  write: (value) => value === true,
+  read: (wire) => wire || undefined,
 };
 
 /** @param complaint What is wrong with a value, as it follows the name of the field. */
-export function checked<T>(kind: Kind<T>, complaint: (value: T) => string | undefined): Kind<T> {
-  const judged = (value: T): T => {
-    const wrong = complaint(value);
-    if (wrong !== undefined) throw new Malformed(wrong);
-    return value;
+export function checked<T>(
+  { write, read }: Kind<T>,
+  complaint: (value: T) => string | undefined,
+  code: MalformedCode = "invalid",
+): Kind<T> {
+  return {
+    write,
+    read: (wire) => {
+      const value = read(wire);
+      const wrong = complaint(value);
+      if (wrong !== undefined) throw new Malformed(wrong, code);
+      return value;
+    },
   };
-  return { ...kind, read: (reader) => judged(kind.read(reader)), absent: () => judged(kind.absent()) };
 }
 
 export const nodeId = checked(characters, (value) =>
@@ -98,8 +59,10 @@ export const systemIdentifier = checked(characters, (value) =>
 
 /** Text that means something to programs: it is refused if it is too long, and never cut. */
 export const exact = (most: number): Kind<string> =>
-  checked(characters, ({ length }) =>
-    length <= most ? undefined : `has ${length} characters, at most ${most} are allowed`,
+  checked(
+    characters,
+    ({ length }) => (length <= most ? undefined : `has ${length} characters, at most ${most} are allowed`),
+    "too_large",
   );
 
 export const name = exact(EDGE_LIMITS.nameChars);
@@ -109,7 +72,7 @@ export const json = characters;
 /** For people. The sender cuts it to its bound, since the receiver would refuse a longer one. */
 const cutTo = (charsMax: number): Kind<string> => ({
   ...exact(charsMax),
-  write: (writer, value) => void writer.string(cut(value, charsMax)),
+  write: (value) => cut(value, charsMax),
 });
 export const text = cutTo(EDGE_LIMITS.textChars);
 export const word = cutTo(EDGE_LIMITS.nameChars);
@@ -131,7 +94,7 @@ export const leadable = checked(large, (value) =>
   value >= TERM_FIRST && value <= TERM_MAX ? undefined : `${value} is outside ${TERM_FIRST} to ${TERM_MAX}`,
 );
 
-export const position = message<Position>({ timeline: at(1, term), lsn: at(2, lsn) }, (read) =>
+export const position = message<Position, pb.Position>({ timeline: term, lsn }, (read) =>
   isEmptyPosition(read) && read.lsn !== 0n ? "has an LSN but no timeline" : undefined,
 );
 
@@ -150,38 +113,32 @@ export const percentage = checked(double, (value) =>
 const WAIT_MAX_MS = 24 * 3_600_000;
 
 /** How long an operator waits. */
-export const patience: Kind<number> = { ...ms, read: (reader) => Math.min(ms.read(reader), WAIT_MAX_MS) };
+export const patience: Kind<number> = { ...ms, read: (wire) => Math.min(ms.read(wire), WAIT_MAX_MS) };
 
-/** The words of the core and their numbers on the wire. 0 is no word: an older sender does not know the field. */
-export function enumOf<T extends string>(numbers: Readonly<Record<T, number>>): Kind<T> {
-  const words = new Map((Object.keys(numbers) as T[]).map((word) => [numbers[word], word]));
-  const known = (value: number): T => {
-    const word = words.get(value);
-    if (word === undefined) throw new Malformed(`has an unknown value: ${value}`);
-    return word;
-  };
+/** The core spells the values of a generated enum in lower case. `UNSPECIFIED` and unknown numbers are rejected. */
+export function enumOf<K extends string, N extends number>(
+  numbers: Readonly<Record<K, N>>,
+): Kind<Lowercase<Exclude<K, "UNSPECIFIED">>, N> {
+  type Word = Lowercase<Exclude<K, "UNSPECIFIED">>;
+  const words = new Map(Object.entries<N>(numbers).map(([key, number]) => [number, key.toLowerCase() as Word]));
   return {
-    type: WireType.Varint,
-    write: (writer, value) => void writer.int32(numbers[value]),
-    read: (reader) => known(reader.int32()),
-    isZero: () => false,
-    absent: () => known(0),
+    write: (value) => numbers[value.toUpperCase() as K],
+    read: (wire) => {
+      const value = words.get(wire);
+      if (value === undefined || wire === 0) throw new Malformed(`has an unknown value: ${wire}`, "unknown_value");
+      return value;
+    },
   };
 }
 
-/** Words that travel as they are. */
-export function wordOf<T extends string>(words: Readonly<Record<T, true>>, complaint: string): Kind<T> {
-  const isWord = (value: string): value is T => Object.hasOwn(words, value);
-  const known = (value: string): T => {
-    if (!isWord(value)) throw new Malformed(complaint);
-    return value;
-  };
+/** One of a fixed set of strings. */
+export function wordOf<T extends string>(words: Readonly<Record<T, true>>, complaint: string): Kind<T, string> {
   return {
-    type: WireType.LengthDelimited,
-    write: characters.write,
-    read: (reader) => known(reader.string()),
-    isZero: () => false,
-    absent: () => known(""),
+    write: (value) => value,
+    read: (wire) => {
+      if (!Object.hasOwn(words, wire)) throw new Malformed(complaint, "unknown_value");
+      return wire as T;
+    },
   };
 }
 

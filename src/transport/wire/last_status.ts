@@ -1,8 +1,10 @@
 import { BinaryReader } from "@bufbuild/protobuf/wire";
 import type { NodeStatus } from "../../core/messages/nodes.js";
+import * as pb from "../gen/quorate/v1/cluster.js";
+import { boundedReader } from "./bounded_reader.js";
 import { decoding } from "./malformed.js";
 import { leaseAsk, leaseGrant } from "./memory.js";
-import { ASK, GRANT, STATUS } from "./status.js";
+import { ASK, GRANT, STATUS } from "./renewals.js";
 
 type LeaseParts = Pick<NodeStatus, "leaseAsk" | "leaseGrant">;
 
@@ -64,12 +66,13 @@ function leaseAt(bytes: Uint8Array): number | null {
 /** Null: these bytes are something else, or wrong. Reading the whole message tells what. */
 function readLease(bytes: Uint8Array): LeaseParts | null {
   const read = decoding("lease", () => {
-    const reader = new BinaryReader(bytes);
+    const reader = boundedReader(bytes);
+    const nested = <W>(type: pb.MessageFns<W>) => type.decode(reader, reader.uint32());
     let lease: LeaseParts = { leaseAsk: null, leaseGrant: null };
     while (reader.pos < reader.len) {
       const [field] = reader.tag();
-      if (field === ASK) lease = { ...lease, leaseAsk: leaseAsk.read(reader) };
-      else if (field === GRANT) lease = { ...lease, leaseGrant: leaseGrant.read(reader) };
+      if (field === ASK) lease = { ...lease, leaseAsk: leaseAsk.read(nested(pb.LeaseAsk)) };
+      else if (field === GRANT) lease = { ...lease, leaseGrant: leaseGrant.read(nested(pb.LeaseGrant)) };
       else return null;
     }
     return lease;

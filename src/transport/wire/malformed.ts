@@ -1,35 +1,48 @@
-/** What is wrong with a message of another process. `decoding` makes a sentence of it: it never leaves this folder. */
+/** `corrupt`: the bytes are not a protobuf message. The other codes are results of validation. */
+export type MalformedCode = "corrupt" | "missing" | "too_large" | "unknown_value" | "invalid";
+
+/** What is wrong with a message of another process. `decoding` turns it into a result: it never leaves this directory. */
 export class Malformed extends Error {
   override readonly name = "Malformed";
-  private path = "";
+  /** The field, as proto/ names it: `.status.rulesets[0].state`. */
+  path = "";
 
-  /** @param complaint What follows the name of the field. It begins with `.` or `:` to follow at once. */
-  constructor(readonly complaint: string) {
+  /** @param complaint What follows the name of the field. It begins with `.` or `:` to follow without a space. */
+  constructor(
+    complaint: string,
+    readonly code: MalformedCode = "invalid",
+  ) {
     super(complaint);
-  }
-
-  /** Each message on the way out names the field that it was reading. */
-  within(field: string): this {
-    const closed = field === "" || this.path === "" || this.path.startsWith("[");
-    this.path = closed ? `${field}${this.path}` : `${field}.${this.path}`;
-    return this;
-  }
-
-  get sentence(): string {
-    const { path, complaint } = this;
-    return path === "" || /^[.:]/.test(complaint) ? `${path}${complaint}` : `${path} ${complaint}`;
   }
 }
 
-export type Decoded<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly reason: string };
+/** Reads a field or a list entry, and adds its name or index to the path of an error. */
+export function within<T, W>(step: string | number, read: (wire: W) => T, wire: W): T {
+  try {
+    return read(wire);
+  } catch (error) {
+    if (error instanceof Malformed) error.path = `${typeof step === "number" ? `[${step}]` : `.${step}`}${error.path}`;
+    throw error;
+  }
+}
 
-/** Reads a message of another process: the result is a value, or a sentence that says what is wrong. */
+export type Decoded<T> =
+  | { readonly ok: true; readonly value: T }
+  | { readonly ok: false; readonly code: MalformedCode; readonly field: string; readonly reason: string };
+
+/** Reads a message of another process. Never throws. */
 export function decoding<T>(message: string, read: () => T): Decoded<T> {
   try {
     return { ok: true, value: read() };
   } catch (error) {
     const cause = error instanceof Error ? error.message : String(error);
-    const detail = error instanceof Malformed ? error.sentence : `the bytes are no such message (${cause})`;
-    return { ok: false, reason: `malformed ${message}: ${detail}` };
+    const {
+      code,
+      path,
+      message: complaint,
+    } = error instanceof Malformed ? error : new Malformed(`the bytes are no such message (${cause})`, "corrupt");
+    const field = path.slice(1);
+    const gap = field === "" || /^[.:]/.test(complaint) ? "" : " ";
+    return { ok: false, code, field, reason: `malformed ${message}: ${field}${gap}${complaint}` };
   }
 }

@@ -13,10 +13,12 @@ import type {
   RecruitRequest,
   RecruitResult,
   Refusal,
-  RefusalCode,
 } from "../../core/messages/nodes.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
-import { type Codec, codec } from "./codec.js";
+import * as admin from "../gen/quorate/v1/admin.js";
+import type * as cluster from "../gen/quorate/v1/cluster.js";
+import * as pb from "../gen/quorate/v1/consensus.js";
+import { codec } from "./codec.js";
 import { EDGE_LIMITS } from "./edge_limits.js";
 import {
   checked,
@@ -33,11 +35,12 @@ import {
   term,
   text,
   token,
+  trueOrAbsent,
 } from "./kinds.js";
-import { leases, promises, seen, seenOf } from "./memory.js";
-import { givenUp, history, records, ruleset, rulesetNumber } from "./rules.js";
-import { STATUS, status } from "./status.js";
-import { arranged, at, listOf, type Message, message, oneOf, orAbsent, orNull, unlessZero, when } from "./table.js";
+import { allSeen, leases, promises, seen } from "./memory.js";
+import { empty, givenUp, history, records, ruleset, rulesetNumber } from "./rules.js";
+import { status } from "./status.js";
+import { arranged, type Case, listOf, type Message, message, named, oneOf, orAbsent, orNull, when } from "./table.js";
 
 /** The address of a sidecar. */
 export interface Address {
@@ -61,159 +64,150 @@ export interface Told {
   readonly others: readonly PeerAddress[];
 }
 
-const attempt = message<Attempt>({ node: at(1, nodeId), nonce: at(2, token) });
+const attempt = message<Attempt, cluster.Attempt>({ node: nodeId, nonce: token });
 
-const refusalCode = enumOf<RefusalCode>({
-  stale_term: 1,
-  promised_to_another: 2,
-  already_follows: 3,
-  not_promised: 4,
-  promotion_already_started: 5,
-  position_moved: 6,
-  non_voter: 7,
-  foreign_cluster: 8,
-  incarnation_unknown: 9,
-  not_ready: 10,
-  stopping: 11,
-  cannot_catch_up: 12,
-  cannot_lead: 13,
-});
-
-const refusal = message<Refusal>({ code: at(1, refusalCode), reason: at(2, text), promise: at(3, term) });
+const refusal = message<Refusal, pb.Refusal>({ code: enumOf(pb.RefusalCode), reason: text, promise: term });
 
 interface Refused {
   readonly ok: false;
   readonly refusal: Refusal;
 }
 
-/** Either what was asked for, or a refusal. */
-function result<T extends { readonly ok: true }, W>(
-  what: string,
-  kind: Message<W>,
-  of: (good: T) => W,
-  made: (read: W) => T,
-): Codec<T | Refused> {
-  return codec(
-    what,
-    oneOf<T | Refused>(
-      "result is missing",
-      when<T | Refused, W>(2, kind, (value) => (value.ok ? of(value) : undefined), made),
-      when<T | Refused, Refusal>(
-        3,
-        refusal,
-        (value) => (value.ok ? undefined : value.refusal),
-        (read) => ({ ok: false, refusal: read }),
-        "refusal",
-      ),
-    ),
+/** The `refusal` case of a response. */
+const refused = <T extends { readonly ok: true }>(): Case<T | Refused, pb.Refusal> =>
+  when(
+    refusal,
+    (result) => (result.ok ? undefined : result.refusal),
+    (read): T | Refused => ({ ok: false, refusal: read }),
   );
-}
 
-export const recruitRequest: Codec<RecruitRequest> = codec(
+export const recruitRequest = codec(
   "Recruit",
-  message<RecruitRequest>({
-    term: at(2, leadable),
-    attempt: at(3, attempt),
-    seen: orNull(4, seen),
-    adopts: orAbsent(5, systemIdentifier),
-    acceptsUnreplayed: orAbsent(6, flag),
+  pb.RecruitRequest,
+  message<RecruitRequest, pb.RecruitRequest>({
+    term: leadable,
+    attempt,
+    seen: orNull(seen),
+    adopts: orAbsent(systemIdentifier),
+    acceptsUnreplayed: orAbsent(flag),
   }),
 );
 
-const answer = message<RecruitAnswer>({
-  walFrom: orAbsent(12, lsn),
-  replayLsn: orAbsent(13, lsn),
-  partialRecord: unlessZero(14, flag),
-  position: at(1, position),
-  rulesets: records(2),
-  voter: at(3, flag),
-  incarnation: at(4, token),
-  systemIdentifier: orNull(5, systemIdentifier),
-  initial: at(6, exact(EDGE_LIMITS.initialChars)),
-  leases: leases(8),
-  promises: promises(9),
-  seen: seenOf(10, true),
-  "+seen": seenOf(11, false),
+const answer = message<RecruitAnswer, pb.RecruitAnswer>({
+  walFrom: orAbsent(lsn),
+  replayLsn: orAbsent(lsn),
+  partialRecord: trueOrAbsent,
+  position,
+  rulesets: records,
+  voter: flag,
+  incarnation: token,
+  systemIdentifier: orNull(systemIdentifier),
+  initial: exact(EDGE_LIMITS.initialChars),
+  leases,
+  promises,
+  seen: allSeen,
 });
 
-export const recruitResult: Codec<RecruitResult> = result(
+export const recruitResult = codec(
   "answer to Recruit",
-  answer,
-  (good: Extract<RecruitResult, { readonly ok: true }>) => good.answer,
-  (read) => ({ ok: true, answer: read }),
+  pb.RecruitResponse,
+  oneOf<RecruitResult, pb.RecruitResponse>("result", {
+    answer: when(
+      answer,
+      (result) => (result.ok ? result.answer : undefined),
+      (read): RecruitResult => ({ ok: true, answer: read }),
+    ),
+    refusal: refused(),
+  }),
 );
 
-export const promoteRequest: Codec<PromoteRequest> = codec(
+export const promoteRequest = codec(
   "Promote",
-  message<PromoteRequest>({
-    term: at(2, leadable),
-    attempt: at(3, attempt),
-    position: at(4, position),
-    rulesInForce: listOf(5, ruleset, EDGE_LIMITS.obliged, "obliged"),
-    ruleset: at(6, ruleset),
-    founding: at(7, flag),
-    recruited: listOf(8, nodeId, EDGE_LIMITS.members),
-    cause: at(9, text),
-    voids: orNull(10, rulesetNumber),
-    leases: leases(11),
-    chosen: orAbsent(12, text),
-    givenUp: givenUp(13),
-    partialRecord: unlessZero(14, flag),
+  pb.PromoteRequest,
+  message<PromoteRequest, pb.PromoteRequest>({
+    term: leadable,
+    attempt,
+    position,
+    rulesInForce: named("obliged", listOf(ruleset, EDGE_LIMITS.obliged)),
+    ruleset,
+    founding: flag,
+    recruited: listOf(nodeId, EDGE_LIMITS.members),
+    cause: text,
+    voids: orNull(rulesetNumber),
+    leases,
+    chosen: orAbsent(text),
+    givenUp,
+    partialRecord: trueOrAbsent,
   }),
 );
 
-const done = message<object>({});
-const isDone = () => ({ ok: true }) as const;
+const done = when(
+  empty,
+  (result: PromoteResult) => (result.ok ? {} : undefined),
+  (): PromoteResult => ({ ok: true }),
+);
 
-export const promoteResult: Codec<PromoteResult> = result("answer to Promote", done, () => ({}), isDone);
+export const promoteResult = codec(
+  "answer to Promote",
+  pb.PromoteResponse,
+  oneOf<PromoteResult, pb.PromoteResponse>("result", { promoted: done, refusal: refused() }),
+);
 
-export const catchUpRequest: Codec<CatchUpRequest> = codec(
+export const catchUpRequest = codec(
   "CatchUp",
-  message<CatchUpRequest>({
-    term: at(2, leadable),
-    attempt: at(3, attempt),
-    source: at(4, nodeId),
-    position: at(5, position),
-  }),
+  pb.CatchUpRequest,
+  message<CatchUpRequest, pb.CatchUpRequest>({ term: leadable, attempt, source: nodeId, position }),
 );
 
-export const catchUpResult: Codec<CatchUpResult> = result("answer to CatchUp", done, () => ({}), isDone);
+export const catchUpResult = codec(
+  "answer to CatchUp",
+  pb.CatchUpResponse,
+  oneOf<CatchUpResult, pb.CatchUpResponse>("result", { caughtUp: done, refusal: refused() }),
+);
 
-const ready = message<NonNullable<FollowRequest["ready"]>>({
-  history: at(1, history),
-  systemIdentifier: at(2, systemIdentifier),
+const ready = message<NonNullable<FollowRequest["ready"]>, pb.LeaderReady>({ history, systemIdentifier });
+
+const password = checked(
+  exact(EDGE_LIMITS.passwordChars),
+  (value) => (value === "" ? "is missing" : undefined),
+  "missing",
+);
+
+const credentials = message<Credentials, pb.Credentials>({
+  superuserPassword: password,
+  replicationPassword: password,
 });
 
-const password = checked(exact(EDGE_LIMITS.passwordChars), (value) => (value === "" ? "is missing" : undefined));
-
-const credentials = message<Credentials>({
-  superuserPassword: at(1, password),
-  replicationPassword: at(2, password),
-});
-
-export const followRequest: Codec<Following> = codec(
+export const followRequest = codec(
   "Follow",
+  pb.FollowRequest,
   arranged(
-    message<FollowRequest & Pick<Following, "credentials">>({
-      term: at(2, leadable),
-      attempt: at(3, attempt),
-      leader: at(4, nodeId),
-      leaderIncarnation: at(5, token),
-      ready: orNull(6, ready),
-      credentials: orNull(7, credentials),
-      memberIncarnation: at(8, token),
-      beginsAt: orNull(9, position),
+    message<FollowRequest & Pick<Following, "credentials">, pb.FollowRequest>({
+      term: leadable,
+      attempt,
+      leader: nodeId,
+      leaderIncarnation: token,
+      ready: orNull(ready),
+      credentials: orNull(credentials),
+      memberIncarnation: token,
+      beginsAt: orNull(position),
     }),
     ({ request, credentials: sent }: Following) => ({ ...request, credentials: sent }),
     ({ credentials: sent, ...request }) => ({ request, credentials: sent }),
   ),
 );
 
-export const followResult: Codec<FollowResult> = result(
+export const followResult = codec(
   "answer to Follow",
-  message<{ readonly contained: boolean | null }>({ contained: orNull(1, flag) }),
-  ({ contained }: Extract<FollowResult, { readonly ok: true }>) => ({ contained }),
-  ({ contained }) => ({ ok: true, contained }),
+  pb.FollowResponse,
+  oneOf<FollowResult, pb.FollowResponse>("result", {
+    following: when(
+      message<{ readonly contained: boolean | null }, pb.Following>({ contained: orNull(flag) }),
+      (result) => (result.ok ? result : undefined),
+      ({ contained }): FollowResult => ({ ok: true, contained }),
+    ),
+    refusal: refused(),
+  }),
 );
 
 /** A name, or an address of either kind. */
@@ -224,7 +218,7 @@ const host = checked(exact(EDGE_LIMITS.nameChars), (value) =>
 );
 const port = checked(count, (value) => (value >= 1 && value <= 65_535 ? undefined : `is no port: ${value}`));
 
-const address = message<Address>({ host: at(1, host), port: at(2, port) });
+const address = message<Address, pb.Address>({ host, port });
 
 /** Where a node that watches can be reached, and which start of its sidecar it is. Null: an earlier version. */
 export interface WatchingNode {
@@ -232,42 +226,41 @@ export interface WatchingNode {
   readonly sidecarStart: string | null;
 }
 
-export const watchRequest: Codec<WatchingNode> = codec(
+export const watchRequest = codec(
   "Watch",
-  message<WatchingNode>({ address: orNull(2, address), sidecarStart: orNull(3, token, "boot") }),
+  pb.WatchRequest,
+  message<WatchingNode, pb.WatchRequest>({ address: orNull(address), sidecarStart: named("boot", orNull(token)) }),
 );
 
 const place = arranged(
-  message<{ readonly node: NodeId; readonly address: Address }>({ node: at(1, nodeId), address: at(2, address) }),
+  message<{ readonly node: NodeId; readonly address: Address }, pb.Place>({ node: nodeId, address }),
   ({ id, ...of }: PeerAddress) => ({ node: id, address: of }),
   ({ node, address: of }) => ({ id: node, ...of }),
 );
 
-const others = listOf(3, place, EDGE_LIMITS.members);
+export const others = listOf(place, EDGE_LIMITS.members);
 
-/** What an update has beside the status. */
-export const places = message<Pick<Told, "others">>({ others });
-
-export const watchUpdate: Codec<Told> = codec("status", message<Told>({ status: at(STATUS, status, ""), others }));
+export const watchUpdate = codec("status", pb.WatchUpdate, message<Told, pb.WatchUpdate>({ status, others }));
 
 /** A message that says nothing but whose it is. */
-export const nothing: Message<null> = arranged(
-  message<object>({}),
-  (_: null) => ({}),
-  () => null,
-);
+export const nothing = <W>(): Message<null, W> =>
+  arranged(
+    message<object, W>({}),
+    (_: null) => ({}),
+    () => null,
+  );
 
 const shown = arranged(
-  message<{ readonly json: string }>({ json: at(2, json) }),
+  message<{ readonly json: string }, admin.StatusResponse>({ json }),
   (of: string) => ({ json: of }),
   (read) => read.json,
 );
 
-export const statusRequest: Codec<null> = codec("Status", nothing);
-export const statusResponse: Codec<string> = codec("answer to Status", shown);
-export const historyRequest: Codec<null> = codec("History", nothing);
-export const historyResponse: Codec<string> = codec("answer to History", shown);
-export const configurationRequest: Codec<null> = codec("Configuration", nothing);
-export const configurationResponse: Codec<string> = codec("answer to Configuration", shown);
-export const reportRequest: Codec<null> = codec("Report", nothing);
-export const reportResponse: Codec<string> = codec("answer to Report", shown);
+export const statusRequest = codec("Status", admin.StatusRequest, nothing());
+export const statusResponse = codec("answer to Status", admin.StatusResponse, shown);
+export const historyRequest = codec("History", admin.HistoryRequest, nothing());
+export const historyResponse = codec("answer to History", admin.HistoryResponse, shown);
+export const configurationRequest = codec("Configuration", admin.ConfigurationRequest, nothing());
+export const configurationResponse = codec("answer to Configuration", admin.ConfigurationResponse, shown);
+export const reportRequest = codec("Report", admin.ReportRequest, nothing());
+export const reportResponse = codec("answer to Report", admin.ReportResponse, shown);

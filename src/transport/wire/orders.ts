@@ -1,5 +1,3 @@
-/** Orders of operators, and their answers. */
-import type { Pause } from "../../core/messages/nodes.js";
 import type {
   AdoptionPlan,
   AdoptRequest,
@@ -23,25 +21,25 @@ import type {
   RulesOrder,
   RulesPlan,
 } from "../../core/messages/operators.js";
-import { type Codec, codec } from "./codec.js";
+import * as pb from "../gen/quorate/v1/admin.js";
+import { codec } from "./codec.js";
 import { EDGE_LIMITS } from "./edge_limits.js";
 import { enforced } from "./facts.js";
-import { count, flag, leadable, nodeId, patience, systemIdentifier, text, wordOf } from "./kinds.js";
+import { count, flag, leadable, nodeId, patience, systemIdentifier, text, trueOrAbsent, wordOf } from "./kinds.js";
 import { Malformed } from "./malformed.js";
 import { labels, policy, ruleset, rulesetNumber } from "./rules.js";
 import { pause } from "./status.js";
 import {
   arranged,
-  at,
   type Case,
   listOf,
   type Message,
   message,
+  named,
   oneOf,
   orAbsent,
   orEmpty,
   orNull,
-  unlessZero,
   when,
 } from "./table.js";
 
@@ -97,21 +95,21 @@ const CODES: Readonly<Record<OrderRefusalCode, true>> = {
 };
 
 const refusalLines = {
-  code: at(1, wordOf(CODES, "is none that this version knows")),
-  reason: at(2, text),
-  missing: listOf(3, nodeId, EDGE_LIMITS.members),
-  nextStep: at(4, text),
+  code: wordOf(CODES, "is none that this version knows"),
+  reason: text,
+  missing: listOf(nodeId, EDGE_LIMITS.members),
+  nextStep: text,
 };
 
-const refusal = message<OrderRefusal>(refusalLines);
+const refusal = message<OrderRefusal, pb.ChangeRefusal>(refusalLines);
+const handoverRefusal = message<OrderRefusal, pb.HandoverRefused>(refusalLines);
 
 type Result = { readonly kind: string };
 type Rest<T extends Result, K extends T["kind"]> = Omit<Extract<T, { readonly kind: K }>, "kind">;
 
 /** The result of this kind: its fields are those of the message. */
-function kind<T extends Result, K extends T["kind"]>(no: number, word: K, fields: Message<Rest<T, K>>): Case<T> {
-  return when<T, Rest<T, K>>(
-    no,
+function kind<T extends Result, K extends T["kind"], W>(word: K, fields: Message<Rest<T, K>, W>): Case<T, W> {
+  return when<T, Rest<T, K>, W>(
     fields,
     (value) => (value.kind === word ? (value as unknown as Rest<T, K>) : undefined),
     (read) => ({ kind: word, ...read }) as unknown as T,
@@ -119,42 +117,42 @@ function kind<T extends Result, K extends T["kind"]>(no: number, word: K, fields
 }
 
 /** The message is the value of one field of the result. */
-const under = <K extends string, W>(key: K, inner: Message<W>): Message<Readonly<Record<K, W>>> =>
+const under = <K extends string, T, W>(key: K, inner: Message<T, W>): Message<Readonly<Record<K, T>>, W> =>
   arranged(
     inner,
-    (value: Readonly<Record<K, W>>) => value[key],
-    (read) => ({ [key]: read }) as Readonly<Record<K, W>>,
+    (value: Readonly<Record<K, T>>) => value[key],
+    (read) => ({ [key]: read }) as Readonly<Record<K, T>>,
   );
 
-const NO_RESULT = "result is missing";
-
-const unknown = message<{ readonly reason: string; readonly nextStep: string }>({
-  reason: at(1, text),
-  nextStep: at(2, text),
+const unknown = message<{ readonly reason: string; readonly nextStep: string }, pb.HandoverUnknown>({
+  reason: text,
+  nextStep: text,
 });
 
-export const handoverRequest: Codec<HandoverRequest> = codec(
+export const handoverRequest = codec(
   "order",
-  message<Pick<HandoverRequest, "to" | "deadlineMs" | "cause" | "force">>({
-    to: orNull(2, nodeId),
-    deadlineMs: at(3, patience),
-    cause: at(4, text),
-    force: unlessZero(5, flag),
+  pb.HandoverRequest,
+  message<Pick<HandoverRequest, "to" | "deadlineMs" | "cause" | "force">, pb.HandoverRequest>({
+    to: orNull(nodeId),
+    deadlineMs: patience,
+    cause: text,
+    force: trueOrAbsent,
   }),
 );
 
 type GiveUpOrder = HandoverRequest & { readonly giveUp: GiveUpRequest };
 
 /** A failover that gives up members has a message of its own: an earlier version would ignore a field, and only fail over. */
-export const giveUpRequest: Codec<GiveUpOrder> = codec(
+export const giveUpRequest = codec(
   "order to give up nodes",
+  pb.GiveUpRequest,
   arranged(
-    message<GiveUpRequest & Pick<HandoverRequest, "deadlineMs" | "cause">>(
+    message<GiveUpRequest & Pick<HandoverRequest, "deadlineMs" | "cause">, pb.GiveUpRequest>(
       {
-        nodes: listOf(2, nodeId, EDGE_LIMITS.members),
-        policy: orNull(3, policy),
-        deadlineMs: at(4, patience),
-        cause: at(5, text),
+        nodes: listOf(nodeId, EDGE_LIMITS.members),
+        policy: orNull(policy),
+        deadlineMs: patience,
+        cause: text,
       },
       ({ nodes }) => (nodes.length === 0 ? "nodes is empty" : undefined),
     ),
@@ -168,35 +166,34 @@ export const giveUpRequest: Codec<GiveUpOrder> = codec(
   ),
 );
 
-export const adoptRequest: Codec<AdoptRequest> = codec(
+export const adoptRequest = codec(
   "order to adopt a Postgres",
-  message<AdoptRequest>({
-    dryRun: at(2, flag),
-    emptyUnlogged: at(3, flag),
-    waitForClones: at(6, flag),
-    deadlineMs: at(4, patience),
-    cause: at(5, text),
+  pb.AdoptRequest,
+  message<AdoptRequest, pb.AdoptRequest>({
+    dryRun: flag,
+    emptyUnlogged: flag,
+    waitForClones: flag,
+    deadlineMs: patience,
+    cause: text,
   }),
 );
 
 type AdoptedNode = AdoptionPlan["nodes"][number];
 
-const adoptionPlan = message<AdoptionPlan>({
-  leader: at(1, nodeId),
-  systemIdentifier: at(2, systemIdentifier),
-  term: at(3, leadable),
+const adoptionPlan = message<AdoptionPlan, pb.AdoptionPlan>({
+  leader: nodeId,
+  systemIdentifier,
+  term: leadable,
   nodes: listOf(
-    4,
-    message<AdoptedNode>({
-      id: at(1, nodeId, "node"),
-      does: at(2, wordOf({ leads: true, follows: true, clones: true }, "has an unknown value")),
+    message<AdoptedNode, pb.AdoptedNode>({
+      id: named("node", nodeId),
+      does: wordOf({ leads: true, follows: true, clones: true }, "has an unknown value"),
     }),
     EDGE_LIMITS.members,
   ),
   toDo: orEmpty(
     listOf(
-      5,
-      message<NonNullable<AdoptionPlan["toDo"]>[number]>({ reason: at(1, text), nextStep: at(2, text) }),
+      message<NonNullable<AdoptionPlan["toDo"]>[number], pb.AdoptionStep>({ reason: text, nextStep: text }),
       EDGE_LIMITS.troubles,
     ),
   ),
@@ -205,29 +202,29 @@ const adoptionPlan = message<AdoptionPlan>({
 type RefusedAdoption = Rest<AdoptResult, "refused">;
 
 const refusedAdoption = arranged(
-  message<OrderRefusal & { readonly plan: RefusedAdoption["plan"] }>({
+  message<OrderRefusal & { readonly plan: RefusedAdoption["plan"] }, pb.HandoverRefused>({
     ...refusalLines,
-    plan: orAbsent(5, adoptionPlan),
+    plan: orAbsent(adoptionPlan),
   }),
   ({ refusal: of, plan }: RefusedAdoption) => ({ ...of, plan }),
   ({ plan, ...of }): RefusedAdoption => ({ refusal: of, ...(plan === undefined ? {} : { plan }) }),
 );
 
-const leads = { leader: at(1, nodeId), term: at(2, leadable) };
+const leads = { leader: nodeId, term: leadable };
 
-const adoptResult = oneOf<AdoptResult>(
-  NO_RESULT,
-  kind(2, "done", message<Rest<AdoptResult, "done">>(leads)),
-  kind(3, "refused", refusedAdoption),
-  kind(4, "failed", message<Rest<AdoptResult, "failed">>({ ...leads, reason: at(3, text) })),
-  kind(5, "unknown", unknown),
-  kind(6, "planned", under("plan", adoptionPlan)),
-);
+const adoptResult = oneOf<AdoptResult, pb.HandoverResponse>("result", {
+  done: kind("done", message<Rest<AdoptResult, "done">, pb.HandoverDone>(leads)),
+  refused: kind("refused", refusedAdoption),
+  failed: kind("failed", message<Rest<AdoptResult, "failed">, pb.HandoverFailed>({ ...leads, reason: text })),
+  unknown: kind("unknown", unknown),
+  planned: kind("planned", under("plan", adoptionPlan)),
+});
 
-export const adoptResponse: Codec<AdoptResult> = codec("answer to an order", adoptResult);
+export const adoptResponse = codec("answer to an order", pb.HandoverResponse, adoptResult);
 
-export const handoverResponse: Codec<HandoverResult> = codec(
+export const handoverResponse = codec(
   "answer to an order",
+  pb.HandoverResponse,
   arranged(
     adoptResult,
     (result: HandoverResult) => result,
@@ -238,39 +235,36 @@ export const handoverResponse: Codec<HandoverResult> = codec(
   ),
 );
 
-export const restartRequest: Codec<RestartRequest> = codec(
+export const restartRequest = codec(
   "order to restart",
-  message<RestartRequest>({
-    force: at(2, flag),
-    pendingOnly: at(3, flag),
-    deadlineMs: at(4, patience),
-    cause: at(5, text),
+  pb.RestartRequest,
+  message<RestartRequest, pb.RestartRequest>({ force: flag, pendingOnly: flag, deadlineMs: patience, cause: text }),
+);
+
+export const restartResponse = codec(
+  "answer to an order to restart",
+  pb.RestartResponse,
+  oneOf<RestartResult, pb.RestartResponse>("result", {
+    done: kind("done", message<Rest<RestartResult, "done">, pb.RestartDone>({ ...leads, handedOver: flag })),
+    notNeeded: kind("not_needed", message<Rest<RestartResult, "not_needed">, pb.RestartNotNeeded>({})),
+    refused: kind("refused", under("refusal", handoverRefusal)),
+    unknown: kind("unknown", unknown),
   }),
 );
 
-export const restartResponse: Codec<RestartResult> = codec(
-  "answer to an order to restart",
-  oneOf<RestartResult>(
-    NO_RESULT,
-    kind(2, "done", message<Rest<RestartResult, "done">>({ ...leads, handedOver: at(3, flag) })),
-    kind(3, "not_needed", message<Rest<RestartResult, "not_needed">>({})),
-    kind(4, "refused", under("refusal", refusal)),
-    kind(5, "unknown", unknown),
-  ),
-);
-
-export const reloadRequest: Codec<ReloadRequest> = codec(
+export const reloadRequest = codec(
   "Reload",
-  message<ReloadRequest>({ force: at(2, flag), cause: at(3, text) }),
+  pb.ReloadRequest,
+  message<ReloadRequest, pb.ReloadRequest>({ force: flag, cause: text }),
 );
 
-export const reloadResponse: Codec<ReloadResult> = codec(
+export const reloadResponse = codec(
   "answer to Reload",
-  oneOf<ReloadResult>(
-    NO_RESULT,
-    kind(2, "begun", message<Rest<ReloadResult, "begun">>({})),
-    kind(3, "refused", under("refusal", refusal)),
-  ),
+  pb.ReloadResponse,
+  oneOf<ReloadResult, pb.ReloadResponse>("result", {
+    begun: kind("begun", message<Rest<ReloadResult, "begun">, pb.ReloadBegun>({})),
+    refused: kind("refused", under("refusal", handoverRefusal)),
+  }),
 );
 
 /** What is wrong with the nodes that join and go. */
@@ -279,14 +273,15 @@ function namedTwice({ join, remove }: CohortOrder): string | undefined {
   return new Set(named).size === named.length ? undefined : "join and remove name a node twice";
 }
 
-export const changeCohortRequest: Codec<CohortOrder> = codec(
+export const changeCohortRequest = codec(
   "ChangeCohort",
-  message<CohortOrder>(
+  pb.ChangeCohortRequest,
+  message<CohortOrder, pb.ChangeCohortRequest>(
     {
-      join: listOf(2, nodeId, EDGE_LIMITS.members),
-      remove: listOf(3, nodeId, EDGE_LIMITS.members),
-      waitMs: at(4, patience),
-      cause: at(5, text),
+      join: listOf(nodeId, EDGE_LIMITS.members),
+      remove: listOf(nodeId, EDGE_LIMITS.members),
+      waitMs: patience,
+      cause: text,
     },
     (order) => (order.join.length + order.remove.length === 0 ? "join and remove name no node" : namedTwice(order)),
   ),
@@ -295,29 +290,30 @@ export const changeCohortRequest: Codec<CohortOrder> = codec(
 type Labels = NonNullable<MemberOrder["labels"]>;
 
 const labelled = arranged(
-  message<{ readonly labels: Labels }>({ labels: labels(1) }),
+  message<{ readonly labels: Labels }, pb.Labels>({ labels }),
   (of: Labels) => ({ labels: of }),
   (read) => read.labels,
 );
 
-const memberOrder = message<MemberOrder>({
-  id: at(1, nodeId),
-  labels: orNull(2, labelled, ""),
-  eligible: orNull(3, flag),
-  priority: orNull(4, count),
+const memberOrder = message<MemberOrder, pb.MemberChange>({
+  id: nodeId,
+  labels: orNull(labelled),
+  eligible: orNull(flag),
+  priority: orNull(count),
 });
 
-export const changeRulesRequest: Codec<RulesOrder> = codec(
+export const changeRulesRequest = codec(
   "ChangeRules",
-  message<RulesOrder>(
+  pb.ChangeRulesRequest,
+  message<RulesOrder, pb.ChangeRulesRequest>(
     {
-      policy: orNull(2, policy),
-      members: listOf(3, memberOrder, EDGE_LIMITS.members),
-      join: listOf(4, nodeId, EDGE_LIMITS.members),
-      remove: listOf(5, nodeId, EDGE_LIMITS.members),
-      dryRun: at(6, flag),
-      waitMs: at(7, patience),
-      cause: at(8, text),
+      policy: orNull(policy),
+      members: listOf(memberOrder, EDGE_LIMITS.members),
+      join: listOf(nodeId, EDGE_LIMITS.members),
+      remove: listOf(nodeId, EDGE_LIMITS.members),
+      dryRun: flag,
+      waitMs: patience,
+      cause: text,
     },
     (order) => {
       const ids = new Set(order.members.map(({ id }) => id));
@@ -334,14 +330,15 @@ const rulesPlan = arranged(
       readonly enforcedBefore: Enforcing;
       readonly enforcedJoint: Enforcing;
       readonly enforcedAfter: Enforcing;
-    }
+    },
+    pb.RulesPlan
   >({
-    before: at(1, ruleset),
-    after: at(2, ruleset),
-    enforcedBefore: orNull(3, enforced),
-    enforcedJoint: orNull(4, enforced),
-    enforcedAfter: orNull(5, enforced),
-    refusal: orNull(6, refusal, ""),
+    before: ruleset,
+    after: ruleset,
+    enforcedBefore: orNull(enforced),
+    enforcedJoint: orNull(enforced),
+    enforcedAfter: orNull(enforced),
+    refusal: orNull(refusal),
   }),
   ({ enforced: { before, joint, after }, ...plan }: RulesPlan) => ({
     ...plan,
@@ -355,43 +352,47 @@ const rulesPlan = arranged(
   }),
 );
 
-export const changeCohortResponse: Codec<ChangeResult> = codec(
+export const changeCohortResponse = codec(
   "answer to ChangeCohort",
-  oneOf<ChangeResult>(
-    NO_RESULT,
-    kind(2, "done", under("number", rulesetNumber)),
-    kind(3, "refused", under("refusal", refusal)),
-    kind(4, "voided", under("refusal", refusal)),
-    kind(5, "unknown", unknown),
-    kind(6, "planned", under("plan", rulesPlan)),
-  ),
+  pb.ChangeCohortResponse,
+  oneOf<ChangeResult, pb.ChangeCohortResponse>("result", {
+    done: kind("done", under("number", rulesetNumber)),
+    refused: kind("refused", under("refusal", refusal)),
+    voided: kind("voided", under("refusal", refusal)),
+    unknown: kind("unknown", unknown),
+    planned: kind("planned", under("plan", rulesPlan)),
+  }),
 );
 
-export const setPauseRequest: Codec<boolean> = codec(
+export const setPauseRequest = codec(
   "order to pause or resume",
+  pb.SetPauseRequest,
   arranged(
-    message<{ readonly paused: boolean }>({ paused: at(2, flag) }),
+    message<{ readonly paused: boolean }, pb.SetPauseRequest>({ paused: flag }),
     (paused: boolean) => ({ paused }),
     (read) => read.paused,
   ),
 );
 
-export const setPauseResponse: Codec<PauseResult> = codec(
+export const setPauseResponse = codec(
   "answer to an order to pause or resume",
-  message<PauseResult>({ pause: at<Pause>(2, pause) }),
+  pb.SetPauseResponse,
+  message<PauseResult, pb.SetPauseResponse>({ pause }),
 );
 
-export const cancelOrderRequest: Codec<CancelRequest> = codec(
+export const cancelOrderRequest = codec(
   "order to take back an order",
-  message<CancelRequest>({ cause: orNull(2, text) }),
+  pb.CancelOrderRequest,
+  message<CancelRequest, pb.CancelOrderRequest>({ cause: orNull(text) }),
 );
 
 /** A change of the rules, a handover and a restart: a node has no more under way. */
 const ORDERS_MAX = 3;
 
-const cancelled = message<CancelledOrder>({ order: at(1, text), takenBack: at(2, flag), reason: at(3, text) });
+const cancelled = message<CancelledOrder, pb.CancelledOrder>({ order: text, takenBack: flag, reason: text });
 
-export const cancelOrderResponse: Codec<CancelResult> = codec(
+export const cancelOrderResponse = codec(
   "answer to an order to take back an order",
-  message<CancelResult>({ orders: listOf(2, cancelled, ORDERS_MAX) }),
+  pb.CancelOrderResponse,
+  message<CancelResult, pb.CancelOrderResponse>({ orders: listOf(cancelled, ORDERS_MAX) }),
 );

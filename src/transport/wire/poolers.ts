@@ -2,11 +2,12 @@
 import type { PoolerAnswer } from "../../core/messages/poolers.js";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 import type { MovePart, Route } from "../../core/view/route.js";
-import { type Codec, codec } from "./codec.js";
+import * as pb from "../gen/quorate/v1/admin.js";
+import { codec } from "./codec.js";
 import { troubles } from "./facts.js";
 import { count, enumOf, flag, ms, term, text, token, word } from "./kinds.js";
 import { nothing } from "./nodes.js";
-import { at, type Message, message, orAbsent, orNull } from "./table.js";
+import { message, orAbsent, orNull } from "./table.js";
 
 /** An agent, as long as it runs. */
 export interface PoolerName {
@@ -20,32 +21,29 @@ export interface PoolerSays extends PoolerName {
   readonly problems?: readonly Trouble[];
 }
 
-const state = enumOf<Route["state"]>({ closed: 1, serves: 2, leaves: 3, reads: 4 });
+const answer = message<PoolerAnswer, pb.HeldAnswer>({ askedMs: ms, held: flag, running: text });
 
-const answer: Message<PoolerAnswer> = message<PoolerAnswer>({
-  askedMs: at(1, ms),
-  held: at(2, flag),
-  running: at(3, text),
-});
+const part = message<MovePart, pb.MovePart>({ serves: flag, turn: count });
 
-const part: Message<MovePart> = message<MovePart>({ serves: at(1, flag), turn: at(2, count) });
-
-export const routeRequest: Codec<PoolerName> = codec(
+export const routeRequest = codec(
   "Route",
-  message<PoolerName>({ id: at(2, token), name: at(3, word) }),
+  pb.RouteRequest,
+  message<PoolerName, pb.RouteRequest>({ id: token, name: word }),
 );
-export const routeNews: Codec<Route> = codec(
+export const routeNews = codec(
   "news of the route",
-  message<Route>({
-    state: at(2, state),
-    term: at(3, term),
-    askedMs: orNull(4, ms),
-    port: at(5, count),
-    part: orAbsent(6, part),
+  pb.RouteNews,
+  message<Route, pb.RouteNews>({
+    state: enumOf(pb.RouteState),
+    term,
+    askedMs: orNull(ms),
+    port: count,
+    part: orAbsent(part),
   }),
 );
-export const heldRequest: Codec<PoolerSays> = codec(
+export const heldRequest = codec(
   "Held",
-  message<PoolerSays>({ id: at(2, token), name: at(3, word), answer: at(4, answer), problems: troubles(5) }),
+  pb.HeldRequest,
+  message<PoolerSays, pb.HeldRequest>({ id: token, name: word, answer, problems: troubles }),
 );
-export const heldResponse: Codec<null> = codec("answer to Held", nothing);
+export const heldResponse = codec("answer to Held", pb.HeldResponse, nothing());

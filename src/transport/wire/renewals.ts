@@ -8,11 +8,17 @@ import type { NodeStatus } from "../../core/messages/nodes.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { sameItems } from "../../core/same_items.js";
 import type { Envelope } from "../envelope.js";
-import { enveloped } from "./codec.js";
+import * as pb from "../gen/quorate/v1/cluster.js";
+import { WatchUpdate } from "../gen/quorate/v1/consensus.js";
+import { envelope } from "./codec.js";
 import { leaseAsk, leaseGrant } from "./memory.js";
-import { places, type Told } from "./nodes.js";
-import { ASK, GRANT, STATUS, status } from "./status.js";
-import { orNull } from "./table.js";
+import { others, type Told } from "./nodes.js";
+import { status } from "./status.js";
+
+/** The field numbers of `WatchUpdate.status` and of the two lease fields in it. A test compares them with proto/. */
+export const STATUS = 2;
+export const ASK = 26;
+export const GRANT = 27;
 
 export interface Written {
   readonly bytes: Buffer;
@@ -24,30 +30,27 @@ export interface Written {
 export class StatusWriter {
   private last: { readonly told: Told; readonly head: Uint8Array; readonly rest: Uint8Array } | null = null;
 
-  write(envelope: () => Envelope, told: Told): Written {
+  write(sent: () => Envelope, told: Told): Written {
     const { last } = this;
     const renewed = last !== null && isRenewal(last.told, told);
-    const { head, rest } = renewed ? last : parts(envelope(), told);
+    const { head, rest } = renewed ? last : parts(sent(), told);
     this.last = { told, head, rest };
     const { status: of } = told;
-    const writer = new BinaryWriter().raw(head).tag(STATUS, WireType.LengthDelimited).fork().raw(rest);
-    ask.write(writer, of.leaseAsk);
-    grant.write(writer, of.leaseGrant);
+    const writer = new BinaryWriter().raw(head);
+    const nested = (field: number) => writer.tag(field, WireType.LengthDelimited).fork();
+    nested(STATUS).raw(rest);
+    if (of.leaseAsk !== null) pb.LeaseAsk.encode(leaseAsk.write(of.leaseAsk), nested(ASK)).join();
+    if (of.leaseGrant !== null) pb.LeaseGrant.encode(leaseGrant.write(of.leaseGrant), nested(GRANT)).join();
     const granted = renewed && of.leaseAsk === null && last.told.status.leaseAsk === null;
     return { bytes: Buffer.from(writer.join().finish()), newsFor: granted ? (of.leaseGrant?.leader ?? null) : null };
   }
 }
 
-const ask = orNull(ASK, leaseAsk);
-const grant = orNull(GRANT, leaseGrant);
-
 /** All of the message but the status, and all of the status but the lease. */
-function parts(envelope: Envelope, { status: of, others }: Told) {
-  const [head, rest] = [new BinaryWriter(), new BinaryWriter()];
-  enveloped.fields(head, { envelope });
-  places.fields(head, { others });
-  status.fields(rest, { ...of, leaseAsk: null, leaseGrant: null });
-  return { head: head.finish(), rest: rest.finish() };
+function parts(sent: Envelope, told: Told) {
+  const head = { envelope: envelope.write(sent), status: undefined, others: others.write(told.others) };
+  const rest = status.write({ ...told.status, leaseAsk: null, leaseGrant: null });
+  return { head: WatchUpdate.encode(head).finish(), rest: pb.NodeStatus.encode(rest).finish() };
 }
 
 /** The core keeps the very same objects for what has not changed. */
