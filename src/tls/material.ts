@@ -24,11 +24,29 @@ export interface TlsMaterial {
   readonly notAfterMs: number;
 }
 
+export type TlsProblemCode =
+  | "file_missing"
+  | "file_unreadable"
+  | "key_permissions"
+  | "key_invalid"
+  | "key_mismatch"
+  | "no_authority"
+  | "no_certificate"
+  | "unknown_issuer"
+  | "rejected_by_openssl"
+  | "wrong_identity"
+  | "wrong_key_usage"
+  | "expired"
+  | "not_yet_valid";
+
 export interface TlsProblem {
+  readonly code: TlsProblemCode;
   readonly file: keyof TlsPaths;
   /** The problem, a semicolon, and what to do. */
   readonly message: string;
 }
+
+type Fault = Omit<TlsProblem, "file">;
 
 export type MaterialRead =
   | { readonly kind: "read"; readonly material: TlsMaterial }
@@ -51,13 +69,13 @@ export async function readMaterial(paths: TlsPaths, expected: Expected, files: T
   const problems: TlsProblem[] = [];
   const read = async (file: keyof TlsPaths) => {
     const found = await files.read(paths[file]).catch((error: unknown) => unreadable(paths[file], error));
-    if (typeof found !== "string") return found;
-    problems.push({ file, message: found });
+    if (!("code" in found)) return found;
+    problems.push({ file, ...found });
     return null;
   };
   const [ca, cert, key] = [await read("ca"), await read("cert"), await read("key")];
   const loose = key === null ? undefined : looseMode(paths.key, key);
-  if (loose !== undefined) problems.push({ file: "key", message: loose });
+  if (loose !== undefined) problems.push({ file: "key", code: "key_permissions", message: loose });
   if (ca === null || cert === null || key === null) return { kind: "refused", problems };
   return judge({ paths, ca: ca.text, cert: cert.text, key: key.text, expected, problems });
 }
@@ -79,22 +97,30 @@ function judge({ paths, ca, cert, key, expected, problems: found }: Texts): Mate
   if (authorities.length === 0 || authorities.some((a) => !a.ca))
     problems.push({
       file: "ca",
+      code: "no_authority",
       message: `${paths.ca} holds no certificate of an authority; name the file with it (PEM)`,
     });
   if (own === undefined) {
-    problems.push({ file: "cert", message: `${paths.cert} holds no certificate; name the file with it (PEM)` });
+    problems.push({
+      file: "cert",
+      code: "no_certificate",
+      message: `${paths.cert} holds no certificate; name the file with it (PEM)`,
+    });
     return { kind: "refused", problems };
   }
   const wrong = wrongKey(own, key);
-  if (wrong !== undefined) problems.push({ file: "key", message: `${paths.key} ${wrong}` });
+  if (wrong !== undefined) problems.push({ file: "key", code: wrong.code, message: `${paths.key} ${wrong.message}` });
   if (authorities.length > 0 && !isIssued(own, chain.slice(1), authorities))
     problems.push({
       file: "cert",
+      code: "unknown_issuer",
       message: `${paths.cert} is not signed by an authority in ${paths.ca}; take both from the same one`,
     });
-  for (const what of unfit(own, expected)) problems.push({ file: "cert", message: `${paths.cert} ${what}` });
+  for (const { code, message } of unfit(own, expected))
+    problems.push({ file: "cert", code, message: `${paths.cert} ${message}` });
   const unusable = problems.length === 0 ? refusedByLibrary({ ca, cert, key }) : undefined;
-  if (unusable !== undefined) problems.push({ file: "cert", message: `${paths.cert} ${unusable}` });
+  if (unusable !== undefined)
+    problems.push({ file: "cert", code: "rejected_by_openssl", message: `${paths.cert} ${unusable}` });
   const identity = identityOf(own.subjectAltName, expected.cluster);
   if (problems.length > 0 || identity === null) return { kind: "refused", problems };
   return { kind: "read", material: hidden({ ca, cert, identity, notAfterMs: Date.parse(own.validTo) }, key) };
@@ -115,18 +141,22 @@ function refusedByLibrary(pem: {
 }
 
 /** Why the other end would refuse this certificate although its signature is valid. */
-function unfit(own: X509Certificate, { cluster, node, nowMs }: Expected): readonly string[] {
-  const wrong: string[] = [];
+function unfit(own: X509Certificate, { cluster, node, nowMs }: Expected): readonly Fault[] {
+  const wrong: Fault[] = [];
+  const add = (code: TlsProblemCode, message: string) => wrong.push({ code, message });
   const stranger =
     node === null ? notOfCluster(own.subjectAltName, cluster) : notNode(own.subjectAltName, cluster, node);
-  if (stranger !== undefined) wrong.push(`${stranger}; issue one for ${node ?? "you"}`);
-  if (Date.parse(own.validTo) <= nowMs) wrong.push(`${expirySoon(Date.parse(own.validTo), nowMs)}; renew it`);
+  if (stranger !== undefined) add("wrong_identity", `${stranger}; issue one for ${node ?? "you"}`);
+  if (Date.parse(own.validTo) <= nowMs) add("expired", `${expirySoon(Date.parse(own.validTo), nowMs)}; renew it`);
   if (Date.parse(own.validFrom) > nowMs)
-    wrong.push(`is not valid before ${new Date(own.validFrom).toISOString()}; check the clock of this host`);
+    add("not_yet_valid", `is not valid before ${new Date(own.validFrom).toISOString()}; check the clock of this host`);
   const needed = node === null ? [CLIENT_AUTH] : [CLIENT_AUTH, SERVER_AUTH];
   const uses = own.keyUsage as readonly string[] | undefined;
   if (uses !== undefined && needed.some((use) => !uses.includes(use)))
-    wrong.push(`may not be used on both ends; issue it with the extended key usages clientAuth and serverAuth`);
+    add(
+      "wrong_key_usage",
+      `may not be used on both ends; issue it with the extended key usages clientAuth and serverAuth`,
+    );
   return wrong;
 }
 
@@ -156,23 +186,27 @@ function isIssued(
   return false;
 }
 
-function wrongKey(own: X509Certificate, pem: string): string | undefined {
+function wrongKey(own: X509Certificate, pem: string): Fault | undefined {
   let key: KeyObject;
   try {
     key = createPrivateKey(pem);
   } catch {
-    return "holds no private key that can be read (PEM, without a passphrase); name the file with it";
+    return {
+      code: "key_invalid",
+      message: "holds no private key that can be read (PEM, without a passphrase); name the file with it",
+    };
   }
-  return own.checkPrivateKey(key) ? undefined : "does not belong to the certificate; take both from the same folder";
+  if (own.checkPrivateKey(key)) return undefined;
+  return { code: "key_mismatch", message: "does not belong to the certificate; take both from the same folder" };
 }
 
-function unreadable(path: string, error: unknown): string {
+function unreadable(path: string, error: unknown): Fault {
   const { code, message } = error as NodeJS.ErrnoException;
   const wrong =
     code === "ENOENT"
       ? "does not exist; `quorate tls init` makes certificates, copy the node's folder to its host"
       : `cannot be read (${message}); run as the owner of the file, or name another`;
-  return `${path} ${wrong}`;
+  return { code: code === "ENOENT" ? "file_missing" : "file_unreadable", message: `${path} ${wrong}` };
 }
 
 /** The same rule as Postgres has for its key: mode 0600, or 0640 if root owns the file. */

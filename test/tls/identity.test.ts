@@ -34,8 +34,13 @@ describe("the identity in a certificate", () => {
     expect(urisOf("no list at all, URI:quorate://shop/node/n1")).toEqual([]);
   });
 
-  test("the reason names the wrong identity and the one that is needed", () => {
+  test("only the certificate of a node is accepted for that node", () => {
     expect(notNode("URI:quorate://shop/node/n1", "shop", "n1")).toBeUndefined();
+    for (const names of ["URI:quorate://shop/node/n2", "URI:quorate://shop/admin", "DNS:db1", undefined])
+      expect(notNode(names, "shop", "n1"), names).toBeDefined();
+  });
+
+  test("the reason names the wrong identity and the one that is needed", { tags: ["wording"] }, () => {
     expect(notNode("URI:quorate://shop/node/n2", "shop", "n1")).toBe("is that of n2, not of n1");
     expect(notNode("URI:quorate://shop/admin", "shop", "n1")).toBe("is an administrator's, not that of n1");
     expect(notNode("DNS:db1", "shop", "n1")).toMatch(
@@ -45,14 +50,16 @@ describe("the identity in a certificate", () => {
   });
 });
 
+test("an expiry is reported less than 30 days ahead", () => {
+  expect([31, 30, 29.5, -1].map((days) => expirySoon(days * DAY_MS, 0) !== null)).toEqual([false, false, true, true]);
+});
+
 test.each([
-  [31, null],
-  [30, null],
   [29.5, "expires in 29 days (2027-01-30)"],
   [1.5, "expires in 1 day (2027-01-02)"],
   [0.5, "expires within a day (2027-01-01)"],
   [-1, "expired on 2026-12-31"],
-])("%d days before the end", (days, said) => {
+])("%d days before the end", { tags: ["wording"] }, (days, said) => {
   const nowMs = Date.UTC(2027, 0, 1);
   expect(expirySoon(nowMs + days * DAY_MS, nowMs)).toBe(said);
 });

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { inspect } from "node:util";
 import { beforeAll, describe, expect, test } from "vitest";
 import type { Pair } from "../../src/tls/authority.js";
+import { expirySoon } from "../../src/tls/expiry.js";
 import { readMaterial, type TlsMaterial, type TlsPaths } from "../../src/tls/material.js";
 import { ReloadedMaterial } from "../../src/tls/reloaded.js";
 import { tempDir } from "../temp_dir.js";
@@ -29,7 +30,9 @@ const expected = { cluster: "shop", node: "n1" };
 
 async function problems(paths: TlsPaths, who: { cluster: string; node: string | null } = expected) {
   const read = await readMaterial(paths, { ...who, nowMs: Date.now() });
-  return read.kind === "read" ? [] : read.problems.map(({ file, message }) => `${file}: ${message}`);
+  if (read.kind === "read") return [];
+  for (const { file, message } of read.problems) expect(message).toContain(paths[file]);
+  return read.problems.map(({ file, code }) => `${file}: ${code}`);
 }
 
 describe("certificates are checked as the other end of a connection will check them", () => {
@@ -43,57 +46,47 @@ describe("certificates are checked as the other end of a connection will check t
   test("an administrator's certificate is enough for a command line, but not for a node", async () => {
     const paths = await written(await material({ by: ca, identity: ADMIN }));
     expect(await problems(paths, { cluster: "shop", node: null })).toEqual([]);
-    expect(await problems(paths)).toEqual([
-      expect.stringMatching(/^cert: .* is an administrator's, not that of n1; issue one for n1$/),
-      expect.stringMatching(/^cert: .* may not be used on both ends/),
-    ]);
+    expect(await problems(paths)).toEqual(["cert: wrong_identity", "cert: wrong_key_usage"]);
   });
 
   test.each([
-    ["of another node", { identity: node("n2") }, /^cert: \S+tls.crt is that of n2, not of n1; issue one for n1$/],
-    ["of another cluster", { identity: node("n1"), cluster: "bank" }, /no member of cluster shop/],
-    ["expired", { identity: node("n1"), nowMs: Date.now() - 9 * DAY_MS, days: 5 }, /tls.crt expired on .*; renew it$/],
-    ["of tomorrow", { identity: node("n1"), nowMs: Date.now() + DAY_MS }, /is not valid before .*; check the clock/],
-  ])("%s", async (_, change, reason) => {
-    expect(await problems(await written(await material({ by: ca, ...change })))).toEqual([
-      expect.stringMatching(reason),
-    ]);
+    ["of another node", { identity: node("n2") }, "wrong_identity"],
+    ["of another cluster", { identity: node("n1"), cluster: "bank" }, "wrong_identity"],
+    ["expired", { identity: node("n1"), nowMs: Date.now() - 9 * DAY_MS, days: 5 }, "expired"],
+    ["of tomorrow", { identity: node("n1"), nowMs: Date.now() + DAY_MS }, "not_yet_valid"],
+  ])("%s", async (_, change, code) => {
+    expect(await problems(await written(await material({ by: ca, ...change })))).toEqual([`cert: ${code}`]);
   });
 
   test("of another authority", async () => {
     const trusts = (await authority()).cert;
     expect(await problems(await written(await material({ by: ca, identity: node("n1"), trusts })))).toEqual([
-      expect.stringMatching(/^cert: .* is not signed by an authority in \S+ca.crt/),
+      "cert: unknown_issuer",
     ]);
   });
 
   test("a file that is missing, junk, of another pair, or readable by others: the message names it", async () => {
     const paths = await written(await good());
     await writeFile(paths.key, (await good()).key);
-    expect(await problems(paths)).toEqual([expect.stringMatching(/^key: .* does not belong to the certificate/)]);
+    expect(await problems(paths)).toEqual(["key: key_mismatch"]);
     await writeFile(paths.key, "junk");
-    expect(await problems(paths)).toEqual([expect.stringMatching(/^key: .* holds no private key/)]);
+    expect(await problems(paths)).toEqual(["key: key_invalid"]);
     await chmod(paths.key, 0o644);
-    expect(await problems(paths)).toEqual([
-      expect.stringMatching(/^key: \S+ can be read by others \(mode 644\); run `chmod 600 \S+`$/),
-      expect.stringMatching(/holds no private key/),
-    ]);
+    expect(await problems(paths)).toEqual(["key: key_permissions", "key: key_invalid"]);
+    expect(await readMaterial(paths, { ...expected, nowMs: Date.now() })).toMatchObject({
+      problems: [{ message: expect.stringContaining(`chmod 600 ${paths.key}`) }, {}],
+    });
     await chmod(paths.key, 0o600);
     await writeFile(paths.cert, "junk");
     await writeFile(paths.ca, await readFile(paths.key));
-    expect(await problems(paths)).toEqual([
-      expect.stringMatching(/^ca: .* holds no certificate of an authority/),
-      expect.stringMatching(/^cert: .* holds no certificate/),
-    ]);
-    expect(await problems({ ...paths, key: `${paths.key}.gone` })).toEqual([
-      expect.stringMatching(/^key: .*gone does not exist; `quorate tls init` makes certificates/),
-    ]);
+    expect(await problems(paths)).toEqual(["ca: no_authority", "cert: no_certificate"]);
+    expect(await problems({ ...paths, key: `${paths.key}.gone` })).toEqual(["key: file_missing"]);
   });
 
   test("a certificate of a node is no authority", async () => {
     const shown = await good();
     expect(await problems(await written({ ...shown, key: shown.key, ca: shown.cert }))).toContainEqual(
-      expect.stringMatching(/^ca: .* holds no certificate of an authority/),
+      "ca: no_authority",
     );
   });
 });
@@ -151,9 +144,8 @@ describe("files that change are read again", () => {
     await until("said", () => said.some(({ mark }) => mark === "tls_not_reloaded"));
     const told = looks;
     await until("more looks", () => looks > told + 5);
-    expect(said.map(({ text }) => text)).toEqual([
-      expect.stringMatching(/stays in use: .*does not belong to the certificate/),
-    ]);
+    expect(await problems(paths)).toEqual(["key: key_mismatch"]);
+    expect(said).toEqual([{ level: "warn", mark: "tls_not_reloaded", text: expect.stringContaining(paths.key) }]);
     expect(source.current().cert).toBe(first.cert);
     await replace(paths.cert, next.cert);
     await until("read again", () => source.current().cert === next.cert);
@@ -165,14 +157,13 @@ describe("files that change are read again", () => {
     const paths = await written(await material({ by: ca, identity: node("n1"), days: 12 }));
     const { source, said } = await opened(paths, () => nowMs);
     const expires = () => said.filter(({ mark }) => mark === "tls_expires");
-    expect(expires().map(({ level, text }) => `${level} ${text}`)).toEqual([
-      expect.stringMatching(/^warn .* expires in 1[12] days/),
-    ]);
+    const expiry = () => expect.stringContaining(`${expirySoon(source.current().notAfterMs, nowMs)}`);
+    expect(expires()).toMatchObject([{ level: "warn", text: expiry() }]);
     nowMs += DAY_MS;
     await until("again", () => expires().length === 2);
     nowMs += 20 * DAY_MS;
     await until("past", () => expires().length === 3);
-    expect(expires()[2]).toMatchObject({ level: "error", text: expect.stringMatching(/ expired on .*; renew it/) });
+    expect(expires()[2]).toMatchObject({ level: "error", text: expiry() });
     source.close();
   });
 });
