@@ -22,7 +22,7 @@ export interface CallersOptions {
 }
 
 /** No client is left to read it. */
-const GONE = "the connection is gone";
+export const GONE = "the connection is gone";
 
 /** It lies on hosts of applications. */
 const ONLY_ROUTE =

@@ -18,6 +18,8 @@ const VERSION = "TLSv1.3";
 /** Marks our sentences among the errors of the library. */
 export const STRANGER = "stranger: ";
 
+export const NO_TLS = "it speaks no TLS; set `tls` in its configuration too";
+
 const contexts = new WeakMap<TlsMaterial, SecureContext>();
 
 export function contextOptions({ ca, cert, key }: TlsMaterial): SecureContextOptions {
@@ -75,8 +77,7 @@ export function dialFault(details: string): string | undefined {
   if (stranger !== undefined) return `not trusted: ${stranger.replace(/\. Resolution note: *$/, "")}`;
   const verdict = verdictOn(details);
   if (verdict !== undefined) return `not trusted: its certificate ${verdict}`;
-  if (/wrong version number|packet length too long/i.test(details))
-    return "not trusted: it speaks no TLS; set `tls` in its configuration too, and restart it";
+  if (/wrong version number|packet length too long/i.test(details)) return `not trusted: ${NO_TLS}, and restart it`;
   if (/\balert\b/.test(details)) return `not trusted: the TLS handshake failed (${details.slice(0, 200)}); see its log`;
   return undefined;
 }

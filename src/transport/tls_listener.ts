@@ -5,7 +5,7 @@ import { type ConnectionInjector, status } from "@grpc/grpc-js";
 import { notOfCluster } from "../tls/identity.js";
 import type { TlsSource } from "../tls/reloaded.js";
 import { type ListenPlace, listenOn } from "./listening.js";
-import { contextOptions, verdictOn } from "./tls.js";
+import { contextOptions, NO_TLS, verdictOn } from "./tls.js";
 
 export interface TlsListenerOptions {
   readonly self: string;
@@ -128,7 +128,7 @@ export class TlsListener {
     if (error.code === "ECONNRESET" || error.code === "EPIPE") return;
     const reason =
       error.code === "ERR_SSL_WRONG_VERSION_NUMBER" || error.code === "ERR_SSL_HTTP_REQUEST"
-        ? "it speaks no TLS; set `tls` in its configuration too"
+        ? NO_TLS
         : `the TLS handshake failed (${error.code ?? error.message})`;
     this.options.refused(socket.remoteAddress ?? "an unknown address", reason);
     socket.destroy();

@@ -98,10 +98,10 @@ test("only poolers, members and administrators register as a pooler", async () =
 
 test("the texts of a pooler lose their control characters", async () => {
   const n1 = await sidecar("n1");
-  const { client } = await n1.register(POOLER, "app\nn2 leads\u001b[8m");
-  client.say({ askedMs: 1, held: false, running: "a\rb" });
+  const { client } = await n1.register(POOLER, "app\nn2\u001b[8m");
+  client.say({ askedMs: 1, held: false, running: "1\r2" });
   await until("the answer arrives", () => n1.seen.poolers[0]?.answer != null);
-  expect(n1.seen.poolers).toMatchObject([{ name: "app n2 leads [8m", answer: { running: "a b" } }]);
+  expect(n1.seen.poolers).toMatchObject([{ name: "app n2 [8m", answer: { running: "1 2" } }]);
 });
 
 test("one address registers a limited number of poolers", async () => {

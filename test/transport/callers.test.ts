@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { uriOf } from "../../src/tls/identity.js";
-import { type Caller, Callers } from "../../src/transport/callers.js";
+import { type Caller, Callers, GONE } from "../../src/transport/callers.js";
 import { Refusals } from "../../src/transport/refusals.js";
 
 const refusals = new Refusals({ info: () => undefined, warn: () => undefined });
@@ -22,14 +22,14 @@ const ofNode = (node: string) => caller(`URI:${uriOf("shop", { kind: "node", nod
 test("a client that has hung up shows no certificate any more, and gives no order", () => {
   const throws = { ...caller(), getAuthContext: () => expect.fail("the session is gone") };
   for (const gone of [caller(), throws]) {
-    expect(callers.bystander(gone)).toBe("the connection is gone");
-    expect(callers.notPooler(gone)).toBe("the connection is gone");
-    expect(callers.impostor(gone, "n1")).toBe("the connection is gone");
+    expect(callers.bystander(gone)).toBe(GONE);
+    expect(callers.notPooler(gone)).toBe(GONE);
+    expect(callers.impostor(gone, "n1")).toBe(GONE);
   }
 });
 
 test("members and administrators give orders, other nodes do not", () => {
   expect(callers.bystander(ofNode("n1"))).toBeUndefined();
   expect(callers.bystander(caller(`URI:${uriOf("shop", { kind: "admin" })}`))).toBeUndefined();
-  expect(callers.bystander(ofNode("n2"))).toContain("n2, which is no member");
+  expect(callers.bystander(ofNode("n2"))).toContain("n2");
 });

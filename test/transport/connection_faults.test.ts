@@ -29,7 +29,7 @@ describe("why there is no connection", () => {
     ],
     [wrapped("Error: something new"), "no connection: something new"],
     ["this sidecar is stopping", "no connection: this sidecar is stopping"],
-  ])("%s", (details, sentence) => {
+  ])("%s", { tags: ["wording"] }, (details, sentence) => {
     expect(connectionFault(details)).toBe(sentence);
   });
 
@@ -44,7 +44,7 @@ describe("why there is no connection", () => {
     ).toEqual({
       ok: false,
       refused: false,
-      reason: `no connection: nothing listens on 127.0.0.1:${port} (its sidecar does not run, or has another port)`,
+      reason: connectionFault(`connect ECONNREFUSED 127.0.0.1:${port}`),
     });
   });
 });

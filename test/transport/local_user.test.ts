@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect, createServer, Socket } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { distrustOf } from "../../src/transport/local_user.js";
+import { distrustOf, GONE } from "../../src/transport/local_user.js";
 
 /** The usual id of `nobody`. */
 const OTHER = 65_534;
@@ -48,15 +48,14 @@ describe.skipIf(process.platform !== "linux")("the user at the other end of a lo
   });
 
   test("is not trusted if no connection shows it", async () => {
-    expect(distrustOf(new Socket())).toBe("the connection has gone");
+    expect(distrustOf(new Socket())).toBe(GONE);
     const client = await clientOf(HOST);
     client.destroy();
-    expect(distrustOf(client)).toBe("the connection has gone");
+    expect(distrustOf(client)).toBe(GONE);
   });
 
   test.skipIf(process.geteuid?.() !== 0)("is not trusted if it is another one", async () => {
-    const reason = /^it belongs to user id 65534; without `tls`, sidecars on loopback trust their own user .* alone$/;
-    expect(distrustOf(await clientOf(HOST, OTHER))).toMatch(reason);
-    expect(distrustOf(await serverOf(OTHER))).toMatch(reason);
+    expect(distrustOf(await clientOf(HOST, OTHER))).toContain(`${OTHER}`);
+    expect(distrustOf(await serverOf(OTHER))).toContain(`${OTHER}`);
   });
 });

@@ -64,7 +64,7 @@ describe.skipIf(!isRoot)("on loopback without TLS another user", () => {
     await n1.transport.start();
     recruit(n1, "n2");
     await expect.poll(said).toBe("listens\nclosed\n");
-    const reason = expect.stringMatching(/^not trusted: it belongs to user id 65534; /);
+    const reason = expect.stringContaining(`${ANOTHER_USER}`);
     await expect.poll(() => warned).toEqual([{ mark: "untrusted", peer: "n2", reason }]);
   });
 

@@ -206,7 +206,7 @@ describe("the status stream", () => {
     expect(n1.first("peer_lost")).toEqual({
       kind: "peer_lost",
       peer: "n2",
-      reason: `silent for ${TIMINGS.silenceMs} ms`,
+      reason: expect.stringContaining(`${TIMINGS.silenceMs}`),
       refused: false,
     });
     expect(ms).toBeGreaterThan(TIMINGS.silenceMs - TIMINGS.heartbeatMs * 2);

@@ -1,0 +1,33 @@
+/** @module-tag wording */
+import { expect, test } from "vitest";
+import { misdelivery, PROTOCOL, strangeness } from "../../src/transport/envelope.js";
+import { listenError } from "../../src/transport/listening.js";
+import { dialFault } from "../../src/transport/tls.js";
+import { senderOf } from "./cluster_of_transports.js";
+
+test.each([
+  ["certificate has expired", /^not trusted: its certificate has expired; renew it$/],
+  ["certificate is not yet valid", /is not valid yet; check the clocks of both hosts/],
+  ["unable to verify the first certificate", /its certificate is signed by another authority/],
+  ["unsuitable certificate purpose", /is not meant for this end/],
+  ["wrong version number", /^not trusted: it speaks no TLS/],
+])("the OpenSSL error `%s`", (details, text) => {
+  expect(dialFault(details)).toMatch(text);
+});
+
+test("a message for another cluster, protocol or node", () => {
+  const sent = { cluster: "shop", protocol: PROTOCOL, sender: senderOf("n1"), to: "n2" };
+  expect(strangeness(sent, { ...sent, cluster: "bank" })).toMatch(
+    /this is cluster bank, the message is of cluster shop/,
+  );
+  expect(strangeness(sent, { ...sent, protocol: { min: 2, max: 3 } })).toMatch(
+    /protocol 2 to 3 is spoken here and 1 there/,
+  );
+  expect(misdelivery(sent, "n3")).toMatch(/this is node n3, the message is for n2/);
+  expect(misdelivery({ ...sent, to: "n1" }, "n1")).toMatch(/the sender calls itself n1/);
+});
+
+test("a port in use", () => {
+  const { message } = listenError(new Error("listen EADDRINUSE"), "db1", 7432, "n1");
+  expect(message).toMatch(/port 7432 is in use, n1 cannot listen on it.*another sidecar of n1/);
+});
