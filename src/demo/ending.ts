@@ -10,7 +10,7 @@ import { DemoFailed, until } from "./waiting.js";
 /** A sidecar fences its Postgres before it ends. During initdb or a clone, or on a busy machine, that takes long. */
 const TERM_MS = 20_000;
 const KILL_MS = 5_000;
-const EVERY_MS = 20;
+const EVERY_MS = 100;
 
 /** Ctrl-C leads here, so it cannot interrupt this as well. Every wait has a deadline instead. */
 const NEVER = new AbortController().signal;

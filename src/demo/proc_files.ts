@@ -17,7 +17,10 @@ export interface ProcEntry {
   readonly variables: readonly string[] | null;
 }
 
-/** All running processes, without zombies. Synchronous, so that as few as possible start or end meanwhile. */
+/** PF_KTHREAD, in the flags of a process. */
+const KERNEL_THREAD = 0x200000;
+
+/** All running processes, without zombies and kernel threads. Synchronous, so that as few as possible start or end meanwhile. */
 export function listProc(): readonly ProcEntry[] {
   let names: readonly string[];
   try {
@@ -32,7 +35,6 @@ export function listProc(): readonly ProcEntry[] {
 function withHidden(entries: readonly ProcEntry[]): readonly ProcEntry[] {
   if (process.geteuid?.() !== 0) return entries;
   const owners = new Map<string, Owner & { readonly pids: number[] }>();
-  // Skips kernel threads, which have no arguments.
   for (const { pid } of entries.filter(({ cwd, args }) => cwd === "" && args.length > 0)) {
     const owner = statSync(`/proc/${pid}`, { throwIfNoEntry: false });
     if (owner === undefined || owner.uid === 0) continue;
@@ -53,6 +55,7 @@ export function readEntry(pid: number): ProcEntry | null {
   const name = stat.slice(stat.indexOf("(") + 1, stat.lastIndexOf(")"));
   const startTicks = fields[19];
   if (parent === undefined || startTicks === undefined || state === "Z" || state === "X") return null;
+  if ((Number(fields[6]) & KERNEL_THREAD) !== 0) return null;
   return {
     pid,
     parent: Number(parent),

@@ -32,7 +32,7 @@ export type Seated = (planned: readonly NodePlan[]) => readonly NodePlan[];
 export const HEAL_MS = 180_000;
 const STORY_LINES = 80;
 /** A poll opens a connection to each sidecar, and the command starts a process: neither should compete with the cluster. */
-const POLL_MS = 100;
+const POLL_MS = 250;
 const COMMAND_POLL_MS = 500;
 
 /** A cluster of real sidecars, run by the built command, each with its Postgres, in a temporary directory. */
