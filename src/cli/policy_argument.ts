@@ -28,7 +28,7 @@ function parsed(text: string): unknown {
     const reason = error instanceof Error ? error.message.split("\n")[0] : String(error);
     throw new CommandFailed(
       EXIT.usage,
-      "invalid_policy",
+      "policy_syntax_error",
       `this is no policy: ${reason}; put it in quotes, as in '{ zones: 2 }'`,
     );
   }

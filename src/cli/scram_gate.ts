@@ -78,7 +78,7 @@ async function passage(psql: Socket, place: string, open: () => Promise<Socket>)
     const seen = login(Buffer.concat([received, chunk]));
     received = seen.rest;
     psql.write(seen.passes);
-    if (seen.state === "under way") return;
+    if (seen.state === "pending") return;
     postgres.off("data", look);
     if (seen.state === "in") {
       psql.write(received);
@@ -133,7 +133,7 @@ interface Seen {
   readonly passes: Buffer;
   /** An incomplete message, or what follows the login. */
   readonly rest: Buffer;
-  readonly state: "under way" | "in" | "refused";
+  readonly state: "pending" | "in" | "refused";
 }
 
 /** Looks at what Postgres sends until it lets psql in. */
@@ -143,7 +143,7 @@ export function login(received: Buffer): Seen {
     const size = rest.length < 5 ? 0 : 1 + rest.readInt32BE(1);
     const seen = (state: Seen["state"]): Seen => ({ passes: Buffer.concat(passes), rest, state });
     if (size > MESSAGE_MAX) return seen("refused");
-    if (size === 0 || rest.length < size) return seen("under way");
+    if (size === 0 || rest.length < size) return seen("pending");
     const message = rest.subarray(0, size);
     const asked = message[0] === 0x52 /* R */ && size >= 9 ? message.readInt32BE(5) : null;
     if (asked !== null && !Object.values(AUTHENTICATION).includes(asked)) return seen("refused");

@@ -15,7 +15,8 @@ interface Kept {
 async function keptBy({ readOfNode }: CliContext, node: NodeConfig): Promise<Kept> {
   const path = join(node.data_dir, "state", "credentials.json");
   const text = await readOfNode(node, path).catch((error: NodeJS.ErrnoException) => {
-    throw new CommandFailed(EXIT.failed, "credentials_unreadable", whyUnreadable(error, path, node.id));
+    const code = error.code === "ENOENT" ? "credentials_not_found" : "credentials_unreadable";
+    throw new CommandFailed(EXIT.failed, code, whyUnreadable(error, path, node.id));
   });
   const { superuserPassword, replicationPassword } = (parseJson(text) ?? {}) as Partial<Kept>;
   return { path, superuserPassword, replicationPassword };

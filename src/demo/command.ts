@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { CliContext } from "../cli/context.js";
-import { CommandFailed, codeOf } from "../cli/context.js";
+import { CommandFailed } from "../cli/context.js";
 import { EXIT } from "../cli/exit_codes.js";
 import { writeJson, writeLines } from "../cli/render.js";
 import type { Policy } from "../core/ruleset/policy.js";
@@ -92,9 +92,7 @@ async function stopDemo(
       "no demo is named; name the directory that `quorate demo --keep` printed with --dir",
     );
   const home = await findHome(options.dir).catch((error: unknown) => {
-    throw error instanceof DemoFailed
-      ? new CommandFailed(EXIT.failed, codeOf(error, "demo_failed"), error.message)
-      : error;
+    throw error instanceof DemoFailed ? new CommandFailed(EXIT.failed, error.code, error.message) : error;
   });
   const left = await endDemo(home);
   if (options.output === "json")

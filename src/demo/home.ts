@@ -54,6 +54,7 @@ async function asWanted(wanted: string): Promise<string> {
   if ((await readdir(dir)).length > 0)
     throw new DemoFailed(
       `${dir} is not empty; name another directory with --dir, or, if it is a kept demo, end that with \`quorate demo stop --dir ${dir}\``,
+      "directory_not_empty",
     );
   return dir;
 }
@@ -65,6 +66,7 @@ async function requirePassable(dir: string): Promise<void> {
     if (((await stat(path)).mode & ENTER_FOR_ALL) === 0)
       throw new DemoFailed(
         `Postgres refuses to run as root, and the user that it would run as may not enter ${path}; name another directory with --dir, or set TMPDIR`,
+        "directory_not_accessible",
       );
     if (path === dirname(path)) return;
   }
@@ -76,12 +78,14 @@ export async function findHome(dir: string): Promise<DemoHome> {
   if (path === null)
     throw new DemoFailed(
       `${resolve(dir)} does not exist, so no demo is kept there; name the directory that \`quorate demo --keep\` printed (without --keep none stays)`,
+      "directory_not_found",
     );
   const home = homeAt(path);
   const text = await readFile(home.marker, "utf8").catch(() => "");
   if (!text.includes(MARKER_SCHEMA))
     throw new DemoFailed(
       `${path} is not the directory of a demo (it has no ${MARKER}); nothing was touched. Name the directory that \`quorate demo --keep\` printed`,
+      "not_a_demo_directory",
     );
   return home;
 }

@@ -3,6 +3,13 @@ import { setTimeout as delay } from "node:timers/promises";
 /** The demo cannot go on. The message gives the cause. */
 export class DemoFailed extends Error {
   override readonly name = "DemoFailed";
+
+  constructor(
+    message: string,
+    readonly code = "demo_failed",
+  ) {
+    super(message);
+  }
 }
 
 export interface Wait {

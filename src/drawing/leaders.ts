@@ -5,6 +5,7 @@ import type { Past, PastEvent } from "./past.js";
 const ROW = 34;
 const EVENTS = 20;
 const AXIS = 18;
+const OUTAGE_LABELS = { no_leader: "no leader", commits_blocked: "every commit waits" } as const;
 
 /** @param nodes in the order of their lines. */
 export function drawLeaders(past: Past, nodes: readonly string[]): string {
@@ -19,7 +20,7 @@ export function drawLeaders(past: Past, nodes: readonly string[]): string {
     return `${name}<rect class="track" x="0" width="100%" y="${y + 17}" height="12" rx="2"/>${led.join("")}`;
   });
   const out = outages.map((outage) => {
-    const says = `${outage.why} for ${duration(outage.toMs - outage.fromMs)}, from ${moment(outage.fromMs)} UTC`;
+    const says = `${OUTAGE_LABELS[outage.why]} for ${duration(outage.toMs - outage.fromMs)}, from ${moment(outage.fromMs)} UTC`;
     return `<g><title>${text(says)}</title>${bar("out", outage, span, EVENTS, bottom - EVENTS)}</g>`;
   });
   const marks = events.map((event) => markOf(event, span));
@@ -73,7 +74,9 @@ export function leadersLegend(): string {
 
 function describe({ reigns, outages }: Past): string {
   const led = reigns.map(({ leader, fromMs }) => `${leader} from ${moment(fromMs)}`);
-  const out = outages.map(({ fromMs, toMs, why }) => `${why} for ${duration(toMs - fromMs)} from ${moment(fromMs)}`);
+  const out = outages.map(
+    ({ fromMs, toMs, why }) => `${OUTAGE_LABELS[why]} for ${duration(toMs - fromMs)} from ${moment(fromMs)}`,
+  );
   const shown = [led.length === 0 ? "no leader is known" : `led, in UTC: ${led.slice(-LISTED).join(", ")}`];
   return [...shown, ...out.slice(-LISTED)].join("; ");
 }
@@ -84,7 +87,11 @@ const LISTED = 10;
 export function eventsTable({ events, outages }: Past): string {
   const rows = [
     ...events.map(({ atMs, kind, says }) => ({ atMs, kind: KINDS[kind], says })),
-    ...outages.map(({ fromMs, toMs, why }) => ({ atMs: fromMs, kind: why, says: `for ${duration(toMs - fromMs)}` })),
+    ...outages.map(({ fromMs, toMs, why }) => ({
+      atMs: fromMs,
+      kind: OUTAGE_LABELS[why],
+      says: `for ${duration(toMs - fromMs)}`,
+    })),
   ].sort((a, b) => b.atMs - a.atMs);
   if (rows.length === 0) return "<p>Nothing has changed.</p>";
   const cells = rows.map(

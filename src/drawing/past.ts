@@ -26,7 +26,7 @@ export interface Reign extends Span {
 }
 
 export interface Outage extends Span {
-  readonly why: "no leader" | "every commit waits";
+  readonly why: "no_leader" | "commits_blocked";
 }
 
 export interface PastEvent {
@@ -74,11 +74,11 @@ export function pastOf({ span, terms, sights }: Sources): Past {
     const next = reigns[i + 1];
     return next === undefined || next.fromMs <= reign.toMs
       ? []
-      : [{ fromMs: reign.toMs, toMs: next.fromMs, why: "no leader" }];
+      : [{ fromMs: reign.toMs, toMs: next.fromMs, why: "no_leader" }];
   });
   const last = reigns.at(-1);
   const now = last === undefined || last.toMs >= span.toMs ? [] : [{ fromMs: last.toMs, toMs: span.toMs }];
-  const outages = [...between, ...now.map((out): Outage => ({ ...out, why: "no leader" })), ...waits(sights, span)];
+  const outages = [...between, ...now.map((out): Outage => ({ ...out, why: "no_leader" })), ...waits(sights, span)];
   const inView = (one: Span) => one.toMs > span.fromMs && one.fromMs < span.toMs;
   return {
     span,
@@ -144,7 +144,7 @@ function waits(sights: readonly Sight[], { toMs: nowMs }: Span): readonly Outage
     const toMs = Math.min(sights[i + 1]?.at_ms ?? nowMs, fromMs + SIGHT_LASTS_MS);
     const before = whole.at(-1);
     if (before?.toMs === fromMs) whole[whole.length - 1] = { ...before, toMs };
-    else whole.push({ fromMs, toMs, why: "every commit waits" });
+    else whole.push({ fromMs, toMs, why: "commits_blocked" });
   });
   return whole;
 }

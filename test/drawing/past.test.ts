@@ -18,7 +18,7 @@ test("what a sidecar saw ends a leader that no log has outlived", () => {
   const sights = [sight(300, "n1"), sight(310, null), sight(320, null)];
   const past = pastOf({ span: SPAN, terms: [term(1, "n1", 10)], sights });
   expect(past.reigns).toMatchObject([{ leader: "n1", toMs: at(310) }]);
-  expect(past.outages).toEqual([{ fromMs: at(310), toMs: at(360), why: "no leader" }]);
+  expect(past.outages).toEqual([{ fromMs: at(310), toMs: at(360), why: "no_leader" }]);
 });
 
 test("a leader that the log does not name yet is drawn as it was seen", () => {
@@ -27,7 +27,7 @@ test("a leader that the log does not name yet is drawn as it was seen", () => {
   expect(past.reigns.map(({ leader, fromMs, toMs }) => [leader, fromMs, toMs]).slice(1)).toEqual([
     ["n2", at(311), at(360)],
   ]);
-  expect(past.outages).toEqual([{ fromMs: at(310), toMs: at(311), why: "no leader" }]);
+  expect(past.outages).toEqual([{ fromMs: at(310), toMs: at(311), why: "no_leader" }]);
   expect(pastOf({ span: SPAN, terms: [], sights }).reigns.map(({ leader }) => leader)).toEqual(["n1", "n2"]);
 });
 
@@ -35,9 +35,9 @@ test("commits that wait under a leader are an outage of their own", () => {
   const sights = [sight(1, "n1", {}, true), sight(1.2, "n1", {}, true), sight(1.4, "n1"), sight(50, "n1", {}, true)];
   const past = pastOf({ span: SPAN, terms: [term(1, "n1", 0)], sights });
   expect(past.outages).toEqual([
-    { fromMs: at(1), toMs: at(1.4), why: "every commit waits" },
+    { fromMs: at(1), toMs: at(1.4), why: "commits_blocked" },
     // It was not seen how it went on.
-    { fromMs: at(50), toMs: at(50) + 25_000, why: "every commit waits" },
+    { fromMs: at(50), toMs: at(50) + 25_000, why: "commits_blocked" },
   ]);
 });
 

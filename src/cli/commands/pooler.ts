@@ -234,7 +234,7 @@ function unreached({ console: { folder, port } }: PoolerAsked) {
     const isAbsent = error.code === "ENOENT" || error.code === "ECONNREFUSED";
     throw new CommandFailed(
       EXIT.failed,
-      isAbsent ? "file_not_found" : "file_unreadable",
+      isAbsent ? "pgbouncer_unreachable" : "pgbouncer_login_failed",
       isAbsent
         ? `no PgBouncer listens at ${socket}; next: start it, or name its socket by --console and --port. If it runs, look for a second [pgbouncer] in its configuration, which voids the first`
         : `PgBouncer at ${socket} does not let this user into its console: ${error.message}; next: run this command as the user of PgBouncer, such as: runuser -u postgres -- quorate pooler --check`,

@@ -135,7 +135,7 @@ async function write(path: string, bytes: Buffer): Promise<void> {
     const why = code === "EEXIST" ? `${path} is there already` : message;
     throw new CommandFailed(
       EXIT.failed,
-      "report_not_written",
+      code === "EEXIST" ? "file_exists" : "report_not_written",
       `the report was not written: ${why}; name another file with --output FILE`,
     );
   }
