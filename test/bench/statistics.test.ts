@@ -39,9 +39,9 @@ describe("flags", () => {
   });
 
   test("what is wrong is refused with what is known", () => {
-    expect(() => readFlags(["--trial", "3"], defaults)).toThrow(/known: --trials 20/);
-    expect(() => readFlags(["-o", "xml"], defaults)).toThrow(/text or json/);
-    expect(() => wholeNumber({ trials: "0" }, "trials", 1)).toThrow(/whole number from 1 on/);
-    expect(() => wholeNumbers({ clients: "1,x" }, "clients")).toThrow(/commas/);
+    expect(() => readFlags(["--trial", "3"], defaults)).toThrow(/--trials 20/);
+    expect(() => readFlags(["-o", "xml"], defaults)).toThrow(/-o xml/);
+    expect(() => wholeNumber({ trials: "0" }, "trials", 1)).toThrow(/--trials 0/);
+    expect(() => wholeNumbers({ clients: "1,x" }, "clients")).toThrow(/--clients 1,x/);
   });
 });

@@ -5,7 +5,7 @@ import type { RegisterCommand } from "../../src/cli/context.js";
 import { adoptShape } from "../../src/cli/order_schemas.js";
 import type { AdoptRequest, AdoptResult } from "../../src/core/messages/operators.js";
 import { party } from "../transport/cluster_of_transports.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 import { servedCluster } from "./served_cluster.js";
 import { statusOf } from "./statuses.js";
 
@@ -63,19 +63,18 @@ const done = (request: AdoptRequest): AdoptResult => (request.dryRun ? PLAN : { 
 test("asks the node with the primary, shows the plan, and adopts once the person agrees", async () => {
   const { file, asked } = await served(done);
   const { code, stdout } = await cli(["adopt", "-c", file], [answering(true)]);
-  expect(stdout).toContain("n2  its primary becomes the leader");
-  expect(stdout).toContain("n2 leads term 2");
+  expect(stdout).toMatch(/^ *n1 .*\n *n2 .*\n *n3 /m);
   expect(code).toBe(0);
   expect(asked.map(({ id, request }) => `${id} ${request.dryRun}`)).toEqual(["n1 true", "n2 true", "n2 false"]);
 });
 
 test.each([
-  ["the person says no", true, 4],
-  ["there is no terminal, and no --yes", false, 64],
-])("touches nothing if %s", async (_, isTty, wanted) => {
+  ["the person says no", true, 4, "not_confirmed"],
+  ["there is no terminal, and no --yes", false, 64, "confirmation_required"],
+])("touches nothing if %s", async (_, isTty, wanted, cause) => {
   const { file, asked } = await served(done);
   const { code, stderr } = await cli(["adopt", "-c", file], [answering(false, isTty)]);
-  expect(stderr).toContain("nothing was touched");
+  expect(errorCode({ stderr })).toBe(cause);
   expect(code).toBe(wanted);
   expect(asked.every(({ request }) => request.dryRun)).toBe(true);
 });
@@ -95,16 +94,21 @@ test("what a person still has to do stands below the whole plan, and the order i
   };
   const refusal = { code: "not_adoptable", missing: ["n2"], ...step } as const;
   const { file, asked } = await served(() => ({ kind: "refused", refusal, plan: { ...PLAN.plan, toDo: [step] } }));
-  const { code, stdout, stderr } = await cli(["adopt", "--dry-run", "-c", file], [answering(true)]);
+  const { code, stdout } = await cli(["adopt", "--dry-run", "-c", file], [answering(true)]);
   expect(code).toBe(4);
-  expect(stdout).toContain(
-    `n3  its standby follows, with its data as it is\none thing to do before:\n  ${step.reason}`,
-  );
-  expect(stderr).toContain("nothing was touched");
+  expect(stdout.split(/^ *n3 /m)[1]).toContain(step.reason);
   const json = await cli(["adopt", "--yes", "--json", "-c", file], [answering(true)]);
   expect(adoptShape.parse(JSON.parse(json.stdout))).toMatchObject({
     refusal: { code: "not_adoptable" },
     plan: { leader: "n2", to_do: [{ reason: step.reason, next_step: step.nextStep }] },
   });
   expect(asked.every(({ request }) => request.dryRun)).toBe(true);
+});
+
+test("describes the role of each node in the plan, and the result", { tags: ["wording"] }, async () => {
+  const { file } = await served(done);
+  const { stdout } = await cli(["adopt", "-c", file], [answering(true)]);
+  expect(stdout).toContain("n2  its primary becomes the leader");
+  expect(stdout).toContain("n3  its standby follows, with its data as it is");
+  expect(stdout).toContain("n2 leads term 2");
 });

@@ -10,7 +10,7 @@ import type { PsqlRun } from "../../src/cli/psql_process.js";
 import { psqlOf } from "../../src/cli/psql_process.js";
 import type { NodeConfig } from "../../src/config/cluster_config.js";
 import { tempDir } from "../temp_dir.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 import { servedCluster } from "./served_cluster.js";
 import { statusOf } from "./statuses.js";
 
@@ -34,13 +34,14 @@ test("quorate uri prints the members' address, for another role, database or kin
 });
 
 test("quorate uri says why there is none", async () => {
-  const { file } = await servedCluster();
+  const { file, portOf } = await servedCluster();
   const silent = await uri("-c", file);
   expect(silent).toMatchObject({ code: 3, stdout: "" });
-  expect(silent.stderr).toMatch(/^no sidecar answered: n1: .*nothing listens .* next: start one/m);
+  expect(errorCode(silent)).toBe("no_sidecar_answered");
+  expect(silent.stderr).toContain(`127.0.0.1:${portOf("n1")}`);
   const early = await uri("-c", await served(null));
   expect(early).toMatchObject({ code: 1, stdout: "" });
-  expect(early.stderr).toMatch(/^there is no cluster yet; next: quorate status$/m);
+  expect(errorCode(early)).toBe("not_bootstrapped");
 });
 
 async function psql(args: readonly string[], code: number | null = 0) {
@@ -83,7 +84,7 @@ test("quorate psql opens on no witness, and says where it would", async () => {
   await writeFile(file, `cluster: shop\nnodes: ${nodes}\npolicy: majority\ninsecure: true\n`);
   const { code, stderr, run } = await psql(["-c", file, "--node", "n3"]);
   expect([code, run]).toEqual([1, undefined]);
-  expect(stderr).toContain("n3 is a witness, and has no Postgres; without --node, psql opens on the leader");
+  expect(errorCode({ stderr })).toBe("node_is_witness");
 });
 
 test("quorate psql takes the socket of the leader on its host, and that of a named node if the superuser's password is not known", async () => {
@@ -125,11 +126,11 @@ test("a socket whose path psql would refuse is not taken", async () => {
 test("quorate psql explains a query after -c, and a missing psql", async () => {
   const query = await psql(["-c", "select 1"]);
   expect(query.code).toBe(64);
-  expect(query.stderr).toContain("options of psql come after --: quorate psql -- -c '...'");
+  expect(errorCode(query)).toBe("file_not_found");
   expect(query.stderr).toContain("type: quorate psql -- -c 'select 1'\n");
   const missing = await psql(["-c", await served()], null);
   expect(missing.code).toBe(1);
-  expect(missing.stderr).toContain("install postgresql-client");
+  expect(errorCode(missing)).toBe("psql_not_installed");
 });
 
 test("psql gets the user's own password before ours; without a psql there is no exit code", async () => {

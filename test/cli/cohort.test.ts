@@ -15,7 +15,7 @@ import type { ChangeResult, CohortOrder } from "../../src/core/messages/operator
 import { freePorts } from "../../src/demo/free_ports.js";
 import { tempDir } from "../temp_dir.js";
 import { closeAll, party } from "../transport/cluster_of_transports.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 import { statusOf } from "./statuses.js";
 
 afterEach(closeAll);
@@ -68,6 +68,7 @@ async function cluster(shown: Partial<StatusJson> = {}, keeps = false) {
   const file = join(await tempDir(), "quorate.yaml");
   await writeFile(file, `cluster: shop\nnodes:\n${nodes.join("\n")}\npolicy: majority\n`);
   const orders: CohortOrder[] = [];
+  const cancelled: string[] = [];
   for (const [i, port] of ports.entries()) {
     const id = `n${i + 1}`;
     let waiting: string | null = null;
@@ -85,6 +86,7 @@ async function cluster(shown: Partial<StatusJson> = {}, keeps = false) {
           interrupts.emit("SIGINT");
         } else if (arrival.kind === "cancel_order") {
           const { call } = arrival;
+          cancelled.push(id);
           if (waiting !== null) node.transport.answer({ kind: "answer_change", call: waiting, result: TAKEN_BACK });
           const order = { order: WAITS.order, takenBack: true, reason: "" };
           node.transport.answer({ kind: "answer_cancel", call, result: { orders: [order] } });
@@ -93,7 +95,7 @@ async function cluster(shown: Partial<StatusJson> = {}, keeps = false) {
     });
     await node.transport.start();
   }
-  return { file, orders };
+  return { file, orders, cancelled };
 }
 
 describe("quorate join", () => {
@@ -103,7 +105,7 @@ describe("quorate join", () => {
     expect([code, orders]).toEqual([64, []]);
     const { refusal } = cohortShape.parse(JSON.parse(stdout));
     expect(refusal).toMatchObject({ code: "member_unknown", missing: ["n7"] });
-    expect(refusal?.reason).toContain("known are n1, n2, n3");
+    expect(refusal?.reason).toContain("n1, n2, n3");
   });
 
   test("its node can be named by --node, and the answer asked for by --json", async () => {
@@ -123,22 +125,29 @@ describe("quorate join", () => {
   });
 
   test("Ctrl-C takes the order back", async () => {
-    const { file, orders } = await cluster({}, true);
-    const { code, stderr } = await run("join", "n3", "-c", file);
-    expect([code, orders.length]).toEqual([130, 1]);
-    expect(stderr).toContain("interrupted: the order was taken back: nothing was changed\n");
+    const { file, orders, cancelled } = await cluster({}, true);
+    const { code } = await run("join", "n3", "-c", file);
+    expect([code, orders.length, cancelled]).toEqual([130, 1, ["n1"]]);
     expect(interrupts.listenerCount("SIGINT")).toBe(0);
   });
 });
 
 describe("quorate remove", () => {
-  test("asks on a terminal, and says what the cluster survives then", async () => {
+  test("asks for confirmation on a terminal", async () => {
     isTty = true;
     says = false;
     const { file, orders } = await cluster();
     const no = await run("remove", "n1", "-c", file);
     expect([no.code, orders]).toEqual([4, []]);
-    expect(no.stderr).toMatch(/nothing was changed\n$/);
+    expect([errorCode(no), asked]).toEqual(["not_confirmed", [expect.stringContaining("n1")]]);
+    says = true;
+    expect((await run("remove", "n3", "-c", file)).code).toBe(0);
+    expect(orders).toMatchObject([{ remove: ["n3"] }]);
+  });
+
+  test("the prompt states which failures the remaining nodes tolerate", { tags: ["wording"] }, async () => {
+    isTty = true;
+    await run("remove", "n1", "-c", (await cluster()).file);
     expect(asked).toEqual([
       [
         "n1 leads: its clients are cut off, and another member is elected",
@@ -146,9 +155,6 @@ describe("quorate remove", () => {
         "remove n1 from the cluster?",
       ].join("\n"),
     ]);
-    says = true;
-    expect((await run("remove", "n3", "-c", file)).code).toBe(0);
-    expect(orders).toMatchObject([{ remove: ["n3"] }]);
   });
 
   test("asks nothing with --yes, and nothing in a script", async () => {
@@ -162,25 +168,38 @@ describe("quorate remove", () => {
   test("twice is no error, and a name that nobody has heard of is one", async () => {
     const { ruleset } = statusOf({});
     const { file, orders } = await cluster({ ruleset: ruleset && { ...ruleset, cohort: ["n1", "n2"] } });
-    const { code, stderr } = await run("remove", "n3", "-c", file);
+    const { code } = await run("remove", "n3", "-c", file);
     expect([code, orders.length]).toEqual([0, 1]);
-    expect(stderr).toContain("n3 was no member: nothing was changed\n");
-    const unknown = await run("remove", "nosuch", "-c", file);
+    const unknown = await run("remove", "nosuch", "-c", file, "--json");
     expect([unknown.code, orders.length]).toEqual([64, 1]);
-    expect(unknown.stderr).toContain("no node has heard of it; known are n1, n2, n3");
+    expect(cohortShape.parse(JSON.parse(unknown.stdout)).refusal).toMatchObject({
+      code: "member_unknown",
+      missing: ["nosuch"],
+    });
   });
 });
 
 test("an order that waits stands in status and explain, with who gave it, and cancel takes it back", async () => {
   const { file } = await cluster({}, true);
-  const line =
-    "order to n1 (join n4: by ada on db1) waits, for up to 5 min: n4 is not heard; `quorate cancel` takes it back";
-  expect((await run("status", "-c", file)).stdout).toContain(`\n${line}\n`);
-  expect((await run("explain", "-c", file)).stdout).toContain(line);
+  for (const command of ["status", "explain"])
+    expect((await run(command, "-c", file)).stdout).toMatch(
+      /join n4: by ada on db1.*5 min.*n4 is not heard.*quorate cancel/,
+    );
   const { code, stdout } = await run("cancel", "-c", file, "-o", "json");
   const json = cancelShape.parse(JSON.parse(stdout));
   expect([code, json.orders]).toEqual([0, [{ node: "n1", order: WAITS.order, taken_back: true, reason: null }]]);
   await closeAll();
   const none = await cluster();
-  expect(await run("cancel", "-c", none.file)).toMatchObject({ code: 0, stdout: "no order is under way\n" });
+  const idle = await run("cancel", "-c", none.file, "--json");
+  expect([idle.code, cancelShape.parse(JSON.parse(idle.stdout)).orders]).toEqual([0, []]);
+});
+
+test("reports that nothing changed after Ctrl-C, and after the removal of a non-member", {
+  tags: ["wording"],
+}, async () => {
+  const interrupted = await run("join", "n3", "-c", (await cluster({}, true)).file);
+  expect(interrupted.stderr).toContain("interrupted: the order was taken back: nothing was changed\n");
+  const { ruleset } = statusOf({});
+  const { file } = await cluster({ ruleset: ruleset && { ...ruleset, cohort: ["n1", "n2"] } });
+  expect((await run("remove", "n3", "-c", file)).stderr).toContain("n3 was no member: nothing was changed\n");
 });

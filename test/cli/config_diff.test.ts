@@ -48,9 +48,7 @@ test("names what each sidecar runs with, and how the file gets there; it changes
   });
   expect(next).toEqual([`sudo cp ${file} ${old} && sudo quorate reload -c ${old} --node n2`]);
   const text = await diff("-c", file);
-  expect(text.stdout).toMatch(
-    /^n1 runs with this file\nn2 runs with other values.*:\n {2}postgres\.settings\.work_mem: "4MB", and "8MB" in the file\n/,
-  );
+  expect(text.stdout).toMatch(/^n1 .*\nn2 .*\n {2}postgres\.settings\.work_mem: .*"4MB".*"8MB"/);
 });
 
 test("the same text in another folder is no difference, nor is a password in it; a setting of an extension is one", async () => {

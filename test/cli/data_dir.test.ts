@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { registerRun } from "../../src/cli/commands/run.js";
 import { tempDir } from "../temp_dir.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 
 const ORDINARY_USER = 65_534;
 const isRoot = process.geteuid?.() === 0;
@@ -38,7 +38,7 @@ describe("the data directory of quorate run", () => {
   test("is made, with its parents", async () => {
     const directory = await tempDir();
     await chmod(directory, 0o777);
-    expect((await run(directory, "a/n1")).stderr).toMatch(/started\n$/);
+    expect((await run(directory, "a/n1")).stderr).toMatch(/^started$/m);
     expect((await stat(join(directory, "a/n1"))).isDirectory()).toBe(true);
   });
 
@@ -47,10 +47,10 @@ describe("the data directory of quorate run", () => {
     const { code, stderr } = await run(directory, "lib/shop/n1");
     const path = join(directory, "lib/shop/n1");
     expect(code).toBe(1);
-    expect(stderr).toContain(`data_dir: ${path} of n1 cannot be made or written by `);
-    expect(stderr).toMatch(
-      /\(user id \d+\), who runs this command; create it with `sudo install -d -o \S+ \S+lib\/shop\/n1`/,
-    );
+    expect(errorCode({ stderr })).toBe("data_dir_unusable");
+    expect(stderr).toContain(`data_dir: ${path}`);
+    expect(stderr).toContain(String(isRoot ? ORDINARY_USER : process.geteuid?.()));
+    expect(stderr).toMatch(/sudo install -d -o \S+ \S+lib\/shop\/n1/);
   });
 
   test.skipIf(!isRoot)("if it holds another user's data: the advice is not to create it anew", async () => {
@@ -58,9 +58,8 @@ describe("the data directory of quorate run", () => {
     await mkdir(join(directory, "lib/pgdata"));
     const { code, stderr } = await run(directory, "lib");
     expect(code).toBe(1);
-    expect(stderr).toMatch(
-      /it is not empty or cannot be read; run as its owner, give it to \S+ with `sudo chown -R \S+ \S+lib`/,
-    );
+    expect(stderr).toMatch(/sudo chown -R \S+ \S+lib/);
+    expect(stderr).not.toContain("sudo install");
   });
 
   test("if it is below a file: the message gives the system's error and the key", async () => {
@@ -69,6 +68,6 @@ describe("the data directory of quorate run", () => {
     await writeFile(join(directory, "file"), "");
     const { code, stderr } = await run(directory, "file/n1");
     expect(code).toBe(1);
-    expect(stderr).toMatch(/data_dir: \S+file\/n1 of n1 cannot be used: ENOTDIR.*; name another folder as data_dir/);
+    expect(stderr).toMatch(/data_dir: \S+file\/n1 .*ENOTDIR/);
   });
 });

@@ -5,7 +5,7 @@ import { explainShape } from "../../src/cli/insight_schemas.js";
 import { describeSets } from "../../src/cli/node_sets.js";
 import { paintFor } from "../../src/cli/paint.js";
 import type { StatusJson } from "../../src/cli/schemas.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 import { servedCluster } from "./served_cluster.js";
 import { answersOf, type NodeJson, statusOf } from "./statuses.js";
 
@@ -21,7 +21,51 @@ const NO_QUORUM: StatusJson["blocked"] = {
   enough: [["n2"], ["n3"]],
 };
 
-describe("the explanation", () => {
+describe("the fields of the explanation", () => {
+  const lost = { leader: null, established: false, survives: [], spare: [] };
+  const gone = { n3: { reachable: false, why_not: "connection refused" } };
+  const nobody = { without_pause: [], with_failover: [] };
+
+  test.each([
+    [
+      "a healthy cluster",
+      answersOf(statusOf()),
+      {
+        state: "healthy",
+        writable: true,
+        next_step: null,
+        may_die: { without_pause: [["n2"], ["n3"]], with_failover: [["n1"]] },
+      },
+    ],
+    [
+      "a node that is down",
+      answersOf(statusOf({ survives: [], spare: [] }, gone), ["n1", "n2"]),
+      { state: "degraded", writable: true, reasons: ["n3: connection refused"], may_die: nobody },
+    ],
+    [
+      "paused elections",
+      answersOf(statusOf({ paused: true })),
+      { state: "degraded", writable: true, next_step: "quorate resume" },
+    ],
+    [
+      "a leader without a quorum",
+      answersOf(statusOf({ blocked: NO_QUORUM }), ["n1"]),
+      { writable: false, missing: ["n2", "n3"], next_step: "start n2 or n3", may_die: nobody },
+    ],
+    [
+      "no possible election",
+      answersOf(statusOf({ ...lost, blocked: { ...NO_QUORUM, code: "not_enough" } }), ["n1"]),
+      { state: "no_leader", writable: false, enough: [["n2"], ["n3"]] },
+    ],
+    [
+      "no reachable sidecar",
+      answersOf(statusOf(), []),
+      { state: "unreachable", missing: ["n1", "n2", "n3"], next_step: "start n1" },
+    ],
+  ])("%s", (_, answers, fields) => expect(explained(answers)).toMatchObject(fields));
+});
+
+describe("the text of the explanation", { tags: ["wording"] }, () => {
   test("of a healthy cluster: which nodes may fail next, with a failover and without one", () => {
     const all = text(answersOf(statusOf()));
     expect(all).toMatch(/^shop: n1 leads term 3: writes are acknowledged$/m);
@@ -36,7 +80,6 @@ describe("the explanation", () => {
     const gone: Partial<NodeJson> = { reachable: false, postgres: null, role: "none", seen_age_ms: 12_340 };
     const status = statusOf({ survives: [], spare: [] }, { n3: { ...gone, why_not: "connection refused" } });
     const told = explained(answersOf(status, ["n1", "n2"]));
-    expect(told).toMatchObject({ state: "degraded", writable: true, reasons: ["n3: connection refused"] });
     expect(told.nodes[2]).toEqual({
       id: "n3",
       answers: false,
@@ -47,13 +90,10 @@ describe("the explanation", () => {
     expect(rendered).toMatch(/with the leader +no: if n1 fails, no node can take over until it or others are back$/m);
   });
 
-  test("of a pause: it is a problem, and the next step ends it", () => {
-    expect(explained(answersOf(statusOf({ paused: true })))).toMatchObject({
-      state: "degraded",
-      writable: true,
-      next_step: "quorate resume",
-      reasons: ["elections are paused: a leader that dies is not replaced"],
-    });
+  test("of a pause", () => {
+    expect(explained(answersOf(statusOf({ paused: true }))).reasons).toEqual([
+      "elections are paused: a leader that dies is not replaced",
+    ]);
   });
 
   test("of a leader without a quorum: which nodes are missing, and which would be enough", () => {
@@ -67,7 +107,6 @@ describe("the explanation", () => {
   test("without a leader: no election possible, an election under way, and no cluster yet are told apart", () => {
     const lost = { leader: null, established: false, survives: [], spare: [] };
     const cannot = explained(answersOf(statusOf({ ...lost, blocked: { ...NO_QUORUM, code: "not_enough" } }), ["n1"]));
-    expect(cannot).toMatchObject({ state: "no_leader", writable: false, enough: [["n2"], ["n3"]] });
     expect(cannot.summary).toBe("no leader is heard, and none can be elected");
     expect(explained(answersOf(statusOf(lost))).summary).toBe("no leader is heard; one is being elected");
     expect(explained(answersOf(statusOf({ ...lost, ruleset: null, system_identifier: null }))).summary).toBe(
@@ -125,14 +164,13 @@ describe("the explanation", () => {
     expect(explained(answersOf(statusOf())).copies).toBeUndefined();
   });
 
-  test("if no sidecar answers: what to start", () => {
+  test("if no sidecar answers", () => {
     const told = explained(answersOf(statusOf(), []));
-    expect(told).toMatchObject({ state: "unreachable", missing: ["n1", "n2", "n3"], next_step: "start n1" });
     expect(told.nodes[0]?.says).toBe("does not answer (nothing listens there)");
   });
 });
 
-describe("sets of nodes in words", () => {
+describe("sets of nodes in words", { tags: ["wording"] }, () => {
   test.each([
     [[], "none"],
     [[["n1"]], "n1"],
@@ -174,14 +212,14 @@ describe("quorate explain", () => {
     const { file, serve } = await servedCluster();
     const silent = await cli(["explain", "-c", file, "-o", "json"], [registerExplain]);
     expect(silent.code).toBe(3);
-    expect(explainShape.parse(JSON.parse(silent.stdout)).next_step).toMatch(/^start a sidecar/);
+    expect(explainShape.parse(JSON.parse(silent.stdout)).next_step).toMatch(/ run -c \S+ --node n1/);
     await serve("n1", { snapshot: () => JSON.stringify(statusOf({ blocked: NO_QUORUM })) });
     await serve("n2", { snapshot: () => "no JSON" });
     const blocked = await cli(["explain", "-c", file, "-o", "json"], [registerExplain]);
     expect(blocked.code).toBe(0);
     const told = explainShape.parse(JSON.parse(blocked.stdout));
     expect(told).toMatchObject({ writable: false, missing: ["n2", "n3"] });
-    expect(told.nodes[1]?.says).toMatch(/in a form that this version does not know/);
+    expect(told.nodes.map(({ answers }) => answers)).toEqual([true, false, false]);
   });
 
   test("says why the leader was chosen, and what would happen without some nodes", async () => {
@@ -205,11 +243,17 @@ describe("quorate explain", () => {
     const history = { schema: "quorate.history/1", cluster: "shop", node: "n1", terms: [led] };
     await serve("n1", { snapshot: () => JSON.stringify(statusOf()), history: async () => JSON.stringify(history) });
     const { stdout } = await cli(["explain", "-c", file], [registerExplain]);
-    expect(stdout).toContain("n1 leads term 3 since 2026-12-01 10:00:00 UTC: n2 is silent\n  chosen since its log is");
-    const without = await cli(["explain", "--without", "n1", "-c", file], [registerExplain]);
-    expect(without.stdout).toMatch(/\n\nwithout n1: n2 is elected, and writes go on \(n3 could lead as well\)\n$/);
+    expect(stdout).toMatch(/2026-12-01 10:00:00 UTC.*n2 is silent\n.*its log is the newest/);
+    const without = await cli(["explain", "--without", "n1", "-c", file, "--json"], [registerExplain]);
+    expect(explainShape.parse(JSON.parse(without.stdout)).what_if).toMatchObject({
+      writes: "after_failover",
+      leader: "n2",
+      electable: ["n2", "n3"],
+    });
+    const text = await cli(["explain", "--without", "n1", "-c", file], [registerExplain]);
+    expect(text.stdout).toContain(JSON.parse(without.stdout).what_if.says);
     const unknown = await cli(["explain", "--without-zone", "b", "-c", file], [registerExplain]);
-    expect(unknown.code).toBe(64);
-    expect(unknown.stderr).toContain("\nno member has zone=b, and none has the label zone\n");
+    expect([unknown.code, errorCode(unknown)]).toEqual([64, "invalid_argument"]);
+    expect(unknown.stderr).toContain("zone=b");
   });
 });

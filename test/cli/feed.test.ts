@@ -5,7 +5,7 @@ import { beginLine, ChangeLines, commitLine } from "../../src/cli/feed_lines.js"
 import { FeedOutput } from "../../src/cli/feed_output.js";
 import { feedLineShape } from "../../src/cli/feed_schemas.js";
 import type { Change, Table, Transaction } from "../../src/feed/api.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 
 const terminal = {
   isTty: false,
@@ -71,7 +71,8 @@ test("every line has the documented shape, and a table is described once, until 
 
 test("a program that reads has to say what may be lost with it", async () => {
   const { code, stderr } = await run("shop", "--uri", "postgresql://db/shop");
-  expect([code, stderr]).toEqual([64, expect.stringContaining("--ack stdin")]);
+  expect([code, errorCode({ stderr })]).toEqual([64, "ack_mode_required"]);
+  expect(stderr).toContain("--ack stdin");
 });
 
 test("what cannot work is refused before anything is tried", async () => {

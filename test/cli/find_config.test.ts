@@ -42,17 +42,17 @@ describe("the configuration of a command that names none", () => {
   test("is that of QUORATE_CONFIG before all others, and -c wins", async () => {
     const named = join(await folderWith("quorate.yml"), "quorate.yml");
     const env = { QUORATE_CONFIG: named };
-    expect((await cli(["config", "check"], [], env)).stdout).toContain(`${named} is fine`);
-    expect((await cli(["config", "check", "-c", "/nowhere.yaml"], [], env)).stderr).toBe(
-      "/nowhere.yaml:1:1 the file does not exist; name the right one with --config, or make it readable\n",
-    );
+    expect(await cli(["config", "check"], [], env)).toMatchObject({ code: 0, stdout: expect.stringContaining(named) });
+    expect(await cli(["config", "check", "-c", "/nowhere.yaml"], [], env)).toMatchObject({
+      code: 78,
+      stderr: expect.stringMatching(/^\/nowhere\.yaml:1:1 /),
+    });
   });
 
   test("a file that was named with the other ending is pointed out", async () => {
     const folder = await folderWith("quorate.yml");
-    expect((await cli(["config", "check", join(folder, "quorate.yaml")])).stderr).toBe(
-      `${folder}/quorate.yaml:1:1 the file does not exist, but ${folder}/quorate.yml does; name that one\n`,
-    );
+    const { code, stderr } = await cli(["config", "check", join(folder, "quorate.yaml")]);
+    expect([code, stderr]).toEqual([78, expect.stringContaining(`${folder}/quorate.yml`)]);
   });
 
   test.skipIf(existsSync("/etc/quorate"))(
@@ -60,13 +60,8 @@ describe("the configuration of a command that names none", () => {
     async () => {
       const { code, stderr } = await cli(["config", "check"]);
       expect(code).toBe(78);
-      expect(
-        stderr,
-      ).toBe(`quorate.yaml:1:1 there is no configuration: neither ${process.cwd()} nor /etc/quorate has a quorate.yaml or quorate.yml; name the file with -c FILE or QUORATE_CONFIG, or write one, such as
-  cluster: shop
-  nodes: { n1: 10.0.0.1, n2: 10.0.0.2, n3: 10.0.0.3 }
-  policy: majority
-`);
+      for (const value of [process.cwd(), "/etc/quorate", "QUORATE_CONFIG", "cluster: shop"])
+        expect(stderr).toContain(value);
     },
   );
 });
@@ -81,7 +76,7 @@ describe("options of all commands may stand before the command", () => {
   ])("%j", async (argv) => {
     const file = join(await folderWith("quorate.yaml"), "quorate.yaml");
     const { code, stdout } = await cli(argv.map((word) => word.replace("FILE", file)));
-    expect(stdout).toContain(`${file} is fine`);
+    expect(stdout).toContain(file);
     expect(code).toBe(0);
   });
 
@@ -91,7 +86,7 @@ describe("options of all commands may stand before the command", () => {
 
   test.each([
     [["-c", "x.yaml"], 64, /Usage: quorate/],
-    [["-c", "x.yaml", "statsu"], 64, /unknown command 'statsu'/],
+    [["-c", "x.yaml", "statsu"], 64, /'statsu'.*^error code: unknown_command$/ms],
     [["-c"], 64, /unknown option '-c'/],
     [["--loud", "version"], 64, /unknown option '--loud'/],
   ])("%j is a mistake as before", async (argv, code, printed) => {

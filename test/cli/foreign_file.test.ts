@@ -15,7 +15,7 @@ test.skipIf(process.geteuid?.() !== 0)(
     await chown(file, 1000, 1000);
     expect(foreignFile(file), "in a folder of root's").toBeNull();
     await chown(folder, 1000, 1000);
-    expect(foreignFile(file)).toContain("belongs to user id 1000");
+    expect(foreignFile(file)).toMatch(/\b1000\b/);
     expect(foreignFile(file, 1000)).toBeNull();
     await chown(file, 0, 0);
     expect(foreignFile(file)).toBeNull();

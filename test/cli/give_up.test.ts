@@ -10,7 +10,7 @@ import type { HandoverRequest, HandoverResult } from "../../src/core/messages/op
 import { freePorts } from "../../src/demo/free_ports.js";
 import { tempDir } from "../temp_dir.js";
 import { closeAll, party } from "../transport/cluster_of_transports.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 import { answersOf, type NodeJson, statusOf } from "./statuses.js";
 
 afterEach(closeAll);
@@ -30,21 +30,31 @@ const LEFT = statusOf(
 const NAMED = { nodes: ["n1", "n2"], policy: null, configured: ["n1", "n2", "n3"], observers: [] };
 
 describe("what is said before nodes are given up", () => {
-  test("which copies may have been alone, and how far the logs went", () => {
+  test("the remaining nodes, and the sets that may have had the only copies of a commit", () => {
     const planned = planGiveUp(answersOf(LEFT, ["n3"]), NAMED);
     if (!planned.ok) throw new Error(planned.refusal.reason);
     expect(planned.plan).toMatchObject({ gone: ["n1", "n2"], json: { remaining: ["n3"], lost_with: [["n1", "n2"]] } });
+  });
+
+  test("the text gives the possible data loss and the last WAL position of each node", { tags: ["wording"] }, () => {
+    const planned = planGiveUp(answersOf(LEFT, ["n3"]), NAMED);
+    if (!planned.ok) throw new Error(planned.refusal.reason);
     const text = planText(planned.plan);
     expect(text).toContain("n3 goes on alone, with the policy majority");
     expect(text).toContain("A commit was safe on n1 and n2 alone");
     expect(text).toContain("n1: last heard 42 s ago, at 0/3000100, 160 bytes further");
     expect(text).toContain("n2: no node that answers remembers where its log ended");
+    const { json } = planned.plan;
+    expect(planText({ ...planned.plan, json: { ...json, lost_with: [] } })).toContain("nothing can be missing");
+    expect(planText({ ...planned.plan, json: { ...json, newest: { ...json.newest, node: "n4" } } })).toContain(
+      "(an observer: the next leader takes it from there)",
+    );
   });
 
   test("a witness alone has no data, and cannot go on", () => {
     const nodes = LEFT.nodes.map((node) => (node.id === "n3" ? { ...node, wal_from: "0/1000000" } : node));
     const planned = planGiveUp(answersOf({ ...LEFT, nodes }, ["n3"]), NAMED);
-    expect(planned).toMatchObject({ ok: false, refusal: { next_step: expect.stringContaining("restore a backup") } });
+    expect(planned).toMatchObject({ ok: false, refusal: { code: "invalid_ruleset" } });
   });
 
   test("an observer may have the newest log, and a member is asked all the same", () => {
@@ -58,15 +68,12 @@ describe("what is said before nodes are given up", () => {
       ok: true,
       plan: { asked: "n3", json: { remaining: ["n3"], newest: { node: "n2" } } },
     });
-    if (planned.ok)
-      expect(planText(planned.plan)).toContain("0/3000090 (an observer: the next leader takes it from there)");
   });
 
   test("nothing can be missing if no quorum fits into the nodes that are gone", () => {
     const ruleset = { number: [3, 0] as [number, number], decided: true, policy: "all", cohort: ["n1", "n2", "n3"] };
     const planned = planGiveUp(answersOf({ ...LEFT, ruleset }, ["n3"]), NAMED);
     expect(planned).toMatchObject({ ok: true, plan: { json: { lost_with: [] } } });
-    if (planned.ok) expect(planText(planned.plan)).toContain("nothing can be missing");
   });
 
   test("a node that is heard refuses it, unless it was wiped; so does another one that does not answer", () => {
@@ -116,12 +123,14 @@ const run = (typed: string | null, ...args: string[]) => {
 describe("quorate give-up", () => {
   test("does nothing before the person has typed the same names again", async () => {
     const { file, orders } = await cluster();
-    expect(await run(null, "n1", "n2", "-c", file)).toMatchObject({ code: 64 });
-    expect(await run("n1", "n1", "n2", "-c", file)).toMatchObject({ code: 4 });
+    const script = await run(null, "n1", "n2", "-c", file);
+    expect([script.code, errorCode(script)]).toEqual([64, "confirmation_required"]);
+    const mistyped = await run("n1", "n1", "n2", "-c", file);
+    expect([mistyped.code, errorCode(mistyped)]).toEqual([4, "not_confirmed"]);
     expect(await run("n1 n2", "n1", "n2", "--dry-run", "-c", file)).toMatchObject({ code: 0 });
     expect(orders).toEqual([]);
     const { code, stdout } = await run("n2, n1", "n1", "n2", "-c", file);
-    expect([code, stdout]).toEqual([0, expect.stringContaining("n3 leads term 4, after ")]);
+    expect([code, stdout]).toEqual([0, expect.stringMatching(/^n3 .* 4\b/m)]);
     expect(orders).toMatchObject([{ to: null, giveUp: { nodes: ["n1", "n2"], policy: null } }]);
   });
 

@@ -31,7 +31,7 @@ function history(terms: readonly TermJson[], node = "n1"): HistoryJson {
 
 const UNTOLD = { founding: null, coordinator: null, recruited: null, started_unix_ms: null, phases: null };
 
-describe("the history for people", () => {
+describe("the history for people", { tags: ["wording"] }, () => {
   test("a line for each term and for each change of the rules under it", () => {
     const change = { number: [3, 1], state: "decided", cause: "policy", at: "2026-01-01T00:01:00.000Z" } as const;
     const lines = renderHistory(
@@ -88,8 +88,7 @@ describe("quorate history", () => {
     const { file, portOf } = await servedCluster();
     const { code, stdout, stderr } = await run("-c", file);
     expect({ code, stdout }).toEqual({ code: 3, stdout: "" });
-    for (const id of ["n1", "n2", "n3"])
-      expect(stderr).toContain(`${id}: no connection: nothing listens on 127.0.0.1:${portOf(id)}`);
+    for (const id of ["n1", "n2", "n3"]) expect(stderr).toMatch(new RegExp(`^${id}: .*127.0.0.1:${portOf(id)}`, "m"));
   });
 
   test("a sidecar answers, and its Postgres does not run: 1", async () => {

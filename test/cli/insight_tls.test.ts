@@ -9,7 +9,7 @@ import { explainShape, historyShape, watchShape } from "../../src/cli/insight_sc
 import { reportShape } from "../../src/cli/report/shapes.js";
 import type { Terminal } from "../../src/cli/terminal.js";
 import { ADMIN, authority, material, node, source } from "../transport/certificates.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 import { servedCluster } from "./served_cluster.js";
 import { statusOf } from "./statuses.js";
 
@@ -46,14 +46,14 @@ async function overTls(sameAuthority: boolean) {
 
 test("without a certificate watch, history and explain end as status does; with one they get answers", async () => {
   const { file, install } = await overTls(true);
-  for (const done of [watchOnce(file), run(file, "history"), run(file, "explain")])
-    expect(await done).toMatchObject({ code: 78, stdout: "", stderr: expect.stringMatching(/needs a certificate/) });
+  for (const done of await Promise.all([watchOnce(file), run(file, "history"), run(file, "explain")]))
+    expect([done.code, done.stdout, errorCode(done)]).toEqual([78, "", "no_usable_certificate"]);
   await install();
   const watched = await watchOnce(file);
   expect(watched.code).toBe(0);
   const line = watchShape.parse(JSON.parse(watched.stdout));
   expect(line.leader).toBe("n1");
-  expect(line.warnings).toEqual([expect.stringMatching(/^the certificate of n1 expires/)]);
+  expect(line.warnings).toEqual([expect.stringMatching(/n1 .*quorate tls init --renew/)]);
   const told = await run(file, "history");
   expect(historyShape.parse(JSON.parse(told.stdout)).node).toBe("n1");
   const explained = await run(file, "explain");
@@ -69,20 +69,26 @@ test("a report is written without a certificate too; with an administrator's it 
     return reportShape.parse(JSON.parse(stdout));
   };
   const [first] = (await written("without.tar.gz")).missing;
-  expect(first).toMatchObject({
-    what: "all that the sidecars know",
-    reason: expect.stringMatching(/needs a certificate/),
-  });
+  expect(first?.reason).toContain(join(dirname(file), "tls", "tls.key"));
   await install();
   expect((await written("with.tar.gz")).files).toContain("n1/history.json");
 });
 
-test("a node that answers with an untrusted certificate is named as such, and none of its data is shown", async () => {
+test("no data is shown from a node with an untrusted certificate", async () => {
   const { file, install } = await overTls(false);
   await install();
   const told = await run(file, "history");
   expect(told).toMatchObject({ code: 1, stdout: "" });
-  expect(told.stderr).toMatch(/^n1: not trusted: its certificate is signed by another authority/m);
+  expect(errorCode(told)).toBe("history_unavailable");
   const line = watchShape.parse(JSON.parse((await watchOnce(file)).stdout));
-  expect(line.silent[0]).toMatchObject({ id: "n1", reason: expect.stringMatching(/^not trusted/) });
+  expect(line).toMatchObject({ leader: null, silent: [{ id: "n1" }, { id: "n2" }, { id: "n3" }] });
+});
+
+test("an untrusted certificate is reported as the reason", { tags: ["wording"] }, async () => {
+  const { file, install } = await overTls(false);
+  await install();
+  expect((await run(file, "history")).stderr).toMatch(
+    /^n1: not trusted: its certificate is signed by another authority/m,
+  );
+  expect(watchShape.parse(JSON.parse((await watchOnce(file)).stdout)).silent[0]?.reason).toMatch(/^not trusted/);
 });

@@ -1,3 +1,4 @@
+/** @module-tag wording */
 import { expect, test } from "vitest";
 import { lossLines } from "../../src/cli/losses_text.js";
 import { lossesOf } from "../../src/core/quorum/survival.js";

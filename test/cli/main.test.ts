@@ -8,7 +8,7 @@ import { CommandFailed, type RegisterCommand } from "../../src/cli/context.js";
 import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../../src/cli/options.js";
 import { configShape } from "../../src/cli/schemas.js";
 import { tempDir } from "../temp_dir.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 
 /** Nothing here may come as far as the data. */
 const NO_DATA = {
@@ -24,6 +24,10 @@ nodes: { n1: { host: 10.0.0.1 }, n2: { host: 10.0.0.2 }, n3: { host: 10.0.0.3 } 
 policy: majority
 insecure: true
 `;
+
+const ZONED = GOOD.replace("majority", "{ zones: 2 }").replace(/(n\d): \{/g, (_, id: string) => {
+  return `${id}: { labels: { zone: ${id === "n3" ? "b" : "a"} },`;
+});
 
 async function file(text: string): Promise<string> {
   const path = join(await tempDir(), "quorate.yaml");
@@ -50,37 +54,37 @@ describe("exit codes of the command line", () => {
   test("a typing error gets a suggestion on stderr", async () => {
     const { stdout, stderr } = await cli(["verison"]);
     expect(stdout).toBe("");
-    expect(stderr).toMatch(/Did you mean version/);
+    expect(stderr).toMatch(/\bversion\b/);
   });
 
   test("no word leads to remove, and the words of other systems lead to what they mean", async () => {
     const registered = [registerRemove, registerSwitchover, registerReinit(NO_DATA)];
     const said = async (word: string) => (await cli([word, "n2"], registered)).stderr;
     for (const word of "reload promote remov removee emove remobe rmove delete rm drop evict".split(" "))
-      expect(await said(word)).not.toMatch(/quorate remove|mean remove/);
-    for (const word of "reint renit reinitt rinit".split(" ")) expect(await said(word)).not.toMatch(/mean reinit/);
+      expect(await said(word)).not.toMatch(/\bremove\b/);
+    for (const word of "reint renit reinitt rinit".split(" ")) expect(await said(word)).not.toMatch(/\breinit\b/);
     expect(await said("promote")).toContain("quorate switchover --to NODE");
     expect(await said("promot")).toContain("quorate switchover --to NODE");
-    expect(await said("refresh")).toContain("quorate reload --all puts the changed file");
+    expect(await said("refresh")).toContain("quorate reload --all");
     expect(await said("list")).toContain("quorate status");
-    expect(await said("swichover")).toContain("Did you mean switchover?");
+    expect(await said("swichover")).toContain("switchover");
   });
 
   test("a mistake in a subcommand points to that subcommand's help", async () => {
-    expect((await cli(["config", "check", "--loud"])).stderr).toMatch(/\(quorate config check --help shows/);
-    expect((await cli(["config", "chekc"])).stderr).toMatch(/\(quorate config --help shows/);
+    expect((await cli(["config", "check", "--loud"])).stderr).toContain("quorate config check --help");
+    expect((await cli(["config", "chekc"])).stderr).toContain("quorate config --help");
   });
 
   test.each("init".split(" "))("%s is refused by name", async (verb) => {
     const { code, stdout, stderr } = await cli([verb, "n2", "--force", "-o", "json"]);
     expect({ code, stdout }).toEqual({ code: 64, stdout: "" });
-    expect(stderr).toMatch(new RegExp(`^quorate ${verb} is not in this version yet; .+\n$`));
+    expect(errorCode({ stderr })).toBe("not_implemented");
     expect((await cli(["--help"])).stdout).not.toMatch(new RegExp(`^ +${verb} `, "m"));
   });
 });
 
 describe("config check", () => {
-  test("prints the policy, the timings and every node", async () => {
+  test("prints the policy, the timings and every node", { tags: ["wording"] }, async () => {
     const { code, stdout, stderr } = await cli(["config", "check", "--details", await file(GOOD)]);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     expect(stdout).toMatch(/majority: 2 copies on 3 nodes/);
@@ -91,24 +95,24 @@ describe("config check", () => {
     );
   });
 
-  test("says which node has no Postgres", async () => {
+  test("says which node has no Postgres", { tags: ["wording"] }, async () => {
     const text = GOOD.replace("n3: {", "n3: { witness: true,");
     expect((await cli(["config", "check", await file(text)])).stdout).toMatch(/^without a Postgres +n3: keeps/m);
     expect((await cli(["config", "check", await file(GOOD)])).stdout).not.toContain("without a Postgres");
   });
 
-  test("prints which losses this very file survives, also as JSON", async () => {
-    const zoned = GOOD.replace("majority", "{ zones: 2 }").replace(/(n\d): \{/g, (_, id: string) => {
-      return `${id}: { labels: { zone: ${id === "n3" ? "b" : "a"} },`;
-    });
-    const { stdout } = await cli(["config", "check", await file(zoned)]);
+  test("prints which failures the configuration tolerates", { tags: ["wording"] }, async () => {
+    const { stdout } = await cli(["config", "check", await file(ZONED)]);
     expect(stdout).toMatch(/^policy +\{ zones: 2 \}: 2 copies on 3 nodes before a commit is acknowledged$/m);
     expect(stdout).toMatch(/^one node lost +writes go on; without n3: writes stop$/m);
     expect(stdout).toMatch(/^one zone lost +writes stop$/m);
     expect(stdout).toMatch(
       /^warning: .* policy: without n3 no leader can be elected; let the policy do without any one/m,
     );
-    const json = JSON.parse((await cli(["config", "check", await file(zoned), "-o", "json"])).stdout);
+  });
+
+  test("the JSON lists which failures the configuration tolerates", async () => {
+    const json = JSON.parse((await cli(["config", "check", await file(ZONED), "-o", "json"])).stdout);
     expect(configShape.parse(json)).toMatchObject({
       tolerance: { copies: 2, commits_survive: 0, failover_survives: 0 },
       losses: expect.arrayContaining([
@@ -118,20 +122,26 @@ describe("config check", () => {
     });
   });
 
-  test("says which nodes may found the cluster: none if the file says that it exists", async () => {
+  test("says which nodes may found the cluster: none if the file says that it exists", {
+    tags: ["wording"],
+  }, async () => {
     const { stdout } = await cli(["config", "check", await file(GOOD)]);
     expect(stdout).toMatch(/^founding +by n1, n2, n3, when all of them run and are empty$/m);
     expect(stdout).toMatch(/^ +then write `founded: true` at the top of the file: it keeps wiped nodes from/m);
     const told = await file(`${GOOD}founded: true\n`);
     expect((await cli(["config", "check", told])).stdout).toMatch(/^founding +never, the cluster exists/m);
-    const json = JSON.parse((await cli(["config", "check", told, "-o", "json"])).stdout);
-    expect(json).toMatchObject({ founded: true });
-    expect((await cli(["config", "check", await file(`${GOOD}founded: maybe\n`)])).stderr).toMatch(
-      /founded: "maybe" is not true or false; write `founded: true` or remove it/,
-    );
   });
 
-  test("prints the bounds that follow from detect, and that below a second there are no leases", async () => {
+  test("the JSON has `founded`, which must be a boolean", async () => {
+    const check = async (value: string) =>
+      JSON.parse((await cli(["config", "check", await file(`${GOOD}founded: ${value}\n`), "--json"])).stdout);
+    expect(await check("true")).toMatchObject({ ok: true, founded: true });
+    expect(await check("maybe")).toMatchObject({ ok: false, problems: [{ path: "founded" }] });
+  });
+
+  test("prints the bounds that follow from detect, and that below a second there are no leases", {
+    tags: ["wording"],
+  }, async () => {
     const { stdout } = await cli(["config", "check", "--details", await file(GOOD)]);
     expect(stdout).toMatch(/^lease +1177 ms, renewed every 300 ms; .* ends its Postgres after 1077 ms$/m);
     expect(stdout).toMatch(
@@ -146,19 +156,22 @@ describe("config check", () => {
     const without = await cli(["config", "check", "--details", quick]);
     expect(without.stdout).not.toMatch(/^lease/m);
     expect(without.stdout).toMatch(/^warning: .* timings\.detect: below 1000 ms there is no time for leases/m);
+  });
+
+  test("a detection timeout below one second disables leases, with a warning", async () => {
+    const quick = await file(`${GOOD}timings: { detect: 900ms }\n`);
     const json = JSON.parse((await cli(["config", "check", quick, "-o", "json"])).stdout);
     expect(json).toMatchObject({ timings: { lease_ms: 0 }, bounds: { suspected_ms: 900, stale_reads_ms: null } });
+    expect(json.warnings).toContainEqual(expect.objectContaining({ path: "timings.detect" }));
   });
 
   test("prints each problem on stderr and exits 78; with -o json stdout is one document", async () => {
     const path = await file(GOOD.replace("majority", "{ at_least: 4 }"));
     const text = await cli(["config", "check", "-c", path]);
     expect(text).toMatchObject({ code: 78, stdout: "" });
-    expect(text.stderr).toBe(
-      `${path}:3:11 policy.at_least: copies on 4 of 3 nodes; lower it to 3 or less, or add nodes\n`,
-    );
     const json = await cli(["config", "check", path, "-o", "json"]);
     expect(json.code).toBe(78);
+    expect(text.stderr).toBe(`${path}:3:11 policy.at_least: ${JSON.parse(json.stdout).problems[0].message}\n`);
     expect(JSON.parse(json.stdout)).toMatchObject({
       ok: false,
       problems: [{ line: 3, column: 11, path: "policy.at_least" }],
@@ -180,29 +193,27 @@ describe("config check", () => {
     const args = ["config", "check", path, "--node", "n1"];
     const { code, stderr } = await cli(args, [], {}, { tryNode });
     expect(code).toBe(78);
-    const said = "Postgres refuses it; next: mend it";
-    expect(stderr.split("\n").slice(0, 2)).toEqual([
-      `${path}:${first + 2}:5 postgres.settings.max_conections: ${said}`,
-      `${path}:${first + 5}:7 postgres.hba.1: ${said}`,
-    ]);
+    const [setting, rule] = stderr.split("\n");
+    expect(setting).toContain(`${path}:${first + 2}:5 postgres.settings.max_conections: Postgres refuses it`);
+    expect(rule).toContain(`${path}:${first + 5}:7 postgres.hba.1: Postgres refuses it`);
     const json = JSON.parse((await cli([...args, "-o", "json"], [], {}, { tryNode })).stdout);
     expect(json.problems[0]).toMatchObject({
       line: first + 2,
       path: "postgres.settings.max_conections",
-      message: said,
+      message: expect.stringMatching(/Postgres refuses it.*mend it/),
     });
   });
 
   test("refuses a node that does not exist", async () => {
     const { code, stderr } = await cli(["config", "check", await file(GOOD), "--node", "n9"]);
     expect(code).toBe(64);
-    expect(stderr).toMatch(/no node "n9"; choose one of n1, n2, n3/);
+    expect(stderr).toMatch(/n9.*n1, n2, n3/);
   });
 
   test("warns of what is allowed but not wanted", async () => {
     const { code, stdout } = await cli(["config", "check", await file(GOOD.replace("majority", "{ at_least: 3 }"))]);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/^warning: .*quorate.yaml:3:\d+ policy: 3 copies on 3 nodes/m);
+    expect(stdout).toMatch(/^warning: .*quorate.yaml:3:\d+ policy: /m);
   });
 });
 
@@ -231,10 +242,11 @@ describe("a command that the caller registers", () => {
     expect(await cli(["probe", "unsafe"], [registerProbe])).toEqual({
       code: 4,
       stdout: "",
-      stderr: "n2 and n3 are missing; start one of them\n",
+      stderr: "n2 and n3 are missing; start one of them\nerror code: example\n",
     });
     const broken = await cli(["probe", "broken"], [registerProbe]);
     expect(broken.code).toBe(1);
-    expect(broken.stderr).toMatch(/please report this: TypeError: a mistake of ours/);
+    expect(errorCode(broken)).toBe("internal_error");
+    expect(broken.stderr).toContain("TypeError: a mistake of ours");
   });
 });

@@ -9,7 +9,7 @@ import type { HandoverResult, RulesOrder } from "../../src/core/messages/operato
 import { freePorts } from "../../src/demo/free_ports.js";
 import { tempDir } from "../temp_dir.js";
 import { closeAll, party } from "../transport/cluster_of_transports.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 import { statusOf } from "./statuses.js";
 
 afterEach(closeAll);
@@ -74,12 +74,11 @@ const mayLead = (id: string, eligible: boolean) => ({ policy: null, members: [{ 
 test("a follower leads no more, until the end of its maintenance", async () => {
   const { file, orders } = await cluster();
   const begun = await run("n3", "-c", file, "--reason", "new disk");
-  expect([begun.code, begun.stdout]).toEqual([0, expect.stringContaining("n3 does not lead until the end of")]);
-  expect(begun.stdout).toContain("without n3: writes go on under n1");
+  expect([begun.code, begun.stdout]).toEqual([0, expect.stringContaining("quorate maintenance n3 --end")]);
   const ended = await run("n3", "--end", "-c", file, "-o", "json");
   expect(maintenanceShape.parse(JSON.parse(ended.stdout))).toMatchObject({ ok: true, node: "n3", may_lead: true });
   expect(orders).toMatchObject([mayLead("n3", false), mayLead("n3", true)]);
-  expect(orders[0]).toMatchObject({ cause: expect.stringMatching(/^maintenance of n3: new disk/) });
+  expect(orders[0]).toMatchObject({ cause: expect.stringMatching(/n3.*new disk/) });
 });
 
 test("a leader hands over first; if it cannot, nothing is changed", async () => {
@@ -89,16 +88,16 @@ test("a leader hands over first; if it cannot, nothing is changed", async () => 
   const refusal = { code: "target_lags", reason: "n2 lags", missing: ["n2"], nextStep: "wait for it" } as const;
   const stuck = await cluster({ answer: { kind: "refused", refusal } });
   const { code, stderr } = await run("n1", "-c", stuck.file);
-  expect([code, stderr]).toEqual([4, expect.stringContaining("n1 leads, and cannot hand over: n2 lags; next: wait")]);
+  expect([code, stderr]).toEqual([4, expect.stringMatching(/n2 lags.*wait for it/)]);
   expect(stuck.orders).toEqual(["switchover"]);
 });
 
 test("refused while writes would stop without the node, unless that is wanted", async () => {
   const { file, orders } = await cluster({ away: ["n2"] });
-  const { code, stderr } = await run("n3", "-c", file);
-  expect([code, stderr, orders]).toEqual([
+  const { code, stdout } = await run("n3", "-c", file, "--json");
+  expect([code, maintenanceShape.parse(JSON.parse(stdout)).refusal?.code, orders]).toEqual([
     4,
-    expect.stringContaining("without n3 (n2 is away already): writes stop"),
+    "writes_would_stop",
     [],
   ]);
   expect((await run("n3", "--force", "-c", file)).code).toBe(0);
@@ -106,13 +105,11 @@ test("refused while writes would stop without the node, unless that is wanted", 
 
 test("a node whose file lets it never lead has no maintenance to end, and an unknown node none at all", async () => {
   const { file, orders } = await cluster({ lead: ", lead: false" });
-  expect((await run("n3", "-c", file)).stdout).toMatch(
-    /^n3 never leads; without n3: writes go on .*\n.*needs no end$/m,
-  );
+  expect(await run("n3", "-c", file)).toMatchObject({ code: 0, stdout: expect.not.stringContaining("--end") });
   orders.length = 0;
   const { code, stdout } = await run("n3", "--end", "-c", file, "-o", "json");
   expect([code, orders]).toEqual([4, []]);
   expect(maintenanceShape.parse(JSON.parse(stdout))).toMatchObject({ ok: false, refusal: { code: "never_leads" } });
   const unknown = await run("n9", "-c", file);
-  expect([unknown.code, unknown.stderr]).toEqual([64, expect.stringContaining("has no node n9; choose one of n1, n2")]);
+  expect([unknown.code, errorCode(unknown)]).toEqual([64, "unknown_node"]);
 });

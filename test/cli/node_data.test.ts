@@ -31,10 +31,11 @@ async function nodeWith(system: bigint | null, postgresDir: string | null = null
 }
 
 test("data that no sidecar has made or adopted is never removed by a command", async () => {
-  expect(await whyNotWhole(await nodeWith(null), ports)).toContain("which may be the only copy");
+  const unknown = await nodeWith(null);
+  expect(await whyNotWhole(unknown, ports)).toContain(join(unknown.data_dir, "pgdata"));
   expect(await whyNotWhole(await nodeWith(73n), ports)).toBeNull();
-  expect(await whyNotWhole(await nodeWith(73n, "/srv/main"), ports)).toBe("its data is in /srv/main");
+  expect(await whyNotWhole(await nodeWith(73n, "/srv/main"), ports)).toContain("/srv/main");
   const torn = await nodeWith(73n);
   await truncate(join(torn.data_dir, "state", "quorate.state"), 40);
-  expect(await whyNotWhole(torn, ports)).toContain("which may be the only copy");
+  expect(await whyNotWhole(torn, ports)).toContain(join(torn.data_dir, "pgdata"));
 });

@@ -3,9 +3,10 @@ import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { registerFailover, registerSwitchover } from "../../src/cli/commands/handover.js";
 import { registerPause } from "../../src/cli/commands/pause.js";
+import { fetchStatus } from "../../src/transport/admin_client.js";
 import { ADMIN, authority, material, node, source } from "../transport/certificates.js";
 import { type Party, party } from "../transport/cluster_of_transports.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 import { servedCluster } from "./served_cluster.js";
 import { statusOf } from "./statuses.js";
 
@@ -49,7 +50,9 @@ async function overTls(sameAuthority: boolean) {
     await writeFile(join(folder, "tls.crt"), own.cert);
     await writeFile(join(folder, "tls.key"), own.key, { mode: 0o600 });
   };
-  return { file, orders, install };
+  const probe = () =>
+    fetchStatus({ node: "n1", host: "127.0.0.1", port: portOf("n1"), cluster: "shop", deadlineMs: 10_000, tls: own });
+  return { file, orders, install, probe };
 }
 
 test("orders with a certificate of the cluster are carried out, orders without TLS are not", async () => {
@@ -59,19 +62,20 @@ test("orders with a certificate of the cluster are carried out, orders without T
   await install();
   expect(await run(file, "switchover", "--to", "n2")).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(/^n2 leads term 4/),
+    stdout: expect.stringMatching(/^n2 .* 4\b/),
   });
   expect((await run(file, "failover", "--node", "n1")).code).toBe(0);
-  expect(await run(file, "pause")).toMatchObject({ code: 0, stdout: expect.stringMatching(/paused on n1/) });
+  expect(await run(file, "pause")).toMatchObject({ code: 0, stdout: expect.stringMatching(/\bn1\b/) });
   expect(orders).toEqual(["switchover", "failover", "pause"]);
 });
 
 test("orders with a certificate of another authority are not carried out", async () => {
-  const { file, orders, install } = await overTls(false);
+  const { file, orders, install, probe } = await overTls(false);
+  expect(await probe()).toMatchObject({ ok: false, refused: true });
   await install();
   for (const verb of ["switchover", "failover", "pause"]) {
     const { code, stderr } = await run(file, verb);
-    expect([code, stderr]).toEqual([3, expect.stringContaining("not trusted")]);
+    expect([code, errorCode({ stderr })]).toEqual([3, "no_sidecar_answered"]);
   }
   expect(orders).toEqual([]);
 });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { registerPassword } from "../../src/cli/commands/password.js";
 import { tempDir } from "../temp_dir.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 
 test("prints the superuser's password from the file of this host, and says why it cannot", async () => {
   const folder = await tempDir();
@@ -14,7 +14,7 @@ test("prints the superuser's password from the file of this host, and says why i
   const password = (...args: string[]) => cli(["password", "-c", file, ...args], [registerPassword(login)]);
   const none = await password();
   expect([none.code, none.stdout]).toEqual([1, ""]);
-  expect(none.stderr).toContain("n1 has not run here yet");
+  expect(errorCode(none)).toBe("credentials_not_found");
   const kept = join(folder, "n1/state/credentials.json");
   await mkdir(join(folder, "n1/state"), { recursive: true });
   await writeFile(kept, JSON.stringify({ superuserPassword: "sesame", replicationPassword: "other" }), { mode: 0o600 });
@@ -26,10 +26,10 @@ test("prints the superuser's password from the file of this host, and says why i
     (await readFile(file, "utf8")).replace("10.0.0.2", "10.0.0.1, port: 7433, postgres: { port: 5433 }"),
   );
   expect(await password()).toMatchObject({ code: 0, stdout: "sesame\n" });
-  expect((await password("--restore")).stderr).toContain("n1, n2 are all on this host");
+  expect(errorCode(await password("--restore"))).toBe("node_not_selected");
   if (process.geteuid?.() === 0) return;
   await chmod(kept, 0);
-  expect((await password()).stderr).toContain("run the command as root (sudo)");
+  expect(errorCode(await password())).toBe("credentials_unreadable");
 });
 
 test("says that SQL has changed the password, and restores it where the leader is", async () => {
@@ -55,7 +55,7 @@ test("says that SQL has changed the password, and restores it where the leader i
   expect(changed.stderr).toContain("quorate password --restore");
   const follower = await password("--restore");
   expect(follower).toMatchObject({ code: 4, stdout: "" });
-  expect(follower.stderr).toContain("n1 follows");
+  expect(errorCode(follower)).toBe("not_leader");
   leads = true;
   const restored = await password("--restore");
   expect(restored).toMatchObject({ code: 0, stdout: "sesame\n" });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { registerAdopt } from "../../src/cli/commands/adopt.js";
 import { registerLeave } from "../../src/cli/commands/leave.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 
 const leave = registerLeave(() => Promise.reject(new Error("not reached")));
 const planAdoption = (place: string) => Promise.reject(new Error(`no Postgres at ${place}`));
@@ -14,19 +14,19 @@ test.each([
   ["adopt", "--plan", "postgresql://boss@10.0.0.1/shop?password=sesame"],
 ])("a password on the command line is taken with a warning that names the safe way: %s %s %s", async (...args) => {
   const { stderr } = await run(...args, "-c", "/none.yaml");
-  expect(stderr).toMatch(/^warning: every user of this host can read the password in --.*passfile=FILE/);
+  expect(stderr).toMatch(/^warning: .*passfile=FILE/);
   expect(stderr).not.toContain("sesame");
 });
 
 test("without one there is no warning", async () => {
   const { stderr } = await run("adopt", "--plan", "host=10.0.0.1 passfile=/root/pgpass");
-  expect(stderr).toBe("no Postgres at host=10.0.0.1 passfile=/root/pgpass\n");
+  expect(stderr).toBe("no Postgres at host=10.0.0.1 passfile=/root/pgpass\nerror code: inspection_failed\n");
 });
 
 test("what was typed wrongly is repeated without its password", async () => {
   const { code, stderr } = await run("leave", "--standby", '"host=10.0.0.1 password=sesame"');
   expect(code).toBe(64);
-  expect(stderr).toContain("write it as libpq reads it");
+  expect([errorCode({ stderr }), stderr]).toEqual(["invalid_argument", expect.stringContaining("host=10.0.0.1")]);
   expect(stderr).not.toContain("sesame");
 });
 

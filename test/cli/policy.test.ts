@@ -10,7 +10,7 @@ import type { Ruleset } from "../../src/core/ruleset/ruleset.js";
 import { freePorts } from "../../src/demo/free_ports.js";
 import { tempDir } from "../temp_dir.js";
 import { closeAll, party } from "../transport/cluster_of_transports.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 import { statusOf } from "./statuses.js";
 
 afterEach(closeAll);
@@ -44,6 +44,7 @@ async function cluster({ refusal = null as OrderRefusal | null, keeps = false } 
   );
   await writeFile(zoned, `cluster: shop\nnodes:\n${labelled.join("")}policy: { zones: 2 }\n`);
   const orders: RulesOrder[] = [];
+  const cancelled: string[] = [];
   const names = { names: 'ANY 1 ("n2@3", "n3@3")', exact: true };
   const plan = { before: BEFORE, after: AFTER, refusal, enforced: { before: names, joint: names, after: null } };
   for (const [i, port] of ports.entries()) {
@@ -65,6 +66,7 @@ async function cluster({ refusal = null as OrderRefusal | null, keeps = false } 
           const done: ChangeResult = { kind: "done", number: { term: 3n, subterm: 1 } };
           answer(call, refusal === null ? done : { kind: "refused", refusal });
         } else if (arrival.kind === "cancel_order") {
+          cancelled.push(waiting);
           const taken = { code: "cancelled", reason: "taken back", missing: [], nextStep: "" } as const;
           answer(waiting, { kind: "refused", refusal: taken });
           const result = { orders: [{ order: "", takenBack: true, reason: "" }] };
@@ -74,7 +76,7 @@ async function cluster({ refusal = null as OrderRefusal | null, keeps = false } 
     });
     await node.transport.start();
   }
-  return { file, zoned, orders };
+  return { file, zoned, orders, cancelled };
 }
 
 test("a preset is put in force, and the command says what to write into the files", async () => {
@@ -87,17 +89,17 @@ test("a preset is put in force, and the command says what to write into the file
     [false, 3000],
   ]);
   expect(orders[1]).toMatchObject({ policy: AFTER.policy, members: [], join: [], remove: [] });
-  expect(orders[1]?.cause).toMatch(/^policy set zones:2: audit/);
+  expect(orders[1]?.cause).toMatch(/zones:2.*audit/);
   expect(json.plan?.after).toMatchObject({ copies: 2, commits_survive: 0, failover_survives: 0, setting: null });
-  expect(json.next_step).toContain("write `policy: { zones: 2 }` into");
+  expect(json.next_step).toContain("policy: { zones: 2 }");
 });
 
 test("a file brings the labels and the right to lead of its members, and nodes by name join and go", async () => {
   const { zoned, orders } = await cluster();
-  const { code, stdout, stderr } = await run("set", zoned, "--join", "n4", "--remove", "n3");
-  expect([code, stdout]).toEqual([0, expect.stringContaining("in force, after ")]);
-  expect(stderr).toContain(`${zoned} names n3, which is no member and stays none`);
-  expect(stderr).toContain(`${zoned} does not name n4, which stays a member`);
+  const { code, stderr } = await run("set", zoned, "--join", "n4", "--remove", "n3");
+  expect(code).toBe(0);
+  // The warnings name the options that would make the members match the file.
+  for (const option of ["--join n3", "--remove n4"]) expect(stderr).toContain(option);
   expect(orders[1]).toMatchObject({ policy: AFTER.policy, join: ["n4"], remove: ["n3"] });
   expect(orders[1]?.members).toEqual([
     { id: "n1", labels: { zone: "a" }, eligible: true, priority: 1 },
@@ -105,10 +107,14 @@ test("a file brings the labels and the right to lead of its members, and nodes b
   ]);
 });
 
-test("a check changes nothing, and says what each side of the change needs", async () => {
+test("a check changes nothing", async () => {
   const { file, orders } = await cluster();
-  const { code, stdout } = await run("check", "{ zones: 2 }", "-c", file);
+  const { code } = await run("check", "{ zones: 2 }", "-c", file);
   expect([code, orders.map(({ dryRun }) => dryRun)]).toEqual([0, [true]]);
+});
+
+test("a check prints the requirements before, during and after the change", { tags: ["wording"] }, async () => {
+  const { stdout } = await run("check", "{ zones: 2 }", "-c", (await cluster()).file);
   expect(stdout).toMatch(/^now +majority +2 +any 1 +any 1 +ANY 1 \(n2, n3\)$/m);
   expect(stdout).toMatch(/^then +\{ zones: 2 \} +2 .*cannot be enforced$/m);
   expect(stdout).toMatch(/^meanwhile +both +2 +any 1 +any 0 +ANY 1 \(n2, n3\)$/m);
@@ -119,23 +125,22 @@ test("a check changes nothing, and says what each side of the change needs", asy
 test("a change that cannot begin now is refused with the reason", async () => {
   const { file } = await cluster({ refusal: LAGS });
   const dry = await run("set", "zones:2", "--dry-run", "-c", file);
-  expect([dry.code, dry.stderr]).toEqual([4, expect.stringContaining("not now: n3 lags; next: wait for it\n")]);
+  expect([dry.code, dry.stderr]).toEqual([4, expect.stringMatching(/n3 lags.*wait for it/)]);
   const { code, stderr } = await run("set", "zones:2", "-c", file);
-  expect([code, stderr]).toEqual([4, expect.stringContaining("nothing was changed: n3 lags; next: wait for it\n")]);
+  expect([code, stderr]).toEqual([4, expect.stringMatching(/n3 lags.*wait for it/)]);
 });
 
 test("Ctrl-C takes the order back", async () => {
-  const { file, orders } = await cluster({ keeps: true });
-  const { code, stderr } = await run("set", "all", "-c", file);
-  expect([code, orders.length]).toEqual([130, 2]);
-  expect(stderr).toContain("interrupted: the order was taken back: nothing was changed\n");
+  const { file, orders, cancelled } = await cluster({ keeps: true });
+  const { code } = await run("set", "all", "-c", file);
+  expect([code, orders.length, cancelled.length]).toEqual([130, 2, 1]);
 });
 
 test.each([
-  ["zone:2", "neither a policy nor a file"],
-  ["{ zones: ", "this is no policy"],
-  ["other.yaml", "there is no file other.yaml"],
-])("%s is refused before any node is asked", async (argument, reason) => {
+  ["zone:2", "invalid_policy"],
+  ["{ zones: ", "policy_syntax_error"],
+  ["other.yaml", "file_not_found"],
+])("%s is refused before any node is asked", async (argument, cause) => {
   const { code, stderr } = await run("check", argument);
-  expect([code, stderr]).toEqual([64, expect.stringContaining(reason)]);
+  expect([code, errorCode({ stderr })]).toEqual([64, cause]);
 });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { type PoolerParts, registerPooler } from "../../src/cli/commands/pooler.js";
 import { tempDir } from "../temp_dir.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 
 const refusing = (error: Error): PoolerParts => ({
   check: () => Promise.reject(error),
@@ -25,12 +25,13 @@ async function configuration() {
 test.each([
   [
     Object.assign(new Error("connect ENOENT"), { code: "ENOENT" }),
-    /^no PgBouncer listens at \/run\/pg\/\.s\.PGSQL\.6432;.*a second \[pgbouncer\]/,
+    "pgbouncer_unreachable",
+    /\/run\/pg\/\.s\.PGSQL\.6432.*\[pgbouncer\]/,
   ],
-  [new Error("not allowed"), /not allowed; next: run this command as the user of PgBouncer/],
-])("--check that does not reach the console says what to do: %s", async (error, said) => {
+  [new Error("not allowed"), "pgbouncer_login_failed", /not allowed.*runuser -u postgres/],
+])("--check that does not reach the console says what to do: %s", async (error, cause, said) => {
   const { code, stderr } = await cli(["pooler", "--check", "--console", "/run/pg"], [registerPooler(refusing(error))]);
-  expect(code).toBe(1);
+  expect([code, errorCode({ stderr })]).toEqual([1, cause]);
   expect(stderr).toMatch(said);
 });
 
@@ -38,8 +39,8 @@ test("without a certificate it names the one for poolers", async () => {
   const { file } = await configuration();
   const parts = refusing(new Error("it started"));
   const { code, stderr } = await cli(["pooler", "-c", file], [registerPooler(parts)]);
-  expect(code).toBe(78);
-  expect(stderr).toMatch(/tls\.crt does not exist[\s\S]*quorate tls init --pooler/);
+  expect([code, errorCode({ stderr })]).toEqual([78, "no_usable_certificate"]);
+  expect(stderr).toMatch(/tls\.crt[\s\S]*quorate tls init --pooler/);
   expect(stderr).not.toContain("admin");
 });
 
@@ -47,7 +48,7 @@ test("tls init --pooler says where its certificate goes", async () => {
   const { file } = await configuration();
   const { code, stdout } = await cli(["tls", "init", "-c", file, "--pooler"]);
   expect(code).toBe(0);
-  expect(stdout).toMatch(/next: copy it to each host with a PgBouncer/);
+  expect(stdout).toMatch(/PgBouncer/);
 });
 
 async function fromOf(written: string): Promise<string> {
@@ -81,5 +82,6 @@ test.each([
   "10.0.0.8,10.0.0.9",
   "host=10.0.0.9 port=1",
 ])("--from %s would spoil PgBouncer's configuration", async (wrong) => {
-  expect(await fromOf(wrong)).toContain(`--from ${wrong}: write HOST:PORT`);
+  const stderr = await fromOf(wrong);
+  expect([errorCode({ stderr }), stderr]).toEqual(["invalid_argument", expect.stringContaining(`--from ${wrong}`)]);
 });

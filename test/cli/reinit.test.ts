@@ -8,7 +8,7 @@ import { reinitShape } from "../../src/cli/order_schemas.js";
 import { mayRemoveData } from "../../src/cli/reinit_safety.js";
 import type { StatusJson } from "../../src/cli/schemas.js";
 import { lockDirectory } from "../../src/store/lock.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 import { servedCluster } from "./served_cluster.js";
 import { answersOf, type NodeJson, statusOf } from "./statuses.js";
 
@@ -79,10 +79,10 @@ test("removes data and state of a stopped node, and nothing else", async () => {
   const { code, stdout } = await reinit(["n2", "-o", "json"]);
   const json = reinitShape.parse(JSON.parse(stdout));
   expect(json).toMatchObject({ ok: true, leader: "n1", streams: false, refusal: null });
-  expect(json.next_step).toMatch(/^start its sidecar .* run -c .*quorate.yaml --node n2$/);
+  expect(json.next_step).toMatch(/ run -c .*quorate.yaml --node n2$/);
   expect([code, await readdir(dataDir)]).toEqual([0, ["pgdata.kept-1"]]);
   const again = await reinit(["n1"]);
-  expect([again.code, again.stderr]).toEqual([64, expect.stringContaining("is not on this host; run the command on")]);
+  expect([again.code, errorCode(again)]).toEqual([64, "data_dir_not_local"]);
 });
 
 test("removes the log of a witness, and no folder of that name beside a Postgres", async () => {
@@ -94,24 +94,29 @@ test("removes the log of a witness, and no folder of that name beside a Postgres
   expect([(await witness.reinit(["n2"])).code, await readdir(witness.dataDir)]).toEqual([0, ["pgdata.kept-1"]]);
 });
 
-test.each<[string, Partial<NodeDataPorts>, Partial<StatusJson>, string]>([
+test.each<[string, Partial<NodeDataPorts>, Partial<StatusJson>, object]>([
   [
     "a policy that needs it",
     {},
     { ruleset: { ...statusOf().ruleset, policy: { at_least: 3 } } as never },
-    "its copy is needed",
+    { code: "needed" },
   ],
-  ["tablespaces", { outsideParts: async () => [{ path: "/mnt/ts" }] }, {}, "some of its data is in /mnt/ts"],
+  [
+    "tablespaces",
+    { outsideParts: async () => [{ path: "/mnt/ts" }] },
+    {},
+    { code: "data_elsewhere", reason: expect.stringContaining("/mnt/ts") },
+  ],
   [
     "a sidecar that systemd does not run",
     { lock: async () => ({ kind: "refused", ownerPid: process.pid, message: "" }) },
     {},
-    `the sidecar of n2 runs (process ${process.pid}), and not as the unit quorate`,
+    { code: "sidecar_runs", reason: expect.stringContaining(String(process.pid)) },
   ],
-])("touches nothing because of %s", async (_, ports, change, reason) => {
+])("touches nothing because of %s", async (_, ports, change, refusal) => {
   const { dataDir, reinit } = await stopped(statusOf(change));
-  const { code, stderr } = await reinit(["n2"], ports);
-  expect([code, stderr]).toEqual([4, expect.stringContaining(`refused, the data of n2 is untouched: ${reason}`)]);
+  const { code, stdout } = await reinit(["n2", "--json"], ports);
+  expect([code, reinitShape.parse(JSON.parse(stdout)).refusal]).toMatchObject([4, refusal]);
   expect(existsSync(join(dataDir, "pgdata/base"))).toBe(true);
 });
 
@@ -119,16 +124,13 @@ test("speaks of no Postgres where the sidecar of a witness is to be stopped", as
   const runs: Partial<NodeDataPorts> = { lock: async () => ({ kind: "refused", ownerPid: process.pid, message: "" }) };
   const { reinit } = await stopped(statusOf(), "n2");
   const { stderr } = await reinit(["n2"], runs);
-  expect(stderr).toContain(`stop it as you started it (kill -TERM ${process.pid}), and run this command again`);
+  expect(stderr).toContain(`kill -TERM ${process.pid}`);
 });
 
 test("a dry run needs no yes, touches nothing, and is refused as the order would be", async () => {
   const { dataDir, reinit, now } = await stopped();
   const dry = await reinit(["n2", "--dry-run"], {}, () => false);
-  expect([dry.code, dry.stdout]).toEqual([
-    0,
-    expect.stringMatching(/would be removed, .* from n1; nothing was done$/m),
-  ]);
+  expect([dry.code, dry.stdout]).toEqual([0, expect.stringContaining(dataDir)]);
   const json = reinitShape.parse(JSON.parse((await reinit(["n2", "--dry-run", "-o", "json"])).stdout));
   expect(json).toMatchObject({ ok: true, dry_run: true, leader: "n1", removed: [], refusal: null });
   now.status = statusOf({}, { n3: { streaming: false } });
@@ -139,11 +141,11 @@ test("a dry run needs no yes, touches nothing, and is refused as the order would
 test("asks before it removes anything, and looks once more after that", async () => {
   const { dataDir, reinit, now } = await stopped();
   const no = await reinit(["n2"], {}, () => false);
-  expect([no.code, no.stdout, no.stderr]).toEqual([4, "", expect.stringMatching(/^nothing was done$/m)]);
-  const late = await reinit(["n2"], {}, () => {
+  expect([no.code, no.stdout, errorCode(no)]).toEqual([4, "", "not_confirmed"]);
+  const late = await reinit(["n2", "--json"], {}, () => {
     now.status = statusOf({}, { n3: { streaming: false } });
     return true;
   });
-  expect([late.code, late.stderr]).toEqual([4, expect.stringContaining("n3 does not stream from n1")]);
+  expect([late.code, JSON.parse(late.stdout).refusal]).toMatchObject([4, { code: "others_amiss", missing: ["n3"] }]);
   expect(existsSync(join(dataDir, "pgdata/base"))).toBe(true);
 });

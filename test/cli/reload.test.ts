@@ -15,13 +15,13 @@ test("only a leader is refused: if its Postgres would start anew, or if another 
 
 test("says what to do if the sidecar does not run, or if systemd does not run it", async () => {
   const { file, serve } = await servedCluster();
-  const reload = () => cli(["reload", "-c", file, "--node", "n1"], [registerReload(async () => null)]);
+  const reload = () => cli(["reload", "-c", file, "--node", "n1", "--json"], [registerReload(async () => null)]);
   const silent = await reload();
   expect([silent.code, silent.stderr]).toEqual([3, expect.stringContaining("systemctl start quorate")]);
   await serve("n1", { snapshot: () => JSON.stringify(statusOf()) });
   const strange = await reload();
-  expect([strange.code, strange.stderr]).toEqual([
+  expect([strange.code, JSON.parse(strange.stdout).refusal]).toMatchObject([
     4,
-    expect.stringContaining("name its unit with --unit, or restart it"),
+    { code: "not_the_unit", next_step: expect.stringContaining("--unit") },
   ]);
 });

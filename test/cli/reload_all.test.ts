@@ -5,7 +5,7 @@ import { reloadAllShape } from "../../src/cli/order_schemas.js";
 import type { ReloadResult } from "../../src/core/messages/operators.js";
 import { QUESTIONS } from "../../src/transport/calls.js";
 import { PROTOCOL } from "../../src/transport/envelope.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 import { servedCluster } from "./served_cluster.js";
 import { statusOf } from "./statuses.js";
 
@@ -43,15 +43,14 @@ test("a refusal comes back in the node's own words, an older sidecar with the co
   expect(older?.reason).toContain("sudo quorate reload --node n2");
   expect([silent?.refusal, silent?.reason === null]).toEqual([null, false]);
   expect(leader?.refusal).toMatchObject({ code: "configuration_refused", reason: MISTAKE });
-  expect((await run()).stdout).toContain(`n1 refused, and runs on as before: ${MISTAKE}\n  next: mend it on 10.0.0.1`);
+  const text = await run();
+  for (const value of [MISTAKE, "mend it on 10.0.0.1"]) expect(text.stdout).toContain(value);
 });
 
 test("no sidecar answers, and a node beside --all", async () => {
   const { file } = await servedCluster();
   const run = (...more: string[]) => cli(["reload", "--all", "-c", file, ...more], [registerReload(async () => null)]);
   expect((await run()).code).toBe(3);
-  expect(await run("--node", "n1")).toMatchObject({
-    code: 64,
-    stderr: expect.stringContaining("name one node, or all"),
-  });
+  const both = await run("--node", "n1");
+  expect([both.code, errorCode(both)]).toEqual([64, "conflicting_arguments"]);
 });

@@ -13,7 +13,7 @@ import { RecentLines } from "../../src/telemetry/recent_lines.js";
 import { term } from "../drawing/pictures.js";
 import { tempDir } from "../temp_dir.js";
 import { closeAll, party } from "../transport/cluster_of_transports.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 import { statusOf } from "./statuses.js";
 
 afterEach(closeAll);
@@ -122,7 +122,12 @@ test("one archive has all that is told and none of the secrets, and names what i
   const files = await unpacked(archive);
   expect([...files.keys()].sort()).toEqual([...json.files].sort());
   for (const [path, text] of files) expect(text, path).not.toMatch(SECRET);
-  expect(json.missing.map(({ what }) => what)).toContain("n2: all that its sidecar knows");
+  expect(json.missing).toContainEqual(
+    expect.objectContaining({
+      what: expect.stringMatching(/^n2\b/),
+      reason: expect.stringContaining(`127.0.0.1:${ports[1]}`),
+    }),
+  );
   expect(files.get("n1/log.txt")).toContain("it failed: duplicate key");
   expect(files.get("n2/log.txt")).toMatch(/Error: the end\n$/);
   expect(files.get("configuration.json")).toContain('"work_mem": "8MB"');
@@ -145,7 +150,7 @@ test("it is written while no sidecar answers, and where the configuration is ref
   const { home, file } = await secretive();
   const silent = await report(file, "--output", join(home, "silent.tar.gz"), "--log", "/nowhere");
   expect(silent.code).toBe(0);
-  expect(silent.stdout).toMatch(/n1: all that its sidecar knows: no connection.*\n[\s\S]*\/nowhere cannot be read/);
+  expect(silent.stdout).toMatch(/n1: .*127\.0\.0\.1:\d+.*\n[\s\S]*\/nowhere/);
   await writeFile(file, "cluster: shop\nnodes: { n1: geheim geheim }\n");
   const refused = await report(file, "--output", join(home, "refused.tar.gz"), "--json");
   const { cluster, missing } = reportShape.parse(JSON.parse(refused.stdout));
@@ -156,11 +161,10 @@ test("it is written while no sidecar answers, and where the configuration is ref
 test("it replaces no file, and says what --output means here", async () => {
   const { home, file } = await secretive();
   const taken = join(home, "superuser");
-  expect(await report(file, "--output", taken)).toMatchObject({
-    code: 1,
-    stderr: expect.stringMatching(/superuser is there already; name another file with --output FILE/),
-  });
-  expect(await report(file, "-o", "json")).toMatchObject({ code: 64, stderr: expect.stringMatching(/write --json/) });
+  const exists = await report(file, "--output", taken);
+  expect([exists.code, errorCode(exists)]).toEqual([1, "file_exists"]);
+  expect(await readFile(taken, "utf8")).toBe("geheim-of-a-file\n");
+  expect(await report(file, "-o", "json")).toMatchObject({ code: 64, stderr: expect.stringContaining("--json") });
   expect(await report(join(home, "none.yaml"))).toMatchObject({ code: 78, stdout: "" });
 });
 

@@ -8,6 +8,7 @@ import { registerStatus } from "../../src/cli/commands/status.js";
 import { restartAllShape, restartShape } from "../../src/cli/order_schemas.js";
 import { restartNext } from "../../src/cli/pending_settings.js";
 import { statusShape } from "../../src/cli/schemas.js";
+import { NO_REASON } from "../../src/cli/who_asks.js";
 import type { RestartRequest, RestartResult } from "../../src/core/messages/operators.js";
 import { freePorts } from "../../src/demo/free_ports.js";
 import { tempDir } from "../temp_dir.js";
@@ -85,7 +86,7 @@ describe("quorate restart --all", () => {
     const { file, orders } = await cluster(DONE);
     const { code, stdout } = await run("restart", "--all", "-c", file);
     expect([code, orders.map(({ id }) => id)]).toEqual([0, ["n2", "n1"]]);
-    expect(stdout).toBe("restarted, one after the other: n2, n1\n");
+    expect(stdout).toContain("n2, n1");
     const pending = await run("restart", "--all", "--pending", "-c", file, "--json");
     expect(restartAllShape.parse(JSON.parse(pending.stdout))).toMatchObject({
       ok: true,
@@ -97,24 +98,33 @@ describe("quorate restart --all", () => {
 
   test("stops where a node does not stream, or does not come back, and names those that are left", async () => {
     const away = await cluster(DONE, false);
-    const refused = await run("restart", "--all", "-c", away.file);
+    const refused = await run("restart", "--all", "-c", away.file, "--json");
     expect([refused.code, away.orders]).toEqual([4, []]);
-    expect(refused.stderr).toContain(
-      "none restarted, n2, n1 left: n2 does not stream, so the restart of n2 could stop the writes",
-    );
+    expect(JSON.parse(refused.stdout)).toMatchObject({
+      left: ["n2", "n1"],
+      refusal: { code: "nodes_away", missing: ["n2"] },
+    });
     const late = await cluster({ kind: "unknown", reason: "n2 does not stream yet", nextStep: "look" });
     const { code, stderr } = await run("restart", "--all", "-c", late.file);
     expect([code, late.orders.length]).toEqual([1, 1]);
-    expect(stderr).toContain("none restarted, n2, n1 left: n2 does not stream yet; next: look");
+    expect(stderr).toMatch(/n2, n1.*n2 does not stream yet.*look/);
   });
 
   test("does not say that no setting waits on a node that is not heard", async () => {
     const silent = { id: "n3", reachable: false, postgres: null, streaming: false };
     const { file } = await cluster(DONE, true, [silent]);
-    const { code, stderr } = await run("restart", "--all", "--pending", "--force", "--deadline", "1s", "-c", file);
+    const { code, stdout, stderr } = await run(
+      ..."restart --all --pending --force --deadline 1s --json -c".split(" "),
+      file,
+    );
     expect(code).toBe(1);
-    expect(stderr).toContain("waits up to 1 s until");
-    expect(stderr).toContain("n2 restarted, n3 left: it is not known whether a setting waits there");
+    expect(stderr).toMatch(/\b1 s\b/);
+    expect(JSON.parse(stdout)).toMatchObject({
+      ok: false,
+      nodes: [{ node: "n2", ok: true }],
+      left: ["n3"],
+      refusal: null,
+    });
   });
 
   test("Ctrl-C ends it, and a single node beside it is a mistake", async () => {
@@ -130,16 +140,20 @@ describe("quorate restart", () => {
     const { file, orders } = await cluster(DONE);
     const { code, stdout, stderr } = await run("restart", "n2", "-c", file);
     expect(code).toBe(0);
-    expect(orders).toEqual([{ id: "n2", force: false, pendingOnly: false, deadlineMs: 60_000, cause: "by hand" }]);
-    expect(stdout).toMatch(/^n2 restarted its Postgres in \d+ ms, and streams from n1 in term 2\n$/);
-    expect(stderr).toContain("asking n2 to restart its Postgres (pending: max_connections 100 -> 200)\n");
+    expect(orders).toEqual([{ id: "n2", force: false, pendingOnly: false, deadlineMs: 60_000, cause: NO_REASON }]);
+    expect(stdout).toMatch(/^n2 .* n1 .* 2\b.*\n$/);
+    expect(stderr).toContain("max_connections 100 -> 200");
   });
 
-  test("says that a leader hands over first; with -o json stdout holds JSON alone", async () => {
-    const { file, orders } = await cluster({ kind: "done", leader: "n2", term: 3n, handedOver: true });
-    const { code, stdout, stderr } = await run("restart", "n1", "--pending", "--force", "-c", file, "-o", "json");
-    expect([code, orders[0]]).toMatchObject([0, { id: "n1", force: true, pendingOnly: true }]);
+  test("announces the switchover before the restart of a leader", { tags: ["wording"] }, async () => {
+    const { stderr } = await run("restart", "n1", "-c", (await cluster(DONE)).file);
     expect(stderr).toContain("n1 leads: it hands over to another node first, and comes back as a follower\n");
+  });
+
+  test("a leader hands over first; with -o json stdout holds JSON alone", async () => {
+    const { file, orders } = await cluster({ kind: "done", leader: "n2", term: 3n, handedOver: true });
+    const { code, stdout } = await run("restart", "n1", "--pending", "--force", "-c", file, "-o", "json");
+    expect([code, orders[0]]).toMatchObject([0, { id: "n1", force: true, pendingOnly: true }]);
     const json = restartShape.parse(JSON.parse(stdout));
     expect(json).toMatchObject({ ok: true, node: "n1", restarted: true, handed_over: true, leader: "n2", term: 3 });
   });
@@ -149,7 +163,7 @@ describe("quorate restart", () => {
     const { file } = await cluster({ kind: "refused", refusal });
     const text = await run("restart", "n2", "-c", file);
     expect([text.code, text.stdout]).toEqual([4, ""]);
-    expect(text.stderr).toContain("refused, nothing was done: n3 is away; next: wait");
+    expect(text.stderr).toMatch(/n3 is away.*wait/);
     const json = restartShape.parse(JSON.parse((await run("restart", "n2", "-c", file, "-o", "json")).stdout));
     expect(json).toMatchObject({ ok: false, restarted: false, pending: PENDING, refusal: { missing: ["n3"] } });
   });
@@ -161,14 +175,14 @@ describe("quorate restart", () => {
     const late = await cluster({ kind: "unknown", reason: "n2 does not stream yet", nextStep: "look" });
     const { code, stdout, stderr } = await run("restart", "n2", "-c", late.file);
     expect([code, stdout]).toEqual([1, ""]);
-    expect(stderr).toContain("n2 does not stream yet; next: look");
+    expect(stderr).toMatch(/n2 does not stream yet.*look/);
   });
 
   test("Ctrl-C: exit code 130, and a message that the order goes on", async () => {
     const { file, orders } = await cluster(null);
     const { code, stdout, stderr } = await run("restart", "n2", "-c", file);
     expect([code, stdout, orders.length]).toEqual([130, "", 1]);
-    expect(stderr).toContain("interrupted: n2 goes on with the order: Postgres is stopped; next: quorate status");
+    expect(stderr).toMatch(/Postgres is stopped.*quorate status/);
     expect(terminal.listenerCount("SIGINT")).toBe(0);
   });
 
@@ -186,19 +200,19 @@ describe("quorate restart", () => {
 test("status and explain show settings that need a restart, settings that a restart would not help, and the next step", async () => {
   const { file } = await cluster(DONE);
   const { stdout } = await run("status", "-c", file);
-  expect(stdout).toContain("n2 pending restart: max_connections 100 -> 200\n");
-  expect(stdout).toContain("n2 runs with work_mem 4MB, not many: Postgres refuses it: invalid value\n");
-  expect(stdout).toContain("next: quorate restart n2 --pending\n");
+  expect(stdout).toMatch(/n2 .*max_connections 100 -> 200/);
+  expect(stdout).toMatch(/n2 .*work_mem.*4MB.*many.*Postgres refuses it: invalid value/);
+  expect(stdout).toContain("quorate restart n2 --pending");
   const json = statusShape.parse(JSON.parse((await run("status", "-c", file, "-o", "json")).stdout));
   expect(json.nodes.map((node) => node.pending_restart ?? null)).toEqual([null, PENDING]);
-  expect((await run("explain", "-c", file)).stdout).toContain("n2 pending restart: max_connections 100 -> 200");
+  expect((await run("explain", "-c", file)).stdout).toMatch(/n2 .*max_connections 100 -> 200/);
 });
 
 test("while a member is away, no restart of another one is advised", () => {
   const waits = { n2: { pending_restart: PENDING } };
   expect(restartNext(statusOf({}, waits))).toBe("quorate restart n2 --pending");
   expect(restartNext(statusOf({}, { ...waits, n3: waits.n2 }))).toBe("quorate restart --all --pending");
-  expect(restartNext(statusOf({}, { ...waits, n3: { postgres: "failed" } }))).toBe(
-    "see first what n3 lacks; restart no other node before",
-  );
+  const advice = restartNext(statusOf({}, { ...waits, n3: { postgres: "failed" } }));
+  expect(advice).toContain("n3");
+  expect(advice).not.toContain("quorate restart");
 });

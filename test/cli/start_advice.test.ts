@@ -1,3 +1,4 @@
+/** @module-tag wording */
 import { expect, test } from "vitest";
 import type { Answer } from "../../src/cli/answers.js";
 import { startAdvice } from "../../src/cli/start_advice.js";

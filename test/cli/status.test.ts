@@ -11,7 +11,7 @@ import { freePorts } from "../../src/demo/free_ports.js";
 import { tempDir } from "../temp_dir.js";
 import { ADMIN, authority, material, node, source } from "../transport/certificates.js";
 import { closeAll, party } from "../transport/cluster_of_transports.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 import { answersOf, type NodeJson, statusOf } from "./statuses.js";
 
 afterEach(closeAll);
@@ -38,9 +38,8 @@ describe("quorate status", () => {
     const { file, ports } = await cluster();
     const { code, stdout } = await status("-c", file);
     expect(code).toBe(3);
-    expect(stdout).toMatch(/cluster +shop {2}no sidecar answers/);
-    for (const port of ports) expect(stdout).toContain(`nothing listens on 127.0.0.1:${port}`);
-    expect(stdout).toMatch(/next: start a sidecar .* run -c \S+quorate.yaml --node n1; n2 likewise/);
+    for (const port of ports) expect(stdout).toContain(`127.0.0.1:${port}`);
+    expect(stdout).toMatch(/ run -c \S+quorate.yaml --node n1/);
     expect(JSON.parse((await status("-c", file, "-o", "json")).stdout)).toMatchObject({ leader: null });
   });
 
@@ -53,14 +52,26 @@ describe("quorate status", () => {
     };
     const n1 = party({ id: "n1", port: ports[0] ?? 0, peers: [], snapshot: () => JSON.stringify(answer) });
     await n1.transport.start();
-    const { code, stdout } = await status("-c", file);
-    expect(code).toBe(2);
+    const { code, stdout } = await status("-c", file, "--json");
+    expect([code, JSON.parse(stdout)]).toMatchObject([2, { leader: "n1", term: 2, established: false }]);
+  });
+
+  test("describes a cluster without a reachable sidecar, and one whose leader is not established", {
+    tags: ["wording"],
+  }, async () => {
+    const { file, ports } = await cluster();
+    expect((await status("-c", file)).stdout).toMatch(/cluster +shop {2}no sidecar answers/);
+    const answer = { ...JSON.parse((await status("-c", file, "--json")).stdout), leader: "n1", term: 2 };
+    await party({ id: "n1", port: ports[0] ?? 0, peers: [], snapshot: () => JSON.stringify(answer) }).transport.start();
+    const { stdout } = await status("-c", file);
     expect(stdout).toMatch(/cluster +shop {2}no writes yet\nleader +n1, term 2, not established yet\n/);
     expect(stdout).not.toMatch(/no leader|next: start/);
     expect(stdout).toContain("next: wait until n1 has founded the cluster");
   });
 
-  test("shows replay lag, the expected failover time, and the progress of the next primary's replay", () => {
+  test("shows replay lag, the expected failover time, and the progress of the next primary's replay", {
+    tags: ["wording"],
+  }, () => {
     const replay_bytes = 600 * 2 ** 20;
     const shown = (total_ms: number, replay_percent: number | null, rate_measured: boolean) => {
       const failover_estimate = {
@@ -83,7 +94,7 @@ describe("quorate status", () => {
     expect(shown(6000, 40, true)).toMatch(/^failover +n2 is replaying WAL: 40 %, 600 MB and about 6.0 s left$/m);
   });
 
-  test("shows the leader's lease, and the followers that did not renew it", () => {
+  test("shows the leader's lease, and the followers that did not renew it", { tags: ["wording"] }, () => {
     const shown = (lease: StatusJson["lease"]) => render(statusOf({ lease }), [], paintFor({}, false));
     expect(shown({ left_ms: 812, lacks: ["n3"] })).toMatch(
       /^lease +valid for 812 ms without renewal; not renewed lately by n3$/m,
@@ -92,7 +103,7 @@ describe("quorate status", () => {
     expect(shown(null)).not.toMatch(/^lease/m);
   });
 
-  test("shows no Postgres of a witness, whether it is a member or not", () => {
+  test("shows no Postgres of a witness, whether it is a member or not", { tags: ["wording"] }, () => {
     const shown = (role: "witness" | "observer" | "none") =>
       render(statusOf({}, { n3: { role, wal_from: "0/1000000" } }), [], paintFor({}, false));
     for (const role of ["witness", "observer", "none"] as const)
@@ -111,7 +122,8 @@ describe("quorate status", () => {
     await appendFile(file, "tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }\n");
     const without = await status("-c", file);
     expect(without).toMatchObject({ code: 78, stdout: "" });
-    expect(without.stderr).toMatch(/tls.key: \S+tls.key does not exist.*\nA command needs a certificate as well/);
+    expect(errorCode(without)).toBe("no_usable_certificate");
+    expect(without.stderr).toContain(join(file, "../tls/tls.key"));
 
     const folder = join(file, "../tls");
     const { ca, cert, key } = await material({ by, identity: ADMIN });
@@ -120,9 +132,9 @@ describe("quorate status", () => {
     await writeFile(join(folder, "tls.crt"), cert);
     await writeFile(join(folder, "tls.key"), key, { mode: 0o600 });
     const { stdout } = await status("-c", file);
-    expect(stdout).toMatch(/\nwarning: the certificate of n1 expires in 1[12] days .*; renew it/);
+    expect(stdout).toMatch(/^warning: .*n1 .*\b1[12]\b/m);
     const json = statusShape.parse(JSON.parse((await status("-c", file, "-o", "json")).stdout));
-    expect(json.warnings).toEqual([expect.stringMatching(/^the certificate of n1 expires/)]);
+    expect(json.warnings).toEqual([expect.stringMatching(/n1 .*quorate tls init --renew/)]);
   });
 
   test("warns of a configuration file that lacks a member, and of no other file", () => {
@@ -133,9 +145,7 @@ describe("quorate status", () => {
       const rules = { number: [3, 1] as [number, number], decided, policy: "majority" as const, cohort };
       return shownOf(config, answersOf(statusOf({ ruleset: rules }, { n1: { founds } })), null).warnings;
     };
-    expect(warned(["n1", "n2"])).toEqual([
-      expect.stringMatching(/^the file of n1 does not name n3: write `founded: true` into .*: n1, n2, n3$/),
-    ]);
+    expect(warned(["n1", "n2"])).toEqual([expect.stringMatching(/n1 .*n3.*`founded: true`.*n1, n2, n3/)]);
     expect(warned(["n1", "n2"], false)).toEqual([]);
     expect(warned(["n1", "n2", "n3", "n4"])).toEqual([]);
     expect(warned(null)).toEqual([]);
@@ -146,8 +156,8 @@ describe("quorate status", () => {
     const config = { file: "q.yaml", nodes, policy: { at_least: 3 } } as unknown as ClusterConfig;
     const warned = (status: StatusJson) => shownOf(config, answersOf(status), null).warnings;
     expect(warned(statusOf())).toEqual([
-      expect.stringContaining("q.yaml says `policy: { at_least: 3 }`, but the policy in force is majority"),
-      "q.yaml names n4, which is no member: `quorate join n4` makes it one, or take it out of the file",
+      expect.stringMatching(/at_least: 3.*majority.*quorate policy set q\.yaml/),
+      expect.stringContaining("quorate join n4"),
     ]);
     const troubles = [{ code: "policy_ignored", text: "its file says", next: "write" }];
     expect(warned(statusOf({}, { n1: { troubles } }))).toHaveLength(1);
@@ -158,7 +168,7 @@ describe("quorate status", () => {
     const alone = { nodes, policy: "majority", insecure: false } as unknown as ClusterConfig;
     const warned = (config: ClusterConfig, platform: NodeJS.Platform) =>
       shownOf(config, answersOf(statusOf()), null, platform).warnings;
-    expect(warned(alone, "darwin")).toEqual([expect.stringContaining("every user of this machine may give orders")]);
+    expect(warned(alone, "darwin")).toEqual([expect.stringMatching(/darwin.*quorate tls init/)]);
     expect(warned(alone, "linux")).toEqual([]);
     expect(warned({ ...alone, insecure: true }, "darwin")).toEqual([]);
   });
@@ -167,6 +177,6 @@ describe("quorate status", () => {
     const { file } = await cluster();
     const { code, stdout, stderr } = await status("-c", file, "--node", "n9");
     expect({ code, stdout }).toEqual({ code: 64, stdout: "" });
-    expect(stderr).toMatch(/has no node n9; choose one of n1, n2/);
+    expect(errorCode({ stderr })).toBe("unknown_node");
   });
 });

@@ -60,12 +60,12 @@ describe("quorate tls init", () => {
     const files = ["ca.crt", "ca.key", "nodes/n1/tls.crt", "nodes/n1/tls.key", "admin/tls.crt"];
     const read = () => Promise.all(files.map((file) => readFile(join(dir, file), "utf8")));
     const before = await read();
-    const again = await init();
+    const again = await init("--json");
     expect(again.code).toBe(0);
-    expect(again.stdout).toMatch(/authority of cluster shop: .* \(kept\)/);
-    expect(again.stdout).toMatch(/n1 .* kept/);
+    const kept = tlsShape.parse(JSON.parse(again.stdout));
+    expect(kept).toMatchObject({ ca: { written: false }, certificates: Array(4).fill({ written: false }) });
     const added = await init("--node", "n4");
-    expect(added.stderr).toMatch(/n4 is not in \S+quorate.yaml yet/);
+    expect(added.stderr).toMatch(/n4 .*quorate\.yaml/);
     const cert = new X509Certificate(await readFile(join(dir, "nodes/n4/tls.crt")));
     expect(identityOf(cert.subjectAltName, "shop")).toEqual({ kind: "node", node: "n4" });
     expect(await read()).toEqual(before);
@@ -96,10 +96,10 @@ describe("quorate tls init", () => {
     await rm(join(dir, "ca.key"));
     const lost = await init();
     expect(lost.code).toBe(1);
-    expect(lost.stderr).toMatch(/ca.crt is there, \S+ca.key is not; bring the key back, or use another folder/);
+    expect(lost.stderr).toMatch(/ca\.crt.*ca\.key/);
     expect(await readFile(join(dir, "ca.crt"), "utf8")).toBe(cert);
     await writeFile(join(dir, "ca.key"), "junk");
-    expect((await init("--renew")).stderr).toMatch(/authority's key was not made by `quorate tls init`/);
+    expect(await init("--renew")).toMatchObject({ code: 1, stderr: expect.stringContaining("`quorate tls init`") });
   });
 
   test("config check accepts the files that it makes, on the host of the node", async () => {
@@ -107,25 +107,23 @@ describe("quorate tls init", () => {
     // This host is 10.0.0.1, n1.
     const missing = await cli(["config", "check", file]);
     expect(missing.code).toBe(78);
-    expect(missing.stderr).toMatch(/quorate.yaml:4:8 tls.ca: \S+tls\/ca.crt does not exist; `quorate tls init`/);
+    expect(missing.stderr).toMatch(/quorate.yaml:4:8 tls.ca: \S+tls\/ca.crt.*`quorate tls init`/);
     await init("--dir", join(folder, "made"));
     const as = (node: string) => writeFile(file, YAML.replaceAll("tls/", `made/nodes/${node}/`));
     await as("n1");
     const { code, stdout } = await cli(["config", "check", file]);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/between sidecars +mTLS/);
+    expect(stdout).toMatch(/mTLS/);
     await as("n2");
-    expect((await cli(["config", "check", file])).stderr).toMatch(/tls.cert: \S+ is that of n2, not of n1/);
+    expect((await cli(["config", "check", file])).stderr).toMatch(/tls.cert: \S+ .*n2.*n1/);
     await init("--dir", join(folder, "made"), "--renew", "--days", "20");
     await as("n1");
-    expect((await cli(["config", "check", file])).stdout).toMatch(
-      /warning: .*the certificate of n1 expires in (19|20) days/,
-    );
+    expect((await cli(["config", "check", file])).stdout).toMatch(/warning: .*tls\.cert.* n1 .*\b(19|20)\b/);
   });
 
   test.each([
-    [["--days", "0"], /whole number from 1 to 3650/],
-    [["--node", "n+4"], /"n\+4" is not a node id/],
+    [["--days", "0"], /--days.*3650/],
+    [["--node", "n+4"], /"n\+4".*^error code: invalid_node_id$/ms],
   ])("%s is a mistake of usage", async (args, reason) => {
     const { init } = await start();
     const { code, stderr } = await init(...args);

@@ -19,7 +19,7 @@ import { registerUri } from "../../src/cli/commands/uri.js";
 import { freePorts } from "../../src/demo/free_ports.js";
 import { migration } from "../../src/migration/index.js";
 import { tempDir } from "../temp_dir.js";
-import { cli } from "./cli_run.js";
+import { cli, errorCode } from "./cli_run.js";
 
 const UNUSED = () => Promise.reject(new Error("a wrong command line does nothing"));
 const COMMANDS = [
@@ -179,7 +179,7 @@ test.each(["restart", "reinit", "maintenance"])(
   async (command) => {
     const { code, stderr } = await typedAs(`${command} nosuch`);
     expect(code).toBe(64);
-    expect(stderr).toContain("has no node nosuch");
+    expect(errorCode({ stderr })).toBe("unknown_node");
     expect(stderr).not.toContain("type: ");
   },
 );
@@ -188,7 +188,7 @@ test.each(["remove n3", "cancel", "config diff", "adopt --dry-run", "give-up n3"
   "quorate %s asks no sidecar if --node names no node",
   async (command) => {
     const { code, stderr } = await typedAs(`${command} --node nosuch`);
-    expect([code, stderr]).toEqual([64, expect.stringContaining("has no node nosuch")]);
+    expect([code, errorCode({ stderr })]).toEqual([64, "unknown_node"]);
   },
 );
 

@@ -1,3 +1,4 @@
+/** @module-tag wording */
 import { expect, it } from "vitest";
 import { tellOfUnlogged } from "../../src/cli/unlogged_tables.js";
 

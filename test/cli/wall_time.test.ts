@@ -2,7 +2,8 @@ import { EventEmitter } from "node:events";
 import { describe, expect, test } from "vitest";
 import { registerSwitchover } from "../../src/cli/commands/handover.js";
 import { parseWallTime, untilWallTime } from "../../src/cli/wall_time.js";
-import { cli } from "./cli_run.js";
+import { party } from "../transport/cluster_of_transports.js";
+import { cli, errorCode } from "./cli_run.js";
 import { servedCluster } from "./served_cluster.js";
 import { statusOf } from "./statuses.js";
 
@@ -26,13 +27,22 @@ describe("switchover --at", () => {
   test("refuses what is no time, and a time that is over", async () => {
     const { file } = await servedCluster();
     const at = (time: string) => cli(["switchover", "-c", file, "--at", time], [registerSwitchover]);
-    expect(await at("soon")).toMatchObject({ code: 64, stderr: expect.stringContaining("--at soon: write 03:00") });
-    expect(await at("2020-01-01T00:00")).toMatchObject({ code: 64, stderr: expect.stringContaining("is over") });
+    const [invalid, past] = [await at("soon"), await at("2020-01-01T00:00")];
+    expect([invalid.code, errorCode(invalid)]).toEqual([64, "invalid_argument"]);
+    expect([past.code, errorCode(past)]).toEqual([64, "time_in_past"]);
   });
 
   test("orders nothing before, and nothing after Ctrl-C", async () => {
-    const { file, serve } = await servedCluster();
-    await serve("n1", { snapshot: () => JSON.stringify(statusOf()) });
+    const { file, portOf } = await servedCluster();
+    const received: string[] = [];
+    const snapshot = () => JSON.stringify(statusOf());
+    await party({
+      id: "n1",
+      port: portOf("n1"),
+      peers: [],
+      snapshot,
+      deliver: ({ kind }) => void received.push(kind),
+    }).transport.start();
     const person = new EventEmitter();
     const run = cli(
       ["switchover", "-c", file, "--at", "2099-01-01T00:00"],
@@ -40,9 +50,7 @@ describe("switchover --at", () => {
     );
     while (person.listenerCount("SIGINT") === 0) await new Promise((resolve) => setTimeout(resolve, 10));
     person.emit("SIGINT");
-    const { code, stderr } = await run;
-    expect([code, stderr]).toEqual([130, expect.stringMatching(/nothing was ordered\n$/)]);
-    expect(stderr).not.toContain("asking n1");
+    expect([(await run).code, received]).toEqual([130, []]);
   });
 
   test("goes on at that time", async () => {

@@ -8,6 +8,7 @@ import { renderPicture } from "../../src/cli/picture.js";
 import { Polling } from "../../src/cli/polling.js";
 import { changesBetween } from "../../src/cli/status_changes.js";
 import { fitLines, frameOver, type StopReason, type Terminal } from "../../src/cli/terminal.js";
+import { headline } from "../../src/core/status/cluster_state.js";
 import { cli } from "./cli_run.js";
 import { servedCluster } from "./served_cluster.js";
 import { answersOf, statusOf } from "./statuses.js";
@@ -44,14 +45,19 @@ class FakeTerminal implements Terminal {
 }
 
 describe("what changed", () => {
-  test("a witness has no Postgres that could change", () => {
+  test("positions and ages are no change, and the first status is a change of everything", () => {
+    expect(changesBetween(statusOf(), statusOf({ quorum_lsn: "0/9000000" }, { n2: { lag_bytes: 4711 } }))).toEqual([]);
+    expect(changesBetween(null, null)).toEqual([]);
+    expect(changesBetween(null, statusOf())).toHaveLength(5);
+  });
+
+  test("a witness has no Postgres that could change", { tags: ["wording"] }, () => {
     const witness = (role: "witness" | "none") => statusOf({}, { n3: { role, wal_from: "0/1000000" } });
     expect(changesBetween(witness("none"), witness("witness"))).toContain("n3 is witness");
   });
 
-  test("one line for the leader, the state and each node; positions and ages are no change", () => {
+  test("one line for the leader, the state and each node", { tags: ["wording"] }, () => {
     const before = statusOf();
-    expect(changesBetween(before, statusOf({ quorum_lsn: "0/9000000" }, { n2: { lag_bytes: 4711 } }))).toEqual([]);
     const after = statusOf(
       { leader: "n2", term: 4, established: false },
       { n1: { reachable: false }, n3: { postgres: "cloning" } },
@@ -64,15 +70,13 @@ describe("what changed", () => {
       "n3 is follower, Postgres cloning",
     ]);
     expect(changesBetween(before, null)).toEqual(["no sidecar answers"]);
-    expect(changesBetween(null, null)).toEqual([]);
-    expect(changesBetween(null, before)).toHaveLength(5);
   });
 });
 
 describe("a picture", () => {
   const common = { at: "12:00:00", paint: paintFor({}, false), everyMs: 200, events: [] };
 
-  test("shows the state, the nodes and the recent changes, the newest first", () => {
+  test("shows the state, the nodes and the recent changes, the newest first", { tags: ["wording"] }, () => {
     const status = statusOf();
     const picture = renderPicture({ ...common, status, answers: answersOf(status), events: ["a", "b"] });
     expect(picture).toMatch(/^shop: healthy\nnode .*\nn1 +leader +running/);
@@ -91,9 +95,10 @@ describe("a picture", () => {
     const picture = renderPicture({ ...common, status, answers: answersOf(status) }, 80);
     const lines = fitLines(picture, { columns: 80, rows: 10 });
     expect(lines).toEqual(picture.split("\n").slice(0, 10));
-    expect(lines[0]).toBe("shop: every commit waits");
+    expect(lines[0]).toBe(`shop: ${headline(status)}`);
     for (const id of ["n1", "n2", "n3"]) expect(lines.some((line) => line.startsWith(`${id} `))).toBe(true);
-    expect(lines.join(" ").replaceAll(/ +/g, " ")).toContain(`blocked: ${blocked.reason} next: ${blocked.next_step}`);
+    for (const sentence of [blocked.reason, blocked.next_step])
+      expect(lines.join(" ").replaceAll(/ +/g, " ")).toContain(sentence);
   });
 
   test("is cut to the screen; colours take no room and do not run on", () => {
@@ -122,11 +127,11 @@ describe("polling", () => {
       },
     });
     while (asked.n1 < 10) await sleep(1);
-    expect(polling.answers().map((answer) => answer.reason)).toEqual([null, "it has not answered yet", null]);
+    expect(polling.answers().map((answer) => answer.reason)).toEqual([null, expect.any(String), null]);
     expect([asked.n2, asked.n3]).toEqual([1, 2]);
     const last = () => polling.answers().map(({ id, status: told }) => (told === null ? id : ""));
     while (last()[2] === "") await sleep(10);
-    expect(polling.answers()[2]?.reason).toMatch(/^no answer for 1(\.\d)? s$/);
+    expect(polling.answers()[2]?.reason).toMatch(/\b1(\.\d)? s\b/);
     stop.abort();
     await polling.complete;
     expect(polling.answers()[1]?.status).toBeNull();
@@ -209,7 +214,11 @@ describe("quorate watch", () => {
       .trimEnd()
       .split("\n")
       .map((line) => line.replace(/^\S+Z /, ""));
-    expect(lines.filter((line) => /leads/.test(line))).toEqual(["n1 leads term 3", "n3 leads term 4"]);
+    const leaders = [statusOf(), statusOf({ leader: "n3", term: 4 })].map((status) => changesBetween(null, status)[0]);
+    expect(lines.filter((line) => leaders.includes(line))).toEqual([
+      expect.stringMatching(/n1.*3/),
+      expect.stringMatching(/n3.*4/),
+    ]);
     expect(stdout).not.toContain(ESC);
   });
 

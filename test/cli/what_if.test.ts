@@ -26,13 +26,12 @@ const ask = (status: StatusJson, ...lost: Lost[]) => {
 };
 
 test("without followers writes go on, and it is known who comes next", () => {
-  expect(ask(zoned(), { node: "n2" })).toEqual({
+  expect(ask(zoned(), { node: "n2" })).toMatchObject({
     without: ["n2"],
     away: [],
     writes: "go_on",
     leader: "n1",
     electable: ["n3", "n4"],
-    says: "without n2: writes go on under n1; if n1 fails as well, n3 is elected",
   });
 });
 
@@ -48,7 +47,6 @@ test("without the leader the highest priority is elected, if the others prove th
   // n1 may have committed with n3 or n4. With n1 back these two are in one zone, and have committed nothing alone.
   expect(ask(zoned(), { label: "zone", value: "b" }, { node: "n1" })).toMatchObject({
     writes: "stop",
-    says: "without n1 and n3 and n4: writes stop: no node can be elected before n1 is back",
   });
 });
 
@@ -56,15 +54,14 @@ test("nodes that are away already count as lost, and are named", () => {
   expect(ask(zoned({}, { n3: { reachable: false }, n5: { voter: false } }), { node: "n4" })).toMatchObject({
     away: ["n3", "n5"],
     writes: "stop",
-    says: expect.stringMatching(/^without n4 \(n3 and n5 are away already\): writes stop/),
   });
 });
 
 test("an unknown node or label is a mistake, and the known ones are told", () => {
-  expect(ask(zoned(), { node: "n9" })).toBe("n9 is no member; members are n1, n2, n3, n4, n5");
-  expect(ask(zoned(), { label: "zone", value: "d" })).toBe("no member has zone=d; known are a, b, c");
-  expect(ask(zoned(), { label: "rack", value: "1" })).toBe("no member has rack=1, and none has the label rack");
-  expect(ask(statusOf({ ruleset: null }), { node: "n1" })).toContain("the rules in force are not known");
+  expect(ask(zoned(), { node: "n9" })).toMatch(/n9.*n1, n2, n3, n4, n5/);
+  expect(ask(zoned(), { label: "zone", value: "d" })).toMatch(/zone=d.*a, b, c/);
+  expect(ask(zoned(), { label: "rack", value: "1" })).toContain("rack=1");
+  expect(whatIf(statusOf({ ruleset: null }), [{ node: "n1" }]).ok).toBe(false);
 });
 
 test("while the rules change, the earlier ones bind as well", () => {
@@ -77,4 +74,18 @@ test("while the rules change, the earlier ones bind as well", () => {
   expect(ask(zoned({ ruleset: { ...changing, also: [{ policy, cohort, members }] } }), ...others)).toMatchObject({
     writes: "stop",
   });
+});
+
+test("the summary names the lost nodes and the outcome", { tags: ["wording"] }, () => {
+  expect([
+    ask(zoned(), { node: "n2" }),
+    ask(zoned(), { node: "n1" }),
+    ask(zoned(), { label: "zone", value: "b" }, { node: "n1" }),
+    ask(zoned({}, { n3: { reachable: false }, n5: { voter: false } }), { node: "n4" }),
+  ]).toMatchObject([
+    { says: "without n2: writes go on under n1; if n1 fails as well, n3 is elected" },
+    { says: "without n1: n3 is elected, and writes go on (n2, n4 could lead as well)" },
+    { says: "without n1 and n3 and n4: writes stop: no node can be elected before n1 is back" },
+    { says: expect.stringMatching(/^without n4 \(n3 and n5 are away already\): writes stop/) },
+  ]);
 });

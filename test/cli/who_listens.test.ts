@@ -34,13 +34,13 @@ describe.skipIf(!isRoot)("a command on loopback without TLS", () => {
 
   test.each([null, 0])("asks nobody else in the place of a sidecar whose data_dir belongs to %s", async (owner) => {
     const { said, stderr } = await askWhere(owner);
-    expect(stderr).toContain("n1: not trusted: it belongs to user id 65534");
+    expect(stderr).toMatch(/n1: [^;]*\b65534\b/);
     expect(said).toBe("listens\n");
   });
 
   test("asks the user to whom the data_dir of the node belongs", async () => {
     const { said, stderr } = await askWhere(ANOTHER_USER);
-    expect(stderr).not.toContain("not trusted");
+    expect(stderr).not.toMatch(/\b65534\b/);
     expect(said).toContain("asked");
   });
 });

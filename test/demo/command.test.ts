@@ -2,23 +2,23 @@ import { Command } from "commander";
 import { describe, expect, test } from "vitest";
 import type { CliContext } from "../../src/cli/context.js";
 import { registerDemo } from "../../src/demo/command.js";
-import { cli } from "../cli/cli_run.js";
+import { cli, errorCode } from "../cli/cli_run.js";
 import { tempDir } from "../temp_dir.js";
 
 const demo = (...args: string[]) => cli(["demo", ...args], [registerDemo]);
 
 describe("quorate demo, arguments", () => {
   test.each([
-    [["--nodes", "2"], /3 to 7 nodes/],
-    [["--nodes", "many"], /3 to 7 nodes/],
+    [["--nodes", "2"], /--nodes.*3.*7/],
+    [["--nodes", "many"], /--nodes.*3.*7/],
     [["--policy", "most"], /at_least:2/],
-    [["--policy", "zones:3"], /the demo has three zones, and loses one: write zones:2/],
+    [["--policy", "zones:3"], /'zones:3'.*zones:2/],
     [["--fault", "earthquake"], /Allowed choices are postmaster, node/],
     [["-o", "xml"], /Allowed choices/],
-    [["stop"], /--dir/],
-    [["bogus"], /no such command; run the demo with `quorate demo`, or end a kept one with `quorate demo stop --dir/],
-    [["--bogus"], /unknown option '--bogus'\n\(quorate demo --help shows/],
-    [["stop", "--bogus"], /unknown option '--bogus'\n\(quorate demo stop --help shows/],
+    [["stop"], /--dir.*^error code: missing_argument$/ms],
+    [["bogus"], /`quorate demo stop --dir.*^error code: unexpected_argument$/ms],
+    [["--bogus"], /unknown option '--bogus'\n.*quorate demo --help/],
+    [["stop", "--bogus"], /unknown option '--bogus'\n.*quorate demo stop --help/],
   ])("%j is a usage error", async (args, message) => {
     const { code, stderr } = await demo(...args);
     expect(code).toBe(64);
@@ -28,19 +28,22 @@ describe("quorate demo, arguments", () => {
   test("a policy that the nodes cannot satisfy is a refused configuration, and leaves nothing", async () => {
     const { code, stderr } = await demo("--policy", "at_least:4", "-o", "json");
     expect(code).toBe(78);
-    expect(stderr).toMatch(/quorate\.yaml:\d+:\d+ policy\.at_least: copies on 4 of 3 nodes/);
+    expect(stderr).toMatch(/quorate\.yaml:\d+:\d+ policy\.at_least: /);
   });
 
   test("stop takes --dir and -o behind its name, and touches no foreign directory", async () => {
     const { code, stderr } = await demo("stop", "--dir", await tempDir(), "-o", "json");
     expect(code).toBe(1);
-    expect(stderr).toMatch(/not the directory of a demo.*Name the directory that `quorate demo --keep` printed/);
+    expect(errorCode({ stderr })).toBe("not_a_demo_directory");
   });
 
   test("stop of a directory that is not there says which one to name", async () => {
     const { code, stderr } = await demo("stop", "--dir", "/nowhere/demo");
     expect(code).toBe(1);
-    expect(stderr).toMatch(/does not exist.*; name the directory that `quorate demo --keep` printed/);
+    expect([errorCode({ stderr }), stderr]).toEqual([
+      "directory_not_found",
+      expect.stringContaining("quorate demo --keep"),
+    ]);
   });
 
   test("help shows examples", () => {

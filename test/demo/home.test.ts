@@ -29,14 +29,14 @@ describe("home", () => {
   test("refuses a directory that is not empty, and leaves it as it was", async () => {
     const dir = await tempDir();
     await writeFile(join(dir, "thesis.txt"), "years of work");
-    await expect(makeHome(dir)).rejects.toThrow(/is not empty/);
+    await expect(makeHome(dir)).rejects.toMatchObject({ code: "directory_not_empty" });
     expect(await readdir(dir)).toEqual(["thesis.txt"]);
   });
 
   test("is not found in a directory that no demo made, so nothing there is stopped or removed", async () => {
     const dir = await tempDir();
     await mkdir(join(dir, "n1"));
-    await expect(findHome(dir)).rejects.toThrow(/not the directory of a demo/);
-    await expect(findHome(join(dir, "nowhere"))).rejects.toThrow(/does not exist/);
+    await expect(findHome(dir)).rejects.toMatchObject({ code: "not_a_demo_directory" });
+    await expect(findHome(join(dir, "nowhere"))).rejects.toMatchObject({ code: "directory_not_found" });
   });
 });

@@ -27,6 +27,6 @@ describe("ledger", () => {
   test("a ledger that cannot be written fails the demo: a verdict from half of it would be wrong", async () => {
     const ledger = new Ledger(join(await tempDir(), "no", "such", "folder"));
     ledger.record(1, "acked", 1);
-    await expect(ledger.close()).rejects.toThrow(/could not be written/);
+    await expect(ledger.close()).rejects.toThrow(/ENOENT/);
   });
 });

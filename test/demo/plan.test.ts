@@ -31,7 +31,7 @@ describe("plan", () => {
     expect(parsePolicy(text)).toEqual(policy);
   });
 
-  test("a witness is said to have no Postgres of its own", async () => {
+  test("a witness is said to have no Postgres of its own", { tags: ["wording"] }, async () => {
     const nodes = planNodes(homeAt(await tempDir()), 3, [1, 2, 3, 4, 5, 6, 7, 8, 9]);
     expect(startingText(nodes)).toMatch(/^starting 3 sidecars, each with a Postgres of its own: n1 .*, n2 .*, n3 on/);
     expect(startingText(lastIsWitness(nodes))).toMatch(/n1 .* and n2 .*, each with a Postgres of its own, and n3, a w/);

@@ -33,7 +33,7 @@ function main(view: View): string {
 }
 
 describe("the page", () => {
-  test("shows the leader, the nodes that may fail, and the state of each node", () => {
+  test("shows the leader, the nodes that may fail, and the state of each node", { tags: ["wording"] }, () => {
     const page = main(leader());
     expect(page).toContain('<span class="state healthy">healthy</span>');
     expect(page).toContain("<dt>leader</dt><dd>n1</dd>");
@@ -43,15 +43,22 @@ describe("the page", () => {
     expect(page).toContain('<td class="n">256 B</td>');
   });
 
-  test("shows no Postgres of a witness", () => {
+  test("shows no Postgres of a witness", { tags: ["wording"] }, () => {
     const page = main(leader({}, { nodes: [row("n1"), row("n3", { role: "witness", wal_from: "0/1000000" })] }));
     expect(page).toContain('<td class="n">witness</td><td class="n">none</td>');
+  });
+
+  test("names the degraded nodes, one that was never reachable, and a hung sidecar", { tags: ["wording"] }, () => {
+    const page = main(leader({}, { nodes: [row("n1"), row("n2", { reachable: false, seen_age_ms: null })] }));
+    expect(page).toContain(">degraded: see n2 and n3</span>");
+    expect(page).toContain('<td class="n">never</td>');
+    expect(pageOf(STUCK, PAGE)).toContain("this sidecar hangs");
   });
 
   test("shows a pause as degraded, with the command that ends it", () => {
     const page = main(leader({}, { paused: true }));
     expect(page).toContain('<span class="state degraded">');
-    expect(page).toContain("<p>Next: quorate resume</p>");
+    expect(page).toContain("quorate resume");
   });
 
   test("names the missing nodes, and the next step", () => {
@@ -65,18 +72,16 @@ describe("the page", () => {
     const page = main(leader({}, { blocked, nodes: [row("n1"), row("n2", { reachable: false, seen_age_ms: null })] }));
     expect(page).toContain('class="state degraded"');
     expect(page).toContain("n2 and n3 are gone");
-    expect(page).toContain("Next: start n2");
-    expect(page).toContain('<td class="n">never</td>');
+    expect(page).toContain("start n2");
     expect(main(leader({}, { leader: null }))).toContain('class="state no_leader"');
   });
 
   test("marks the leader, and gives each reason a row that needs no scrolling", () => {
     const away = row("n2", { reachable: false, why_not: "its sidecar is silent" });
     const page = main(leader({}, { nodes: [row("n1"), away] }));
-    expect(page).toMatch(/<tr class="leads"><td class="n">n1</);
+    expect(page).toMatch(/class="leads"><td[^>]*>n1</);
     expect(page.match(/class="leads"/g)).toHaveLength(1);
-    expect(page).toContain('<tr class="why"><td colspan="7"><p>its sidecar is silent</p></td></tr>');
-    expect(page).toContain(">degraded: see n2 and n3</span>");
+    expect(page).toContain('class="why"><td colspan="7"><p>its sidecar is silent</p></td></tr>');
   });
 
   test("shows troubles and orders that wait, each with what to do", () => {
@@ -89,8 +94,8 @@ describe("the page", () => {
       cancellable: true,
     };
     const page = main(leader({}, { nodes: [row("n1", { troubles: [trouble] })], orders: [order] }));
-    expect(page).toContain("<p>n1: a line was refused</p><p>Next: write host all all</p>");
-    expect(page).toMatch(/join n4: by ada on db1; it waits: n4 is not heard<\/p><p>Next: wait, or take it back/);
+    expect(page).toMatch(new RegExp(`n1.*${trouble.text}.*${trouble.next}`));
+    expect(page).toMatch(new RegExp(`${order.order}.*${order.waits_for}.*quorate cancel`));
   });
 
   test("draws who led, who is behind and who may fail, and escapes what they are told", () => {
@@ -100,10 +105,9 @@ describe("the page", () => {
       terms: [term(1, "n1", 0), term(2, "n1", 30, { cause: "<b>" })],
     });
     const page = pageOf({ kind: "seen", view: leader() }, { ...PAGE, lately });
-    expect(page.match(/<svg class="drawing" width="100%"/g)).toHaveLength(3);
-    expect(page).toContain("May fail now, and writes go on: n2, or n3.");
-    expect(page).toContain("n1 leads, term 2: &#60;b&#62;");
-    const ids = [...page.matchAll(/<section id="(\w+)"/g)].map(([, id]) => id);
+    expect(page.match(/class="drawing" width="100%"/g)).toHaveLength(3);
+    expect(page).toContain("&#60;b&#62;");
+    const ids = [...page.matchAll(/<section\sid="(\w+)"/g)].map(([, id]) => id);
     expect(new Set(ids).size).toBe(ids.length);
   });
 
@@ -129,7 +133,6 @@ describe("the page", () => {
     expect(await get("/ui/", leader({ alive: false }))).toMatchObject({ status: 200 });
     const { status, body } = await get("/ui", STUCK);
     expect(status).toBe(200);
-    expect(body).toContain("this sidecar hangs");
     expect(body).toContain("the disk &#60;b&#62;hangs");
   });
 

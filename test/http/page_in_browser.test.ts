@@ -72,7 +72,7 @@ test.skipIf(BROWSER === undefined)(
     );
     // The script that the policy allows has run, and has replaced the part that changed.
     expect(stdout).toContain("it came later");
-    expect(stdout.match(/<svg class="drawing" width="100%"/g)).toHaveLength(3);
+    expect(stdout.match(/class="drawing" width="100%"/g)).toHaveLength(3);
     expect(stderr).not.toMatch(/CONSOLE.*(Content Security Policy|Error)/);
     expect(asked.filter((url) => url !== "/favicon.ico" && url !== "/ui")).toEqual([]);
   },

@@ -222,9 +222,7 @@ describe("the HTTP server", () => {
     const junk = client(port);
     junk.socket.write("\u0016\u0003\u0001 no http\r\n\r\n");
     await within("both", Promise.all([huge.closed, junk.closed]));
-    expect(huge.text()).toMatch(
-      /^HTTP\/1\.1 431 Request Header Fields Too Large\r\n.*\r\n\r\nthe [^\r]* more than 8192 bytes\n$/s,
-    );
+    expect(huge.text()).toMatch(/^HTTP\/1\.1 431 Request Header Fields Too Large\r\n.*\r\n\r\n[^\r]*8192[^\r]*\n$/s);
     expect(junk.text()).toMatch(/^HTTP\/1\.1 400 Bad Request\r\n/);
     expect(await check(port, "HEAD /")).toBe("HTTP/1.1 200 OK");
   });
