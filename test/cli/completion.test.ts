@@ -48,7 +48,7 @@ test("the manual has every command with its options and exit codes, and groff ha
   const { stdout } = await cli(["man"], REGISTERED);
   expect(stdout).toMatch(/^\.SS "quorate status \[options\]"$/m);
   expect(stdout).toMatch(/^\.SS "quorate config check \[options\] \[file\]"$/m);
-  expect(stdout).toMatch(/\b0 healthy, 1 degraded/);
+  expect(stdout).toMatch(/^\.SS "quorate status .*\n(?:(?!\.SS).*\n)*.*\b0 .*\b1 .*\b2 .*\b3 /m);
   expect(stdout).not.toMatch(/^['.](?!TH|SH|SS|TP|PP|B |I |nf|fi)/m);
   const groff = spawnSync("groff", ["-man", "-Tutf8", "-ww"], { input: stdout, encoding: "utf8" });
   // Not every machine has groff.

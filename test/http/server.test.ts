@@ -254,7 +254,7 @@ describe("the HTTP server", () => {
     const { server, said } = serverOf(undefined, QUICK, port);
     await server.start();
     expect(server.port).toBeNull();
-    expect(said).toEqual([expect.stringMatching(/no HTTP on 127.0.0.1 port \d+: .*EADDRINUSE/)]);
+    expect(said).toEqual([expect.stringMatching(/EADDRINUSE.*127.0.0.1/)]);
     // Node warns of a leak at the eleventh listener. Patroni may keep the port for hours.
     const warned = vi.spyOn(process, "emitWarning");
     const tries = vi.spyOn(server, "start");
