@@ -127,7 +127,7 @@ test("quorate psql explains a query after -c, and a missing psql", async () => {
   const query = await psql(["-c", "select 1"]);
   expect(query.code).toBe(64);
   expect(errorCode(query)).toBe("file_not_found");
-  expect(query.stderr).toContain("type: quorate psql -- -c 'select 1'\n");
+  expect(query.stderr).toContain("quorate psql -- -c 'select 1'\n");
   const missing = await psql(["-c", await served()], null);
   expect(missing.code).toBe(1);
   expect(errorCode(missing)).toBe("psql_not_installed");

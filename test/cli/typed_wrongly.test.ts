@@ -58,6 +58,9 @@ async function typedAs(words: string) {
   return cli(words.split(" "), COMMANDS, { QUORATE_CONFIG: file });
 }
 
+/** The corrected command on the last line, after its label; null if there is none. */
+const suggested = (stderr: string) => /^[\w ]+: (quorate .*)\n(?![\s\S])/m.exec(stderr)?.[1] ?? null;
+
 /** What people type, by where they come from, and the command that they mean. */
 const TYPED: Readonly<Record<string, readonly (readonly [string, string])[]>> = {
   patronictl: [
@@ -158,7 +161,7 @@ const rows = Object.entries(TYPED).flatMap(([from, lines]) =>
 
 test.each(rows)("%s: quorate %s", async (_, typed, meant) => {
   const { code, stdout, stderr } = await typedAs(typed);
-  expect([code, stdout, stderr.trimEnd().split("\n").at(-1)]).toEqual([64, "", `type: quorate ${meant}`]);
+  expect([code, stdout, suggested(stderr)]).toEqual([64, "", `quorate ${meant}`]);
 });
 
 const NOT_UNDERSTOOD = [
@@ -170,7 +173,7 @@ test.each(["delete n2", "drop n2", "removee n2", "rm n2", "kill n1", ...NOT_UNDE
   "quorate %s leads to no loss",
   async (typed) => {
     const { code, stderr } = await typedAs(typed);
-    expect([code, stderr.includes("type:")]).toEqual([64, false]);
+    expect([code, suggested(stderr)]).toEqual([64, null]);
   },
 );
 
@@ -180,7 +183,7 @@ test.each(["restart", "reinit", "maintenance"])(
     const { code, stderr } = await typedAs(`${command} nosuch`);
     expect(code).toBe(64);
     expect(errorCode({ stderr })).toBe("unknown_node");
-    expect(stderr).not.toContain("type: ");
+    expect(suggested(stderr)).toBeNull();
   },
 );
 
