@@ -303,20 +303,20 @@ function beginClone(ctx: StepContext, { leader, term }: Following): void {
   const source = cloneSource(ctx, { leader, term });
   const op = ctx.background({ kind: "clone", leader, term, ...(source === leader ? {} : { source }) });
   ctx.setPostgres({ clone: { op, leader, source, term, startedMs: nowMs, percent: 0, ready: null } });
-  const why =
+  const [code, why] =
     postgres.data === "absent"
-      ? "has no data"
+      ? ["no_data", "has no data"]
       : postgres.data === "rewind_incomplete"
-        ? "a rewind of its data was not finished"
+        ? ["rewind_incomplete", "a rewind of its data was not finished"]
         : postgres.data === "wal_damaged"
-          ? "its WAL is damaged"
+          ? ["wal_damaged", "its WAL is damaged"]
           : postgres.slotLostInTerm === term
-            ? notServedText(postgres.finalPosition)
-            : divergedText(postgres.finalPosition?.position ?? POSITION_EMPTY);
+            ? ["wal_unavailable", notServedText(postgres.finalPosition)]
+            : ["diverged", divergedText(postgres.finalPosition?.position ?? POSITION_EMPTY)];
   const attempt = lastHour(postgres.clonesFailed, nowMs).length + 1;
   const work = { source, attempt, reason: why, ...nothingCopied("waiting") };
   ctx.set({ rejoin: { term, method: "clone", ms: 0, percent: 0, work } });
-  ctx.note("info", "cloning", `clones from ${source}: ${why}`, { term: Number(term), leader });
+  ctx.note("info", "cloning", `clones from ${source}: ${why}`, { term: Number(term), leader, code });
 }
 
 function notServedText(held: FinalPosition | null): string {
