@@ -9,7 +9,7 @@ import { ownCluster } from "./cluster/scenarios.js";
 const { major } = await clusterBinaries();
 
 const FORBIDS = [
-  "create function no_ddl() returns event_trigger language plpgsql as $$begin raise 'ask the DBA'; end$$",
+  "create function no_ddl() returns event_trigger language plpgsql as $$begin raise 'ddl_forbidden'; end$$",
   "create event trigger no_ddl on ddl_command_start execute function no_ddl()",
   "alter event trigger no_ddl enable always",
 ];
@@ -37,7 +37,7 @@ test("a primary whose event trigger refuses the first record is not stopped, and
     expect(json.refusal).toMatchObject({
       code: "not_adoptable",
       missing: ["n1"],
-      reason: expect.stringMatching(/no_ddl.*ask the DBA/),
+      reason: expect.stringMatching(/no_ddl.*ddl_forbidden/),
       next_step: expect.stringContaining("ALTER EVENT TRIGGER no_ddl ENABLE"),
     });
   }

@@ -17,7 +17,7 @@ import type { TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { ownCluster } from "./cluster/scenarios.js";
 
-const SECRET = "work_mem = 'only root may read this'\n";
+const SECRET = "work_mem = 'root_secret'\n";
 /** Most file systems note the first read after a change. */
 const USED_AT_S = 1;
 const CHANGED_AT_S = 2;
@@ -86,7 +86,7 @@ test("no command of root reads, changes or gives away what Postgres' user links 
   };
   const run = async (...args: string[]) => {
     const { code, stdout, stderr } = await quorate([...args, "-c", cluster.home.config], 120_000);
-    expect(stdout + stderr).not.toContain("only root");
+    expect(stdout + stderr).not.toContain("root_secret");
     return { code, said: stdout + stderr };
   };
   const eachCommand = async () => {

@@ -58,7 +58,7 @@ describe.each(testBinaries)("a copy from Postgres $version", ({ major, ...rest }
       "create table keyless (n int); create table keyed (n int primary key); insert into keyless values (1)",
     );
     await session.query("create publication updates for table keyless, keyed");
-    await expect(owner.query("update keyless set n = 2")).rejects.toThrow("does not have a replica identity");
+    await expect(owner.query("update keyless set n = 2")).rejects.toMatchObject({ code: "55000" });
     const told = await refusedUpdates(session, ["updates"]);
     expect(told).toContain("public.keyless");
     const [, cure = ""] = /(alter\stable\s.*\sfull)/i.exec(told ?? "") ?? [];

@@ -11,7 +11,7 @@ const OURS = `
 
 /** In a session of the sidecar it fires up to Postgres 16. */
 const FORBIDS = `
-  create function public.no_ddl() returns event_trigger language plpgsql as $$begin raise 'ask the DBA'; end$$;
+  create function public.no_ddl() returns event_trigger language plpgsql as $$begin raise 'ddl_forbidden'; end$$;
   create event trigger no_ddl on ddl_command_start when tag in ('DROP SCHEMA') execute function public.no_ddl();
   alter event trigger no_ddl enable always`;
 
@@ -47,7 +47,7 @@ describe.each(testBinaries)("what the sidecars made is removed from Postgres $ve
     await write(FORBIDS);
     const { roles, refused } = await cleanDatabase(postgres);
     expect(roles).toEqual([REPLICATION_USER]);
-    const drop = { database: "postgres", statement: "drop schema if exists quorate cascade", reason: "ask the DBA" };
+    const drop = { database: "postgres", statement: "drop schema if exists quorate cascade", reason: "ddl_forbidden" };
     expect(refused).toEqual([
       ...(binaries.major < 17 ? [drop] : []),
       {

@@ -16,7 +16,7 @@ const LEFT = `
          (select count(*)::int from pg_locks where pid <> pg_backend_pid()) as locks`;
 
 const FORBIDS = `
-  create function public.no_ddl() returns event_trigger language plpgsql as $$begin raise 'ask the DBA'; end$$;
+  create function public.no_ddl() returns event_trigger language plpgsql as $$begin raise 'ddl_forbidden'; end$$;
   create event trigger "No DDL" on ddl_command_start execute function public.no_ddl();
   alter event trigger "No DDL" enable always`;
 
@@ -64,7 +64,7 @@ describe.each(INSTALLATIONS)("what the first leader writes is tried before: $tit
     // From 17 on no event trigger fires in a session of the sidecar.
     if (cluster.binaries.major >= 17) expect(refused).toBeNull();
     else {
-      expect(refused?.reason).toMatch(/"No DDL".*ask the DBA/);
+      expect(refused?.reason).toMatch(/"No DDL".*ddl_forbidden/);
       expect(refused?.nextStep).toContain('ALTER EVENT TRIGGER "No DDL" ENABLE');
     }
     expect(await left()).toEqual(before);
