@@ -1,0 +1,32 @@
+name: Set up the test environment
+description: Installs Node.js, PostgreSQL, the programs that the tests use beside it, and the npm packages.
+inputs:
+  node:
+    description: Node.js major version
+    required: true
+  postgres:
+    description: PostgreSQL major version of the clusters. Version 15 is always installed too, as the source of migrations.
+    required: true
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-node@v4
+      with:
+        node-version: ${{ inputs.node }}
+        cache: npm
+    - name: Install PostgreSQL, PgBouncer, HAProxy, pgBackRest and Patroni
+      shell: bash
+      env:
+        MAJOR: ${{ inputs.postgres }}
+      run: |
+        sudo apt-get update -qq
+        sudo apt-get install -qq -y postgresql-common
+        sudo /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y
+        echo 'create_main_cluster = false' | sudo tee -a /etc/postgresql-common/createcluster.conf
+        sudo apt-get install -qq -y --no-install-recommends postgresql-15 "postgresql-$MAJOR" \
+          pgbouncer haproxy pgbackrest patroni python3-etcd etcd-server
+        echo "QUORATE_TEST_POSTGRES=/usr/lib/postgresql/$MAJOR/bin" >> "$GITHUB_ENV"
+        # A sidecar that root starts continues as the user postgres, which must reach the checkout.
+        chmod o+x "$HOME"
+    - shell: bash
+      run: npm ci --no-audit --no-fund

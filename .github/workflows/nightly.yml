@@ -1,0 +1,32 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  all:
+    name: PostgreSQL ${{ matrix.postgres }}, Node.js ${{ matrix.node }}, shard ${{ matrix.shard }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        postgres: [15, 16, 17, 18]
+        node: [20, 24]
+        shard: [1/2, 2/2]
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The upgrade tests build released versions from the history.
+          fetch-depth: 0
+      - uses: ./.github/actions/setup
+        with:
+          node: ${{ matrix.node }}
+          postgres: ${{ matrix.postgres }}
+      # As root, so that the tests of mounts, loop devices and privileges are not skipped.
+      - run: sudo -E env "PATH=$PATH" npm run -s test:all -- --shard ${{ matrix.shard }}
