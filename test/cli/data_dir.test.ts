@@ -2,6 +2,7 @@ import { chmod, mkdir, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { registerRun } from "../../src/cli/commands/run.js";
+import { NEEDS_ROOT } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";
 import { cli, errorCode } from "./cli_run.js";
 
@@ -53,7 +54,7 @@ describe("the data directory of quorate run", () => {
     expect(stderr).toMatch(/sudo install -d -o \S+ \S+lib\/shop\/n1/);
   });
 
-  test.skipIf(!isRoot)("if it holds another user's data: the advice is not to create it anew", async () => {
+  test("if it holds another user's data: the advice is not to create it anew", NEEDS_ROOT, async () => {
     const directory = await closed();
     await mkdir(join(directory, "lib/pgdata"));
     const { code, stderr } = await run(directory, "lib");

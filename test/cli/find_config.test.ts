@@ -3,6 +3,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { findConfig, installedInstead } from "../../src/cli/find_config.js";
+import { skipUnless } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";
 import { cli } from "./cli_run.js";
 
@@ -55,8 +56,9 @@ describe("the configuration of a command that names none", () => {
     expect([code, stderr]).toEqual([78, expect.stringContaining(`${folder}/quorate.yml`)]);
   });
 
-  test.skipIf(existsSync("/etc/quorate"))(
+  test(
     "if there is none, the message says where it was looked for, and shows one",
+    skipUnless(!existsSync("/etc/quorate"), "this host has /etc/quorate"),
     async () => {
       const { code, stderr } = await cli(["config", "check"]);
       expect(code).toBe(78);

@@ -3,6 +3,7 @@ import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { registerUri } from "../../src/cli/commands/uri.js";
 import { ANOTHER_USER, listenAsAnotherUser } from "../another_user.js";
+import { NEEDS_ROOT } from "../setup/skip.js";
 import { cli } from "./cli_run.js";
 import { servedCluster } from "./served_cluster.js";
 
@@ -16,9 +17,7 @@ require("node:net").createServer((socket) => {
   socket.write(Buffer.from("000000040000000000", "hex"));
 }).listen(Number(process.argv[1]), "127.0.0.1", () => console.log("listens"));`;
 
-const isRoot = process.platform === "linux" && process.geteuid?.() === 0;
-
-describe.skipIf(!isRoot)("a command on loopback without TLS", () => {
+describe("a command on loopback without TLS", NEEDS_ROOT, () => {
   async function askWhere(owner: number | null) {
     const { file, portOf } = await servedCluster();
     const folder = join(dirname(file), "n1");

@@ -3,6 +3,7 @@ import { chmod, realpath } from "node:fs/promises";
 import { promisify } from "node:util";
 import { afterEach, describe, expect, it } from "vitest";
 import { seenAs } from "../../src/demo/seen_as.js";
+import { NEEDS_ROOT } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";
 
 const run = promisify(execFile);
@@ -15,7 +16,7 @@ const PROGRAM = `
   process.stdout.write(JSON.stringify({ ...entry, has: hasVariable(entry, "QUORATE_DEMO_HOME", process.argv[2]) }));
 `;
 
-describe.skipIf(process.geteuid?.() !== 0)("processes of another user", () => {
+describe("processes of another user", NEEDS_ROOT, () => {
   let child: ChildProcess | undefined;
   afterEach(() => child?.kill("SIGKILL"));
 

@@ -6,6 +6,7 @@ import { answer, type RouteOptions } from "../../src/http/routes.js";
 import { HttpServer } from "../../src/http/server.js";
 import { Turns } from "../../src/http/turns.js";
 import { at, sight, term } from "../drawing/pictures.js";
+import { skipUnless } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";
 import { leader, row } from "./fake_view.js";
 
@@ -14,67 +15,61 @@ const BROWSER = NAMES.find((name) => spawnSync(name, ["--version"]).status === 0
 const WHAT = "a real browser shows the page, refreshes it, and asks no other server";
 const WITHIN_MS = 120_000;
 
-test.skipIf(BROWSER === undefined)(
-  BROWSER === undefined ? `${WHAT} (skipped: none of ${NAMES.join(", ")} is installed)` : WHAT,
-  async () => {
-    const asked: string[] = [];
-    const turns = new Turns();
-    const pages = () => asked.filter((url) => url === "/ui").length;
-    const options: RouteOptions = {
-      self: "n1",
-      cluster: "shop",
-      version: "0.1.0",
-      source: {
-        // From the second look on the page says something else.
-        look: async () => {
-          const nodes = [row("n1"), row("n2", { why_not: pages() > 1 ? "it came later" : null })];
-          return { kind: "seen", view: leader({}, { nodes }) };
-        },
+test(WHAT, {
+  ...skipUnless(BROWSER !== undefined, `none of ${NAMES.join(", ")} is installed`),
+  timeout: WITHIN_MS,
+}, async () => {
+  const asked: string[] = [];
+  const turns = new Turns();
+  const pages = () => asked.filter((url) => url === "/ui").length;
+  const options: RouteOptions = {
+    self: "n1",
+    cluster: "shop",
+    version: "0.1.0",
+    source: {
+      // From the second look on the page says something else.
+      look: async () => {
+        const nodes = [row("n1"), row("n2", { why_not: pages() > 1 ? "it came later" : null })];
+        return { kind: "seen", view: leader({}, { nodes }) };
       },
-      // The browser's clock leaps ahead, and no answer may be one that was kept from the last look.
-      kept: new KeptAnswers({ turns, nowMs: () => 60_000 * pages() }),
-      lately: () => ({
-        nowMs: at(60),
-        sights: [sight(58, "n1", { n1: 0, n2: 9_000_000 }), sight(58.1, "n1", { n1: 0, n2: 5 })],
-        terms: [term(1, "n1", 0), term(2, "n2", 20), term(3, "n1", 40)],
-      }),
-      startedUnixSeconds: () => null,
-      apiUrlOf: () => null,
-      shownSettings: () => ({}),
-      termsBegun: async () => [],
-      metrics: async () => ({ type: "text/plain", body: "" }),
-    };
-    const server = new HttpServer({
-      host: "127.0.0.1",
-      port: 0,
-      turns,
-      answer: (request) => {
-        asked.push(request.url);
-        return answer(request, options);
-      },
-      log: { warn: () => {}, info: () => {} },
-    });
-    await server.start();
-    onTestFinished(() => server.close());
-    const { stdout, stderr } = await promisify(execFile)(
-      BROWSER ?? "",
-      [
-        ...["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-background-networking"],
-        ...[
-          "--enable-logging=stderr",
-          `--user-data-dir=${await tempDir()}`,
-          "--virtual-time-budget=20000",
-          "--dump-dom",
-        ],
-        `http://127.0.0.1:${server.port}/ui`,
-      ],
-      { timeout: WITHIN_MS, maxBuffer: 64 * 2 ** 20 },
-    );
-    // The script that the policy allows has run, and has replaced the part that changed.
-    expect(stdout).toContain("it came later");
-    expect(stdout.match(/class="drawing" width="100%"/g)).toHaveLength(3);
-    expect(stderr).not.toMatch(/CONSOLE.*(Content Security Policy|Error)/);
-    expect(asked.filter((url) => url !== "/favicon.ico" && url !== "/ui")).toEqual([]);
-  },
-  WITHIN_MS,
-);
+    },
+    // The browser's clock leaps ahead, and no answer may be one that was kept from the last look.
+    kept: new KeptAnswers({ turns, nowMs: () => 60_000 * pages() }),
+    lately: () => ({
+      nowMs: at(60),
+      sights: [sight(58, "n1", { n1: 0, n2: 9_000_000 }), sight(58.1, "n1", { n1: 0, n2: 5 })],
+      terms: [term(1, "n1", 0), term(2, "n2", 20), term(3, "n1", 40)],
+    }),
+    startedUnixSeconds: () => null,
+    apiUrlOf: () => null,
+    shownSettings: () => ({}),
+    termsBegun: async () => [],
+    metrics: async () => ({ type: "text/plain", body: "" }),
+  };
+  const server = new HttpServer({
+    host: "127.0.0.1",
+    port: 0,
+    turns,
+    answer: (request) => {
+      asked.push(request.url);
+      return answer(request, options);
+    },
+    log: { warn: () => {}, info: () => {} },
+  });
+  await server.start();
+  onTestFinished(() => server.close());
+  const { stdout, stderr } = await promisify(execFile)(
+    BROWSER ?? "",
+    [
+      ...["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-background-networking"],
+      ...["--enable-logging=stderr", `--user-data-dir=${await tempDir()}`, "--virtual-time-budget=20000", "--dump-dom"],
+      `http://127.0.0.1:${server.port}/ui`,
+    ],
+    { timeout: WITHIN_MS, maxBuffer: 64 * 2 ** 20 },
+  );
+  // The script that the policy allows has run, and has replaced the part that changed.
+  expect(stdout).toContain("it came later");
+  expect(stdout.match(/class="drawing" width="100%"/g)).toHaveLength(3);
+  expect(stderr).not.toMatch(/CONSOLE.*(Content Security Policy|Error)/);
+  expect(asked.filter((url) => url !== "/favicon.ico" && url !== "/ui")).toEqual([]);
+});

@@ -9,14 +9,15 @@ import { planNodes, portsNeeded, SMALL } from "../../src/demo/plan.js";
 import { blankReport, play } from "../../src/demo/play.js";
 import { listDemoProcesses } from "../../src/demo/processes.js";
 import { Progress } from "../../src/demo/progress.js";
-import { testBinaries } from "./harness/instance.js";
+import { binaries } from "./harness/instance.js";
 
 const CASES = [
-  ...FAULTS.map((fault) => [fault, "majority", 3] as const),
+  // The smoke test kills the postmaster.
+  ...FAULTS.filter((fault) => fault !== "postmaster").map((fault) => [fault, "majority", 3] as const),
   ["zone", { spread: "zone", at_least: 2 }, 4] as const,
 ];
 
-/** The whole demo on real sidecars (those of `dist`), once for each fault, on the first Postgres of this machine. */
+/** The whole demo on real sidecars (those of `dist`), once for each fault. */
 test.each(CASES)(
   "a demo whose leader's %s is killed loses nothing and leaves nothing",
   async (fault, policy, count) => {
@@ -26,7 +27,7 @@ test.each(CASES)(
       await endDemo(home);
     });
     const nodes = planNodes(home, count, await freePorts(portsNeeded(count)), policy);
-    const binDir = testBinaries[0]?.binDir ?? null;
+    const binDir = binaries.binDir;
     const plan = { cluster: "demo", nodes, policy, settings: SMALL, binDir, password: null } as const;
     const lines: string[] = [];
     const progress = new Progress({ write: (text) => lines.push(text) }, false);

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { addressesOf, connected, hangUp } from "../../src/feed/sessions.js";
 import { LeaderSession } from "../../src/postgres/session/leader_session.js";
 import { ADOPTION_FACTS, type AdoptionFactsRow } from "../../src/postgres/sql/adoption_facts.js";
-import { Instance, SUPERUSER, testBinaries } from "./harness/instance.js";
+import { binaries, Instance, SUPERUSER } from "./harness/instance.js";
 
 const LIMITS = ["statement_timeout", "lock_timeout", "idle_session_timeout"];
 /** No follower is there to wait for either. */
@@ -12,7 +12,7 @@ const UNLIMITED = ["synchronous_commit=local", ...LIMITS.map((limit) => `${limit
   .join(" ");
 
 /** What people set for a role, a database or the server must not change what our sessions find out. */
-describe.each(testBinaries)("sessions on Postgres $version", (binaries) => {
+describe("sessions on PostgreSQL", () => {
   let instance: Instance;
   let uri: string;
 

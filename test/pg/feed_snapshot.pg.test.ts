@@ -3,16 +3,16 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Insert } from "../../src/feed/api.js";
 import { refusedUpdates } from "../../src/feed/replica_identity.js";
 import { rowsOf } from "../../src/feed/snapshot.js";
-import { Instance, SUPERUSER, testBinaries } from "./harness/instance.js";
+import { binaries, Instance, SUPERUSER } from "./harness/instance.js";
 
 /** The copy of the tables with which a feed begins, as a superuser makes it: the owners of the tables are nobody's friends. */
-describe.each(testBinaries)("a copy from Postgres $version", ({ major, ...rest }) => {
+describe("a copy from PostgreSQL", () => {
   let instance: Instance;
   let connect: (user?: string) => Promise<pg.Client>;
   let owner: pg.Client;
 
   beforeAll(async () => {
-    instance = await Instance.create({ major, ...rest });
+    instance = await Instance.create(binaries);
     const running = await instance.start();
     const superuser = await instance.session(running);
     await instance.promote(superuser);
@@ -42,7 +42,12 @@ describe.each(testBinaries)("a copy from Postgres $version", ({ major, ...rest }
     const [other, session, walsender] = [await connect(), await connect(), await connect()];
     await other.query("begin isolation level repeatable read");
     const { rows } = await other.query<{ id: string }>("select pg_export_snapshot() as id");
-    yield* rowsOf({ session, walsender, major }, rows[0]?.id ?? "", publications, new AbortController().signal);
+    yield* rowsOf(
+      { session, walsender, major: binaries.major },
+      rows[0]?.id ?? "",
+      publications,
+      new AbortController().signal,
+    );
     // The session can be used further.
     expect((await session.query("select 1 as one")).rows).toEqual([{ one: "1" }]);
   }
@@ -121,7 +126,7 @@ describe.each(testBinaries)("a copy from Postgres $version", ({ major, ...rest }
   });
 
   it("has generated columns that are published", async ({ skip }) => {
-    skip(major < 18, "requires PostgreSQL 18");
+    skip(binaries.major < 18, "requires PostgreSQL 18");
     await owner.query(`create table made (id int primary key, twice int generated always as (id * 2) stored);
       insert into made values (1), (2);
       create publication made for table made where (id > 1) with (publish_generated_columns = stored)`);

@@ -5,9 +5,9 @@ import { readControlData } from "../../src/postgres/data_directory/control_data.
 import { segmentName } from "../../src/postgres/data_directory/segment_name.js";
 import { checkpointDamage, DamagedWal, recoveryRangeDamage } from "../../src/postgres/data_directory/wal_damage.js";
 import { fence, stopFast } from "../../src/postgres/server/fence.js";
-import { Instance, testBinaries } from "./harness/instance.js";
+import { binaries, Instance } from "./harness/instance.js";
 
-describe.each(testBinaries)("damaged WAL on Postgres $version", (binaries) => {
+describe("damaged WAL on PostgreSQL", () => {
   let instance: Instance | undefined;
   afterEach(async () => {
     await instance?.destroy();

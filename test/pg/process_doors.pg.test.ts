@@ -8,9 +8,9 @@ import { fence, stopFast } from "../../src/postgres/server/fence.js";
 import type { Running } from "../../src/postgres/server/safe_start.js";
 import type { Session } from "../../src/postgres/session/session.js";
 import { probe, startupPacket } from "../../src/postgres/session/startup_probe.js";
-import { CLIENT_ROLE, Instance, testBinaries, testUser, until } from "./harness/instance.js";
+import { binaries, CLIENT_ROLE, Instance, testUser, until } from "./harness/instance.js";
 
-describe.each(testBinaries)("door of Postgres $version", (binaries) => {
+describe("door of PostgreSQL", () => {
   let instance: Instance;
   let running: Running;
   let session: Session;

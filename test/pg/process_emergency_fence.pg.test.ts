@@ -7,12 +7,12 @@ import type { RulesetRecord } from "../../src/core/ruleset/ruleset.js";
 import { LocalPostgres } from "../../src/postgres/local_postgres.js";
 import { listByDataDir } from "../../src/postgres/os/proc_table.js";
 import { fixedPasswords } from "./harness/passwords.js";
-import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
+import { Cluster } from "./replication_cluster.js";
 import { until } from "./replication_node.js";
 
 const PASSWORDS = { superuserPassword: "super-secret", replicationPassword: "repl-secret" };
 
-describe.each(INSTALLATIONS)("an emergency fence waits for no operation: $title", (installation) => {
+describe("an emergency fence waits for no operation", () => {
   let cluster: Cluster;
   let postgres: LocalPostgres;
   const reports: PostgresReport[] = [];
@@ -21,7 +21,7 @@ describe.each(INSTALLATIONS)("an emergency fence waits for no operation: $title"
   const ended = (op: number) => (report: PostgresReport) => "op" in report && report.op === op;
 
   beforeAll(async () => {
-    cluster = await Cluster.create(installation);
+    cluster = await Cluster.create();
     const template = await cluster.node("n1");
     const home = join(cluster.dir, "fenced");
     await mkdir(home);

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { isRunning, listByDataDir, listChildren } from "../../src/postgres/os/proc_table.js";
 import { fence, sweepOrphans } from "../../src/postgres/server/fence.js";
-import { Instance, testBinaries, until } from "./harness/instance.js";
+import { binaries, Instance, until } from "./harness/instance.js";
 
-describe.each(testBinaries)("fence of Postgres $version", (binaries) => {
+describe("fence of PostgreSQL", () => {
   let instance: Instance;
   beforeEach(async () => {
     instance = await Instance.create(binaries);

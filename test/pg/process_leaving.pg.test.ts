@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { cleanDatabase } from "../../src/postgres/leaving/clean_database.js";
 import { Instance as Postgres } from "../../src/postgres/server/instance.js";
-import { Instance, REPLICATION_USER, SUPERUSER, testBinaries } from "./harness/instance.js";
+import { binaries, Instance, REPLICATION_USER, SUPERUSER } from "./harness/instance.js";
 
 const OURS = `
   create schema quorate;
@@ -15,7 +15,7 @@ const FORBIDS = `
   create event trigger no_ddl on ddl_command_start when tag in ('DROP SCHEMA') execute function public.no_ddl();
   alter event trigger no_ddl enable always`;
 
-describe.each(testBinaries)("what the sidecars made is removed from Postgres $version", (binaries) => {
+describe("what the sidecars made is removed from PostgreSQL", () => {
   let home: Instance;
   let postgres: Postgres;
 

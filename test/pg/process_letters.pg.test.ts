@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { initdb } from "../../src/postgres/server/initdb.js";
 import { hasLocale, localeArguments, newLocale } from "../../src/postgres/server/letters.js";
 import type { Session } from "../../src/postgres/session/session.js";
-import { Instance, SUPERUSER, testBinaries, testUser } from "./harness/instance.js";
+import { binaries, Instance, SUPERUSER, testUser } from "./harness/instance.js";
 
 const BYTES = ["B", "a", "b", "z", "é"];
 /** What a cluster of this locale answers; the usual one is what founders take if each host has it. */
@@ -11,7 +11,7 @@ const LOCALES = [
   { locale: "C", lower: "mÜller Élan ЖУК", same: false },
 ];
 
-describe.each(testBinaries)("a new cluster of Postgres $version", (binaries) => {
+describe("a new cluster of PostgreSQL", () => {
   describe.each(LOCALES)("with the locale $locale", ({ locale, lower, same }) => {
     let instance: Instance;
     let session: Session;

@@ -7,12 +7,12 @@ import { normalize } from "../../src/postgres/data_directory/normalize.js";
 import { readPostmasterPid } from "../../src/postgres/data_directory/postmaster_pid.js";
 import { giveTo } from "../../src/postgres/os/os_user.js";
 import { fence, stopFast } from "../../src/postgres/server/fence.js";
-import { Instance, testBinaries, testUser, until } from "./harness/instance.js";
+import { binaries, Instance, testUser, until } from "./harness/instance.js";
 
 /** PostgreSQL's own log message. */
 const WAITS_FOR_WAL = "waiting for WAL to become available";
 
-describe.each(testBinaries)("normalization and safe start of Postgres $version", (binaries) => {
+describe("normalization and safe start of PostgreSQL", () => {
   let instance: Instance;
   let other: Instance;
   beforeEach(async () => {

@@ -9,11 +9,11 @@ import { Instance as Postgres } from "../../src/postgres/server/instance.js";
 import { Session } from "../../src/postgres/session/session.js";
 import { readWalDemand } from "../../src/postgres/watch/flush_probe.js";
 import { HealthProbes } from "../../src/postgres/watch/health_probes.js";
-import { Instance, SUPERUSER, testBinaries } from "./harness/instance.js";
+import { binaries, Instance, SUPERUSER } from "./harness/instance.js";
 
 const HEALTHY = { connect: { kind: "ok" }, flush: { kind: "ok" } };
 
-describe.each(testBinaries)("health probes on Postgres $version", (binaries) => {
+describe("health probes on PostgreSQL", () => {
   let home: Instance;
   let postgres: Postgres;
   const warned: string[] = [];

@@ -5,14 +5,14 @@ import { controlOf } from "../../src/postgres/replication/connections.js";
 import { readRulesets } from "../../src/postgres/rulesets/ruleset_table.js";
 import { Instance as Postgres } from "../../src/postgres/server/instance.js";
 import { Session } from "../../src/postgres/session/session.js";
-import { Instance, SUPERUSER, testBinaries, until } from "./harness/instance.js";
+import { binaries, Instance, SUPERUSER, until } from "./harness/instance.js";
 
 /** More than `max_connections`. */
 const ENOUGH = 130;
 /** No follower is there to wait for. */
 const ALONE = { synchronousCommit: "local" } as const;
 
-describe.each(testBinaries)("the sidecar's sessions on Postgres $version", (binaries) => {
+describe("the sidecar's sessions on PostgreSQL", () => {
   let home: Instance;
   let postgres: Postgres;
   const gone: string[] = [];

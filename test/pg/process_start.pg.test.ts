@@ -9,12 +9,12 @@ import { stopFast } from "../../src/postgres/server/fence.js";
 import { replaceByNewCluster } from "../../src/postgres/server/founding.js";
 import { initdb } from "../../src/postgres/server/initdb.js";
 import { safeStart } from "../../src/postgres/server/safe_start.js";
-import { Instance, SUPERUSER, testBinaries, testUser, until } from "./harness/instance.js";
+import { binaries, Instance, SUPERUSER, testUser, until } from "./harness/instance.js";
 
 /** As `pg_controldata` prints it. */
 const RECOVERY_STATE = "in archive recovery";
 
-describe.each(testBinaries)("start of Postgres $version", (binaries) => {
+describe("start of PostgreSQL", () => {
   let instance: Instance | undefined;
   afterEach(async () => {
     await instance?.destroy();

@@ -11,11 +11,11 @@ import type { Instance as RunningInstance } from "../../src/postgres/server/inst
 import { AcceptedHba } from "../../src/postgres/trial/accepted_hba.js";
 import { AcceptedSettings } from "../../src/postgres/trial/accepted_settings.js";
 import { startAccepted } from "../../src/postgres/trial/start_accepted.js";
-import { Instance, testBinaries, testUser } from "./harness/instance.js";
+import { binaries, Instance, testUser } from "./harness/instance.js";
 
 const run = promisify(execFile);
 
-describe.each(testBinaries)("what Postgres $version would not take", (binaries) => {
+describe("what PostgreSQL would not take", () => {
   let instance: Instance;
   let running: RunningInstance | null = null;
   let troubles: readonly Trouble[] = [];

@@ -24,7 +24,7 @@ import { openDoor } from "../../src/postgres/server/doors.js";
 import { Instance as Postgres } from "../../src/postgres/server/instance.js";
 import { type FactsRow, ROLE_FACTS } from "../../src/postgres/sql/role_facts.js";
 import { MoveWatch } from "../../src/postgres/watch/move_watch.js";
-import { Instance, SUPERUSER, testBinaries, until } from "./harness/instance.js";
+import { binaries, Instance, SUPERUSER, until } from "./harness/instance.js";
 
 const NOTES = "quorate_move";
 
@@ -37,7 +37,7 @@ const FORGED = `${SPY};
   create view quorate_move.door as select 'left' as state, 0 as turn where public.spy();
   create table quorate_move.clients (attempt text, until timestamptz, said text)`;
 
-describe.each(testBinaries)("objects of other roles on Postgres $version", (binaries) => {
+describe("objects of other roles on PostgreSQL", () => {
   let home: Instance;
   let postgres: Postgres;
 

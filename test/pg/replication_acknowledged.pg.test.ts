@@ -2,16 +2,16 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { contains } from "../../src/core/log/history.js";
 import { observeLeader, observeStandby } from "../../src/postgres/replication/observe.js";
 import { putNamesInForce } from "../../src/postgres/replication/sync_names.js";
-import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
+import { Cluster } from "./replication_cluster.js";
 import { type Node, namesOf, until } from "./replication_node.js";
 
-describe.each(INSTALLATIONS)("who acknowledges: $title", (installation) => {
+describe("who acknowledges", () => {
   let cluster: Cluster;
   let n1: Node;
   let n2: Node;
 
   beforeAll(async () => {
-    cluster = await Cluster.create(installation);
+    cluster = await Cluster.create();
   });
   afterAll(() => cluster?.destroy());
   beforeEach(async () => {

@@ -4,14 +4,14 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { UnadoptedLook } from "../../src/postgres/adoption/look.js";
 import { planFor } from "../../src/postgres/adoption/plan.js";
 import { optionsOf } from "./adoption_options.js";
-import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
+import { Cluster } from "./replication_cluster.js";
 import { type Node, SUPERUSER, until } from "./replication_node.js";
 
-describe.each(INSTALLATIONS)("a standby is compared with the primary before an adoption: $title", (installation) => {
+describe("a standby is compared with the primary before an adoption", () => {
   let cluster: Cluster;
 
   beforeAll(async () => {
-    cluster = await Cluster.create(installation);
+    cluster = await Cluster.create();
   });
   afterAll(() => cluster?.destroy());
   afterEach(() => cluster.reset());

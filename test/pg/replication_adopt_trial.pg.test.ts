@@ -4,7 +4,7 @@ import type { AdoptionOptions } from "../../src/postgres/adoption/options.js";
 import { takeOver } from "../../src/postgres/adoption/take_over.js";
 import { readPostmasterPid } from "../../src/postgres/data_directory/postmaster_pid.js";
 import { FOLLOWERS_ROLE, optionsOf } from "./adoption_options.js";
-import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
+import { Cluster } from "./replication_cluster.js";
 import type { Node } from "./replication_node.js";
 
 /** All that a trial could leave behind. */
@@ -20,12 +20,12 @@ const FORBIDS = `
   create event trigger "No DDL" on ddl_command_start execute function public.no_ddl();
   alter event trigger "No DDL" enable always`;
 
-describe.each(INSTALLATIONS)("what the first leader writes is tried before: $title", (installation) => {
+describe("what the first leader writes is tried before", () => {
   let cluster: Cluster;
   let primary: Node;
 
   beforeAll(async () => {
-    cluster = await Cluster.create(installation);
+    cluster = await Cluster.create();
   });
   afterAll(() => cluster?.destroy());
   // Its synchronous_standby_names names a standby that never comes: what waited for one would hang.

@@ -8,17 +8,17 @@ import { normalize } from "../../src/postgres/data_directory/normalize.js";
 import { segmentName } from "../../src/postgres/data_directory/segment_name.js";
 import { observeLeader } from "../../src/postgres/replication/observe.js";
 import { ensureSlots } from "../../src/postgres/replication/slots.js";
-import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
+import { Cluster } from "./replication_cluster.js";
 import { identityOf, type Node, namesOf, until } from "./replication_node.js";
 
-describe.each(INSTALLATIONS)("a follower connects before its leader is promoted: $title", (installation) => {
+describe("a follower connects before its leader is promoted", () => {
   let cluster: Cluster;
   let n1: Node;
   let n2: Node;
   let n3: Node;
 
   beforeAll(async () => {
-    cluster = await Cluster.create(installation);
+    cluster = await Cluster.create();
   });
   afterAll(() => cluster?.destroy());
   beforeEach(async () => {

@@ -8,19 +8,19 @@ import type { Promoted } from "../../src/postgres/replication/promote.js";
 import type { SafeStartOptions } from "../../src/postgres/server/start_options.js";
 import { ArchiveKeeper } from "../../src/postgres/watch/archive_keeper.js";
 import { askRestored, backUp, recommendedCommand } from "./cluster/restored.js";
-import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
+import { Cluster } from "./replication_cluster.js";
 import { type Node, until } from "./replication_node.js";
 
 /** The command runs for each of many small segments. */
 const ARCHIVED_MS = 60_000;
 
-describe.each(INSTALLATIONS)("an archive after terms that no leader used: $title", (installation) => {
+describe("an archive after terms that no leader used", () => {
   let cluster: Cluster;
   let archive: string;
   let command: string;
 
   beforeAll(async () => {
-    cluster = await Cluster.create(installation);
+    cluster = await Cluster.create();
     archive = join(cluster.dir, "archive");
     await mkdir(archive, { mode: 0o700 });
     await giveTo(cluster.user, archive);

@@ -27,7 +27,7 @@ import {
 import { discardOld, swap } from "../../src/postgres/clone/rejoin.js";
 import type { Session } from "../../src/postgres/session/session.js";
 import { CORRUPT_PAGES } from "../../src/postgres/watch/disk_look.js";
-import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
+import { Cluster } from "./replication_cluster.js";
 import { type Node, REPLICATION_PASSWORD, until } from "./replication_node.js";
 
 const run = promisify(execFile);
@@ -49,13 +49,13 @@ async function treeOf(path: string): Promise<string[]> {
   return (await readdir(path, { recursive: true })).sort();
 }
 
-describe.each(INSTALLATIONS)("clone: $title", (installation) => {
+describe("clone", () => {
   let cluster: Cluster;
   let leader: Node;
   let serial = 0;
 
   beforeAll(async () => {
-    cluster = await Cluster.create(installation);
+    cluster = await Cluster.create();
     leader = await cluster.node("n1");
     await leader.start({ standby: true });
     await leader.promote(2n);

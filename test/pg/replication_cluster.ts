@@ -9,16 +9,11 @@ import { copyOfInitdb } from "./harness/initdb_template.js";
 import { freePort } from "./harness/instance.js";
 
 import { Node } from "./replication_node.js";
+
 /**
  * Plain Postgres nodes without a sidecar, so that a test can show a trap with and without our defence. All files lie in
  * one temporary directory, which `destroy` removes.
  */
-export interface Installation {
-  readonly title: string;
-}
-
-export const INSTALLATIONS: readonly Installation[] = [{ title: (await clusterBinaries()).version }];
-
 export class Cluster {
   readonly nodes: Node[] = [];
 
@@ -29,7 +24,7 @@ export class Cluster {
     readonly template: string,
   ) {}
 
-  static async create(_installation: Installation): Promise<Cluster> {
+  static async create(): Promise<Cluster> {
     const user = await chooseOsUser({});
     const dir = await mkdtemp(join(tmpdir(), "quorate-test-"));
     await chmod(dir, 0o711);

@@ -13,14 +13,14 @@ import { slotName } from "../../src/postgres/replication/slots.js";
 import { lookBeyond } from "../../src/postgres/replication/stand_still.js";
 import { InterimReceiver } from "../../src/postgres/wal_stream/interim_receiver.js";
 import { PgWalSink } from "../../src/postgres/wal_stream/pg_wal_sink.js";
-import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
+import { Cluster } from "./replication_cluster.js";
 import { identityOf, type Node, namesOf, SUPERUSER, until } from "./replication_node.js";
 
 const PAGE = 8192n;
 const SEGMENT = 1024n * 1024n;
 const MESSAGE_BYTES = 1_500_000;
 
-describe.each(INSTALLATIONS)("what a log has behind its last whole record: $title", (installation) => {
+describe("what a log has behind its last whole record", () => {
   let cluster: Cluster;
   let n1: Node;
   let n2: Node;
@@ -30,7 +30,7 @@ describe.each(INSTALLATIONS)("what a log has behind its last whole record: $titl
   let end: Lsn;
 
   beforeAll(async () => {
-    cluster = await Cluster.create(installation);
+    cluster = await Cluster.create();
   });
   afterAll(() => cluster?.destroy());
   beforeEach(async () => {

@@ -9,20 +9,20 @@ import { segmentName } from "../../src/postgres/data_directory/segment_name.js";
 import { observe, observeLeader, observeStandby } from "../../src/postgres/replication/observe.js";
 import { checkpoint } from "../../src/postgres/replication/promote.js";
 import { ensureSlots, keepSlots, slotName } from "../../src/postgres/replication/slots.js";
-import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
+import { Cluster } from "./replication_cluster.js";
 import { identityOf, type Node, namesOf, until } from "./replication_node.js";
 
 async function historyFilesOf(node: Node): Promise<string[]> {
   return (await readdir(join(node.dataDir, "pg_wal"))).filter((name) => name.endsWith(".history")).sort();
 }
 
-describe.each(INSTALLATIONS)("a term: $title", (installation) => {
+describe("a term", () => {
   let cluster: Cluster;
   let n1: Node;
   let n2: Node;
 
   beforeAll(async () => {
-    cluster = await Cluster.create(installation);
+    cluster = await Cluster.create();
   });
   afterAll(() => cluster?.destroy());
   beforeEach(async () => {

@@ -3,16 +3,16 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { replicationClient } from "../../src/postgres/replication/connection.js";
 import { observeLeader, observeStandby } from "../../src/postgres/replication/observe.js";
 import { backupOptions, walsenderOptions } from "../../src/postgres/server/timeouts.js";
-import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
+import { Cluster } from "./replication_cluster.js";
 import { type Node, SUPERUSER, until } from "./replication_node.js";
 
-describe.each(INSTALLATIONS)("reports on a follower: $title", (installation) => {
+describe("reports on a follower", () => {
   let cluster: Cluster;
   let leader: Node;
   let follower: Node;
 
   beforeAll(async () => {
-    cluster = await Cluster.create(installation);
+    cluster = await Cluster.create();
     leader = await cluster.node("n1");
     follower = await cluster.node("n2");
     await Promise.all([leader, follower].map((node) => node.start({ standby: true })));

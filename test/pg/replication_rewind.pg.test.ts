@@ -6,16 +6,16 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { spawnIdentity } from "../../src/postgres/os/os_user.js";
 import { observeLeader, observeStandby } from "../../src/postgres/replication/observe.js";
 import { checkpoint } from "../../src/postgres/replication/promote.js";
-import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
+import { Cluster } from "./replication_cluster.js";
 import { type Node, SUPERUSER, until } from "./replication_node.js";
 
 const run = promisify(execFile);
 
-describe.each(INSTALLATIONS)("how pg_rewind judges its source: $title", (installation) => {
+describe("how pg_rewind judges its source", () => {
   let cluster: Cluster;
 
   beforeAll(async () => {
-    cluster = await Cluster.create(installation);
+    cluster = await Cluster.create();
   });
   afterAll(() => cluster?.destroy());
 

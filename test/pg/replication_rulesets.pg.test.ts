@@ -11,7 +11,7 @@ import {
   readRulesets,
   writeRuleset,
 } from "../../src/postgres/rulesets/ruleset_table.js";
-import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
+import { Cluster } from "./replication_cluster.js";
 import { type Node, until } from "./replication_node.js";
 
 const RULESET: Ruleset = {
@@ -68,12 +68,12 @@ const FOUNDING = {
   cause: "founding",
 };
 
-describe.each(INSTALLATIONS)("rulesets in the WAL: $title", (installation) => {
+describe("rulesets in the WAL", () => {
   let cluster: Cluster;
   let leader: Node;
 
   beforeAll(async () => {
-    cluster = await Cluster.create(installation);
+    cluster = await Cluster.create();
   });
   afterAll(() => cluster?.destroy());
   beforeEach(async () => {

@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { listProc } from "../../src/demo/proc_files.js";
 import { releaseSharedMemory } from "../../src/postgres/server/fence.js";
 import { killAll } from "./cluster/processes.js";
-import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
+import { Cluster } from "./replication_cluster.js";
 import { type Node, until } from "./replication_node.js";
 
 const ROWS = "select coalesce(string_agg(n::text, ' ' order by n), '') as rows from public.ev";
@@ -11,14 +11,14 @@ const WAITS = "select from pg_stat_activity where wait_event = 'SyncRep' and bac
 
 const CONFIRMED = "select from pg_replication_slots where slot_name = 's' and confirmed_flush_lsn >= $1::pg_lsn";
 
-describe.each(INSTALLATIONS)("trap 24, subscriptions: $title", (installation) => {
+describe("trap 24, subscriptions", () => {
   let cluster: Cluster;
   let publisher: Node;
   let leader: Node;
   let follower: Node;
 
   beforeAll(async () => {
-    cluster = await Cluster.create(installation);
+    cluster = await Cluster.create();
   });
   beforeEach(async () => {
     await cluster.reset();

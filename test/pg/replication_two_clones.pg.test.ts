@@ -10,7 +10,7 @@ import { readCloneMarker } from "../../src/postgres/clone/clone_marker.js";
 import { LocalPostgres } from "../../src/postgres/local_postgres.js";
 import { listChildren, title } from "../../src/postgres/os/proc_table.js";
 import { fixedPasswords } from "./harness/passwords.js";
-import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
+import { Cluster } from "./replication_cluster.js";
 import { type Node, REPLICATION_PASSWORD, until } from "./replication_node.js";
 
 const run = promisify(execFile);
@@ -23,12 +23,12 @@ function writers(): number {
   return listChildren(process.pid).filter(({ pid }) => title(pid)?.includes("base_backup_child")).length;
 }
 
-describe.each(INSTALLATIONS)("one clone at a time in its place: $title", (installation) => {
+describe("one clone at a time in its place", () => {
   let cluster: Cluster;
   let leader: Node;
 
   beforeAll(async () => {
-    cluster = await Cluster.create(installation);
+    cluster = await Cluster.create();
     leader = await cluster.node("n1");
     await leader.start({ standby: true });
     await leader.promote(2n);

@@ -15,7 +15,7 @@ import { NewWitnessLogs } from "../../src/postgres/watch/new_witness_logs.js";
 import { hearing, type RulesKept, recordsOf } from "../../src/witness/rules_heard.js";
 import { WalLog } from "../../src/witness/wal_log.js";
 import { Rng } from "../sim/world/prng.js";
-import { Cluster, INSTALLATIONS } from "./replication_cluster.js";
+import { Cluster } from "./replication_cluster.js";
 import type { Node } from "./replication_node.js";
 
 const SEGMENT = 2 ** 20;
@@ -46,12 +46,12 @@ const FOUNDING = {
   cause: "founding",
 };
 
-describe.each(INSTALLATIONS)("the log of a witness: $title", (installation) => {
+describe("the log of a witness", () => {
   let cluster: Cluster;
   let leader: Node;
 
   beforeAll(async () => {
-    cluster = await Cluster.create(installation);
+    cluster = await Cluster.create();
   });
   afterAll(() => cluster?.destroy());
   beforeEach(async () => {

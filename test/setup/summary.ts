@@ -75,7 +75,7 @@ export class SummaryReporter implements Reporter {
 
 function noteOf(test: TestCase): string | undefined {
   const result = test.result();
-  return result.state === "skipped" ? result.note : undefined;
+  return result.state === "skipped" ? (result.note ?? test.meta().skipReason) : undefined;
 }
 
 function describe(errors: readonly SerializedError[]): string {

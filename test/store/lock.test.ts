@@ -4,6 +4,7 @@ import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { isLocked, type Lock, lockDirectory } from "../../src/store/lock.js";
+import { NEEDS_LINUX } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";
 
 const NAME = "quorate.lock";
@@ -33,24 +34,21 @@ describe("lock of a state directory", () => {
     await (await take(directory)).release();
   });
 
-  test.skipIf(process.platform !== "linux")(
-    "survives kill -9 of its owner: a living one keeps it, a dead one loses it",
-    async () => {
-      const directory = await tempDir();
-      const child = spawn("sleep", ["60"], { stdio: "ignore" });
-      const pid = child.pid ?? 0;
-      const stat = await readFile(`/proc/${pid}/stat`, "utf8");
-      const startTicks = stat.slice(stat.lastIndexOf(")") + 2).split(" ")[19];
-      await plantDead(directory, { pid, startTicks });
-      expect(await lockDirectory(directory)).toMatchObject({ kind: "refused", ownerPid: pid });
-      child.kill("SIGKILL");
-      await new Promise((resolve) => child.once("exit", resolve));
-      await (await take(directory)).release();
-      expect(await readdir(directory)).toEqual([]);
-    },
-  );
+  test("survives kill -9 of its owner: a living one keeps it, a dead one loses it", NEEDS_LINUX, async () => {
+    const directory = await tempDir();
+    const child = spawn("sleep", ["60"], { stdio: "ignore" });
+    const pid = child.pid ?? 0;
+    const stat = await readFile(`/proc/${pid}/stat`, "utf8");
+    const startTicks = stat.slice(stat.lastIndexOf(")") + 2).split(" ")[19];
+    await plantDead(directory, { pid, startTicks });
+    expect(await lockDirectory(directory)).toMatchObject({ kind: "refused", ownerPid: pid });
+    child.kill("SIGKILL");
+    await new Promise((resolve) => child.once("exit", resolve));
+    await (await take(directory)).release();
+    expect(await readdir(directory)).toEqual([]);
+  });
 
-  test.skipIf(process.platform !== "linux")("a pid that was used again by somebody else does not keep it", async () => {
+  test("a pid that was used again by somebody else does not keep it", NEEDS_LINUX, async () => {
     const directory = await tempDir();
     await plantDead(directory, { startTicks: "1" });
     await take(directory);

@@ -2,11 +2,11 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { listProc } from "../../src/demo/proc_files.js";
-import { HAS_PROC } from "../../src/postgres/os/proc_table.js";
 import { RootFiles } from "../../src/tls/root_files.js";
+import { NEEDS_LINUX } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";
 
-test.skipIf(!HAS_PROC)("its process goes on after SIGUSR1, which people send to the whole service", async () => {
+test("its process goes on after SIGUSR1, which people send to the whole service", NEEDS_LINUX, async () => {
   const ca = join(await tempDir(), "ca.crt");
   await writeFile(ca, "one\n");
   const files = new RootFiles({ ca, cert: ca, key: ca }, new Set([ca]));

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { connect, createServer, Socket } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { distrustOf, GONE } from "../../src/transport/local_user.js";
+import { NEEDS_LINUX, NEEDS_ROOT } from "../setup/skip.js";
 
 /** The usual id of `nobody`. */
 const OTHER = 65_534;
@@ -41,7 +42,7 @@ async function serverOf(uid?: number): Promise<Socket> {
   return socket;
 }
 
-describe.skipIf(process.platform !== "linux")("the user at the other end of a loopback connection", () => {
+describe("the user at the other end of a loopback connection", NEEDS_LINUX, () => {
   test("is trusted if it is the same one", async () => {
     for (const host of [HOST, "127.0.0.2", "::1"]) expect(distrustOf(await clientOf(host))).toBeUndefined();
     expect(distrustOf(await serverOf())).toBeUndefined();
@@ -54,7 +55,7 @@ describe.skipIf(process.platform !== "linux")("the user at the other end of a lo
     expect(distrustOf(client)).toBe(GONE);
   });
 
-  test.skipIf(process.geteuid?.() !== 0)("is not trusted if it is another one", async () => {
+  test("is not trusted if it is another one", NEEDS_ROOT, async () => {
     expect(distrustOf(await clientOf(HOST, OTHER))).toContain(`${OTHER}`);
     expect(distrustOf(await serverOf(OTHER))).toContain(`${OTHER}`);
   });

@@ -6,6 +6,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { ORDERS } from "../../src/transport/calls.js";
 import { PROTOCOL } from "../../src/transport/envelope.js";
 import { ANOTHER_USER, listenAsAnotherUser } from "../another_user.js";
+import { NEEDS_ROOT } from "../setup/skip.js";
 import { address, closeAll, freePort, HOST, party, recruit } from "./cluster_of_transports.js";
 
 /** Sends what stands in its input, and resets the connection at once. The kernel keeps what has arrived. */
@@ -50,9 +51,7 @@ const server = require("node:net").createServer((socket) => {
 });
 server.listen(Number(process.argv[1]), "${HOST}", () => console.log("listens"));`;
 
-const isRoot = process.platform === "linux" && process.geteuid?.() === 0;
-
-describe.skipIf(!isRoot)("on loopback without TLS another user", () => {
+describe("on loopback without TLS another user", NEEDS_ROOT, () => {
   afterEach(closeAll);
 
   test("hears nothing in the place of a sidecar, also if it listens no more", async () => {

@@ -3,6 +3,7 @@ import { connect, type Socket } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { freePorts } from "../../src/demo/free_ports.js";
 import { CONNECTIONS_MAX, LOGIN_MS, Walsender } from "../../src/witness/walsender.js";
+import { NEEDS_LINUX } from "../setup/skip.js";
 
 const HOST = "127.0.0.1";
 const SSL_REQUEST = Buffer.from("0000000804d2162f", "hex");
@@ -44,13 +45,10 @@ test("a client that keeps sending must still log in before the deadline", async 
 });
 
 // Only Linux routes all of 127.0.0.0/8 to the loopback interface.
-test.runIf(process.platform === "linux")(
-  "at the limit, the address with the most connections loses its oldest",
-  async () => {
-    const port = await listening();
-    const sockets = [await client(port, "127.0.0.2")];
-    while (sockets.length < CONNECTIONS_MAX + 2) sockets.push(await client(port));
-    const open = await Promise.all(sockets.map(answers));
-    expect(open.flatMap((isOpen, index) => (isOpen ? [] : [index]))).toEqual([1, 2]);
-  },
-);
+test("at the limit, the address with the most connections loses its oldest", NEEDS_LINUX, async () => {
+  const port = await listening();
+  const sockets = [await client(port, "127.0.0.2")];
+  while (sockets.length < CONNECTIONS_MAX + 2) sockets.push(await client(port));
+  const open = await Promise.all(sockets.map(answers));
+  expect(open.flatMap((isOpen, index) => (isOpen ? [] : [index]))).toEqual([1, 2]);
+});

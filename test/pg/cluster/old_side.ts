@@ -8,7 +8,7 @@ import { connect, hangUp } from "../../../src/demo/client.js";
 import { freePorts } from "../../../src/demo/free_ports.js";
 import { HOST } from "../../../src/demo/plan.js";
 import { giveTo, spawnIdentity } from "../../../src/postgres/os/os_user.js";
-import { type Binaries, findBinaries } from "../../../src/postgres/programs/binaries.js";
+import { type Binaries, findBinaries, MAJOR_MIN } from "../../../src/postgres/programs/binaries.js";
 import { fence } from "../../../src/postgres/server/fence.js";
 import { copyOfInitdb } from "../harness/initdb_template.js";
 import { testUser } from "../harness/instance.js";
@@ -45,9 +45,11 @@ export class OldSide {
     private readonly socketDir: string,
   ) {}
 
-  /** By default of the distribution's version, which may be older than the cluster's. */
+  /** By default of the oldest supported version if the distribution has it, otherwise of the cluster's version. */
   static async start(folder: string, { of, conf = [] }: Wishes = {}): Promise<OldSide> {
-    const binaries = of ?? (await findBinaries({ sources: ["distribution"], user: testUser }).catch(clusterBinaries));
+    const binaries =
+      of ??
+      (await findBinaries({ sources: ["distribution"], major: MAJOR_MIN, user: testUser }).catch(clusterBinaries));
     const home = await mkdtemp(join(folder, "old-"));
     await giveTo(testUser, home);
     const [port = 0] = await freePorts(1);

@@ -19,7 +19,7 @@ import { clusterBinaries } from "../cluster/binaries.js";
 import { copyOfInitdb } from "./initdb_template.js";
 
 export const testUser = await chooseOsUser({});
-export const testBinaries = [await clusterBinaries()];
+export const binaries = await clusterBinaries();
 
 export const SUPERUSER = "postgres";
 /** A role of a user. Its password is its name. */

@@ -7,15 +7,9 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { Fuse, type FuseOptions, previousFuse } from "../../../src/postgres/fuse/fuse.js";
 import { FUSE_ARGUMENTS } from "../../../src/postgres/fuse/fuse_script.js";
 import { rememberPostmaster } from "../../../src/postgres/os/known_postmaster.js";
-import {
-  HAS_PROC,
-  identify,
-  isRunning,
-  listChildren,
-  type ProcessId,
-  signal,
-} from "../../../src/postgres/os/proc_table.js";
+import { identify, isRunning, listChildren, type ProcessId, signal } from "../../../src/postgres/os/proc_table.js";
 import { fence } from "../../../src/postgres/server/fence.js";
+import { NEEDS_LINUX } from "../../setup/skip.js";
 import { tempDir } from "../../temp_dir.js";
 
 const DEADLINE_MS = 20_000;
@@ -83,7 +77,7 @@ function runs(child: ChildProcess): boolean {
   return child.exitCode === null && child.signalCode === null;
 }
 
-describe.skipIf(!HAS_PROC)("fencing when the data directory is inaccessible", { timeout: DEADLINE_MS }, () => {
+describe("fencing when the data directory is inaccessible", { ...NEEDS_LINUX, timeout: DEADLINE_MS }, () => {
   const gone = (family: readonly ProcessId[]) =>
     expect.poll(() => family.filter(isRunning), { interval: 5, timeout: DEADLINE_MS }).toEqual([]);
 
@@ -130,7 +124,7 @@ describe.skipIf(!HAS_PROC)("fencing when the data directory is inaccessible", { 
   });
 });
 
-describe.skipIf(!HAS_PROC)("the fuse", () => {
+describe("the fuse", NEEDS_LINUX, () => {
   it(
     "ends the Postgres of its directory, and no other one, once it hears nothing",
     async () => {

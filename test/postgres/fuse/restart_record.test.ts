@@ -2,7 +2,7 @@ import { access, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { restartRecordPath, takeRestartRecord, writeRestartRecord } from "../../../src/postgres/fuse/restart_record.js";
-import { HAS_PROC } from "../../../src/postgres/os/proc_table.js";
+import { NEEDS_LINUX } from "../../setup/skip.js";
 import { tempDir } from "../../temp_dir.js";
 
 const USER = { name: "nobody", uid: 0, gid: 0, drop: false };
@@ -16,7 +16,7 @@ async function left(): Promise<{ stateDir: string; file: string }> {
   return { stateDir, file: restartRecordPath(stateDir) };
 }
 
-describe.skipIf(!HAS_PROC)("the restart record of a sidecar", () => {
+describe("the restart record of a sidecar", NEEDS_LINUX, () => {
   it("is read once and removed; its time is rounded down", async () => {
     const { stateDir, file } = await left();
     const told = { term: 7n, untilMs: 12_345, settled: { term: 7n, subterm: 2 } };

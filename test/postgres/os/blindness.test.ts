@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, describe, expect, it } from "vitest";
 import { listByDataDir, title } from "../../../src/postgres/os/proc_table.js";
+import { NEEDS_ROOT } from "../../setup/skip.js";
 import { tempDir } from "../../temp_dir.js";
 
 const run = promisify(execFile);
@@ -42,7 +43,7 @@ interface Said {
   readonly listed: readonly { readonly pid: number }[] | string;
 }
 
-describe.skipIf(process.geteuid?.() !== 0)("root that may not look at another user's processes", () => {
+describe("root that may not look at another user's processes", NEEDS_ROOT, () => {
   let child: ChildProcess | undefined;
   afterEach(() => child?.kill("SIGKILL"));
 

@@ -9,10 +9,11 @@ import { readOfNode } from "../../../src/sidecar/root/command.js";
 import { leaveRoot } from "../../../src/sidecar/root/leave_root.js";
 import { closedFiles } from "../../../src/sidecar/root/tls_reach.js";
 import { tryNode } from "../../../src/sidecar/try_node.js";
+import { NEEDS_ROOT } from "../../setup/skip.js";
 
 const OTHER = 12_345;
 
-describe.skipIf(process.geteuid?.() !== 0)("what Postgres' user cannot read", () => {
+describe("what Postgres' user cannot read", NEEDS_ROOT, () => {
   let root: string;
   const at = (...names: string[]) => join(root, ...names);
   const paths = (folder: string) => ({ ca: at("ca.crt"), cert: at("tls.crt"), key: at(folder, "tls.key") });

@@ -4,12 +4,13 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { giveDirectories } from "../../../src/sidecar/root/directories.js";
 import { isOutOfReach } from "../../../src/sidecar/root/out_of_reach.js";
+import { NEEDS_ROOT } from "../../setup/skip.js";
 
 const USER = { name: "nobody", uid: 65_534, gid: 65_534, drop: true };
 const STATE = 'QUORATE-STATE 3 5 x\n{"cluster":"shop","node":"n1","incarnation":"i"}\n';
 
 /** Paths below a directory of root, with the owner of each. */
-describe.skipIf(process.geteuid?.() !== 0)("root gives the directories of a node to Postgres' user", () => {
+describe("root gives the directories of a node to Postgres' user", NEEDS_ROOT, () => {
   let root: string;
   const at = (...names: string[]) => join(root, ...names);
   const ownerOf = async (...names: string[]) => (await lstat(at(...names))).uid;

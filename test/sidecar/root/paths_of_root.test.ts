@@ -4,10 +4,11 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { openDebianFiles } from "../../../src/sidecar/root/debian_files.js";
 import { bentAt } from "../../../src/sidecar/root/out_of_reach.js";
+import { NEEDS_ROOT } from "../../setup/skip.js";
 
 const OTHER = 12_345;
 
-describe.skipIf(process.geteuid?.() !== 0)("paths that nobody but root can bend", () => {
+describe("paths that nobody but root can bend", NEEDS_ROOT, () => {
   let root: string;
   const at = (...names: string[]) => join(root, ...names);
 
