@@ -195,7 +195,7 @@ function route(ctx: StepContext, event: Event): void {
       return ctx.set({ poolers: event.poolers });
     case "shutdown":
       ctx.set({ stopping: true, following: null, pending: null });
-      stepDown(ctx, "the sidecar is being stopped");
+      stepDown(ctx, "stopping", "the sidecar is being stopped");
       ctx.note("info", "stopping", "fences its Postgres and stops", {});
       return;
     case "leave":

@@ -88,7 +88,7 @@ describe("a disk that does not keep up", () => {
     ports.pass(DETECT_MS / 4 - 1);
     expect(ports.take()).toEqual(["persist promise 3"]);
     ports.pass(1);
-    expect(ports.take()).toEqual(["emergency fence"]);
+    expect(ports.take()).toEqual(["emergency_fence"]);
     ports.finishWrite();
     expect(effects(ports)).toContain("answer call 3 yes");
   });
@@ -99,7 +99,7 @@ describe("a disk that does not keep up", () => {
     ports.finishWrite();
     ports.take();
     ports.pass(DETECT_MS / 4 + 1);
-    expect(ports.take()).not.toContain("emergency fence");
+    expect(ports.take()).not.toContain("emergency_fence");
   });
 
   it("ends when the write fails: fence first, no effect, no further event", () => {
@@ -108,7 +108,7 @@ describe("a disk that does not keep up", () => {
     ports.loop.deliver(recruit(4n));
     ports.take();
     ports.finishWrite(new Error("no space left"));
-    expect(ports.take()).toEqual(["emergency fence", "fatal: the state file could not be written: no space left"]);
+    expect(ports.take()).toEqual(["emergency_fence", expect.stringMatching(/^fatal: persist_failed: .*no space left/)]);
     ports.loop.deliver(recruit(5n));
     ports.pass(60_000);
     expect(ports.take()).toEqual([]);
@@ -119,7 +119,7 @@ describe("a disk that does not keep up", () => {
     ports.loop.deliver(recruit(3n));
     ports.take();
     for (let n = 0; n < 10_001; n++) ports.loop.deliver({ kind: "tick" });
-    expect(ports.take()[0]).toBe("emergency fence");
+    expect(ports.take()[0]).toBe("emergency_fence");
   });
 
   it("does nothing for a write that finishes after the end", () => {
@@ -213,8 +213,8 @@ describe("a broken invariant", () => {
     const ports = new Scripted({ ...state, durable: { ...state.durable, promotionStarted: 7n } });
     ports.loop.start();
     const [first, second, ...rest] = ports.take();
-    expect([first, rest]).toEqual(["emergency fence", []]);
-    expect(second).toMatch(/^fatal: .*I3/);
+    expect([first, rest]).toEqual(["emergency_fence", []]);
+    expect(second).toMatch(/^fatal: invariant_broken: .*I3/);
     ports.loop.deliver(recruit(8n));
     expect(ports.take()).toEqual([]);
   });
@@ -240,7 +240,7 @@ describe("a message from outside whose step fails", () => {
     ports.loop.deliver(recruit(3n));
     expect(ports.take()).toEqual(["note message_dropped"]);
     ports.pass(DETECT_MS);
-    expect(ports.take()[0]).toBe("emergency fence");
+    expect(ports.take()[0]).toBe("emergency_fence");
   });
 });
 

@@ -91,7 +91,7 @@ export function onRecruit(ctx: StepContext, call: string, from: Sender, request:
   if (untouched !== null) return reply("not_ready", untouched);
   failPending(ctx, "stale_term", `${ctx.self} has promised term ${request.term} meanwhile`);
   ctx.promise({ promise: { term: request.term, attempt: request.attempt } });
-  stepDown(ctx, `promised term ${request.term} to ${request.attempt.node}`);
+  stepDown(ctx, "higher_promise", `promised term ${request.term} to ${request.attempt.node}`);
   takeOver(ctx);
   ctx.set({ following: null });
   cancelClone(ctx);
@@ -276,7 +276,7 @@ function acceptLeader(ctx: StepContext, request: FollowRequest): void {
     ctx.set({ following: { ...current, ready: current.ready ?? request.ready, calledMs: ctx.nowMs } });
     return;
   }
-  stepDown(ctx, `follows ${request.leader} under term ${request.term}`);
+  stepDown(ctx, "newer_leader", `follows ${request.leader} under term ${request.term}`);
   failPending(ctx, "already_follows", `${ctx.self} follows ${request.leader} under term ${request.term}`);
   if (ctx.postgres.clone !== null && ctx.postgres.clone.term !== request.term) cancelClone(ctx);
   ctx.set({

@@ -18,7 +18,7 @@ export function heedGivenUp(ctx: StepContext, status: NodeStatus): void {
   const why = `${status.node} says that an operator gave this node up`;
   failPending(ctx, "non_voter", why);
   cancelClone(ctx);
-  stepDown(ctx, why);
+  stepDown(ctx, "force_removed", why);
   ctx.set({ following: null });
   ctx.promise({ givenUp: true });
   ctx.note("error", "given_up", `${why}: it never leads, votes or follows again, and its data stays as it is`, {

@@ -40,7 +40,7 @@ export function onPromiseRemembered(ctx: StepContext, by: string, seen: Seen): v
     cancelClone(ctx);
   }
   // If this node leads, it may have been elected by its own vote.
-  stepDown(ctx, why);
+  stepDown(ctx, "stale_data_dir", why);
   ctx.promise({
     promise: fell ? { term: seen.term, attempt: null } : promise,
     promises: withPromise(promises, { term: seen.term, sidecarStart: seen.sidecarStart }),

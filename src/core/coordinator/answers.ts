@@ -62,6 +62,7 @@ export function electorate(ctx: StepContext, election: Recruiting): NodeId[] {
 export function giveUp(
   ctx: StepContext,
   election: Recruiting | CatchingUp | Promoting,
+  code: string,
   why: string,
   failedAttempts: boolean,
 ): void {
@@ -75,6 +76,7 @@ export function giveUp(
   ctx.set({ election: { stage: "idle", notBeforeMs: ctx.nowMs + pause, failedAttempts: count } });
   ctx.note("info", "election_ended", `gives up term ${election.term}: ${why}`, {
     term: Number(election.term),
+    code,
     reason: why,
     pause_ms: Math.round(pause),
   });

@@ -61,7 +61,7 @@ export function onCatchUpResult(
   if (result.ok) return onCaughtUp(ctx, election);
   const { code, reason, promise } = result.refusal;
   if (code === "not_ready") return;
-  if (promise > election.term) return giveUp(ctx, election, `${peer} was outbid: ${reason}`, true);
+  if (promise > election.term) return giveUp(ctx, election, "candidate_outbid", `${peer} was outbid: ${reason}`, true);
   tryAnother(ctx, election, reason);
 }
 
@@ -71,7 +71,8 @@ function onCaughtUp(ctx: StepContext, { recruiting, proposal }: CatchingUp): voi
 }
 
 export function goOnCatchingUp(ctx: StepContext, election: CatchingUp): void {
-  if (overtaken(ctx, election.recruiting)) return giveUp(ctx, election, "outbid by a higher term", false);
+  if (overtaken(ctx, election.recruiting))
+    return giveUp(ctx, election, "higher_term", "outbid by a higher term", false);
   if (hasPassed(ctx, election.giveUpMs)) return tryAnother(ctx, election, "it took too long");
   if (!hasPassed(ctx, election.askAgainMs)) return;
   ctx.set({ election: { ...election, askAgainMs: ctx.nowMs + ctx.config.timings.askAgainMs } });
@@ -91,5 +92,5 @@ function tryAnother(
   const decision = decideOnAnswers(ctx, recruiting);
   if (decision.ok) return carryOut(ctx, recruiting, decision.proposal);
   ctx.set({ blocked: decision.blocked });
-  giveUp(ctx, recruiting, "no candidate could get the newest log", true);
+  giveUp(ctx, recruiting, "catch_up_failed", "no candidate could get the newest log", true);
 }

@@ -93,7 +93,7 @@ function considerElection(ctx: StepContext, idle: Extract<Election, { stage: "id
   const own = Math.max(reason.sinceMs, possibleSinceMs) + ranksMs + pauseMs;
   if (!hasPassed(ctx, Math.max(idle.notBeforeMs, own))) return;
   if (ctx.volatile.notInCohort && reason.leader === ctx.self)
-    return stepDown(ctx, `${reason.cause}: the members elect, and this node is none`);
+    return stepDown(ctx, "not_member", `${reason.cause}: the members elect, and this node is none`);
   if (ctx.volatile.notInCohort || isElecting) return;
   begin(ctx, reason, idle.failedAttempts);
 }

@@ -102,7 +102,7 @@ export function onPromoteResult(
     return;
   }
   if (result.refusal.code === "not_ready") return;
-  giveUp(ctx, election, `${peer} refused to be promoted: ${result.refusal.reason}`, true);
+  giveUp(ctx, election, "promotion_refused", `${peer} refused to be promoted: ${result.refusal.reason}`, true);
 }
 
 export function goOnPromoting(ctx: StepContext, election: Promoting): void {
@@ -123,13 +123,13 @@ export function goOnPromoting(ctx: StepContext, election: Promoting): void {
     return;
   }
   if ((known !== null && known.term > election.term) || ctx.durable.promise.term > election.term)
-    return giveUp(ctx, election, "outbid by a higher term", false);
+    return giveUp(ctx, election, "higher_term", "outbid by a higher term", false);
   const failed =
     (status?.ledUntil ?? TERM_NONE) >= election.term ||
     (election.candidate === ctx.self && election.accepted && leading === null);
-  if (failed) return giveUp(ctx, election, `${election.candidate} could not take office`, true);
+  if (failed) return giveUp(ctx, election, "promotion_failed", `${election.candidate} could not take office`, true);
   if (hasPassed(ctx, election.giveUpMs + longerMs(ctx, election)))
-    return giveUp(ctx, election, `${election.candidate} was not established in time`, true);
+    return giveUp(ctx, election, "not_established", `${election.candidate} was not established in time`, true);
   if (!election.accepted && hasPassed(ctx, election.askAgainMs)) {
     ctx.set({ election: { ...election, askAgainMs: ctx.nowMs + ctx.config.timings.askAgainMs } });
     ctx.emit({ kind: "send_promote", to: election.candidate, request: election.request });

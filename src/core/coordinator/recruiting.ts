@@ -60,7 +60,13 @@ export function begin(ctx: StepContext, reason: Suspicion, failedAttempts: numbe
 export function goOnRecruiting(ctx: StepContext, was: Recruiting): void {
   let election = was;
   if (overtaken(ctx, election))
-    return giveUp(ctx, election, "this node promised a higher term, or knows of a leader of this one", false);
+    return giveUp(
+      ctx,
+      election,
+      "superseded",
+      "this node promised a higher term, or knows of a leader of this one",
+      false,
+    );
   if (hasPassed(ctx, election.askAgainMs)) {
     election = {
       ...election,
@@ -150,7 +156,7 @@ function conclude(ctx: StepContext, election: Recruiting): void {
     // Without any answer the decision would be that no cluster exists.
     if (Object.keys(election.answers).length > 0) ctx.set({ blocked: decision.blocked });
     const lost = Object.entries(election.refusals).some(([id, refusal]) => isOutbidBy(ctx, election, id, refusal));
-    if (lost) giveUp(ctx, election, "outbid by another attempt", true);
+    if (lost) giveUp(ctx, election, "outbid", "outbid by another attempt", true);
     return;
   }
   const silent = electorate(ctx, election).filter(

@@ -248,11 +248,11 @@ function onFailed(ctx: StepContext, report: Extract<KeeperReport, { kind: "faile
   }
   if (leading === null || cloneFailed) return;
   // After a failed promotion only a new term helps: the next standstill fences Postgres, whatever it has become.
-  if (leading.stage === "promoting") return stepDown(ctx, `the promotion failed: ${reason}`);
+  if (leading.stage === "promoting") return stepDown(ctx, "promotion_failed", `the promotion failed: ${reason}`);
   // Another term would meet the same refusal of Postgres, and end this one for nothing. If only this node cannot write, it gives
   // up when the time for a founding is over.
   if (failures >= LEADER_FAILURES_MAX && !founds)
-    return stepDown(ctx, `its Postgres failed ${failures} times in a row: ${reason}`);
+    return stepDown(ctx, "postgres_failed", `its Postgres failed ${failures} times in a row: ${reason}`);
   // The names in force are not known now: the leader sets them again.
   if (what === "set_names") ctx.set({ leading: { ...leading, syncStandbyNames: "" } });
   if (leading.mark === "writing") ctx.set({ leading: { ...leading, mark: "none" } });
@@ -267,5 +267,5 @@ function onExited(ctx: StepContext, reason: string): void {
     // The others elect meanwhile; starting the dead leader at once would only take their processor time.
     restartAtMs: led ? ctx.nowMs + ctx.config.timings.restartByMs : ctx.nowMs,
   });
-  stepDown(ctx, reason);
+  stepDown(ctx, "postgres_exited", reason);
 }

@@ -42,22 +42,28 @@ export interface RejoinChoiceFacts {
   readonly checkpointWithinMs: number;
 }
 
-export type RejoinMethod = { readonly way: "rewind" | "wait" } | { readonly way: "clone"; readonly why: string };
+export type RejoinMethod =
+  | { readonly way: "rewind" | "wait" }
+  | { readonly way: "clone"; readonly code: string; readonly why: string };
 
 export function chooseRejoinMethod(facts: RejoinChoiceFacts): RejoinMethod {
   const { rejoinOptions, fromBytes, waitedMs } = facts;
-  const clone = (why: string): RejoinMethod => ({ way: "clone", why });
-  if (rejoinOptions === null) return clone("it is not known whether its data can be rewound");
-  if (facts.tried) return clone("it was rewound under this term, and has diverged all the same");
-  if (rejoinOptions.noRewind !== null) return clone(rejoinOptions.noRewind);
-  if (rejoinOptions.bytes === null) return clone("the size of its data is not known");
+  const clone = (code: string, why: string): RejoinMethod => ({ way: "clone", code, why });
+  if (rejoinOptions === null) return clone("options_unknown", "it is not known whether its data can be rewound");
+  if (facts.tried) return clone("rewind_ineffective", "it was rewound under this term, and has diverged all the same");
+  if (rejoinOptions.noRewind !== null) return clone("rewind_unavailable", rejoinOptions.noRewind);
+  if (rejoinOptions.bytes === null) return clone("size_unknown", "the size of its data is not known");
   // If there is no room for a clone, even little data is rewound.
   if (rejoinOptions.bytes < fromBytes && (rejoinOptions.noClone ?? null) === null)
-    return clone(`${megabytes(rejoinOptions.bytes)} are cloned quickly, and a clone costs no vote`);
+    return clone("small_data", `${megabytes(rejoinOptions.bytes)} are cloned quickly, and a clone costs no vote`);
   if (facts.others === "too_few" || (facts.others === "not_yet" && waitedMs >= facts.othersWithinMs))
-    return clone("the other voters that stream could not elect a leader: its vote may be needed meanwhile");
+    return clone(
+      "vote_needed",
+      "the other voters that stream could not elect a leader: its vote may be needed meanwhile",
+    );
   if (facts.others === "suffice" && facts.checkpointed) return { way: "rewind" };
-  if (waitedMs >= facts.checkpointWithinMs) return clone("its leader has not checkpointed under its term");
+  if (waitedMs >= facts.checkpointWithinMs)
+    return clone("no_checkpoint", "its leader has not checkpointed under its term");
   return { way: "wait" };
 }
 
@@ -76,7 +82,10 @@ export function rewindsInstead(ctx: StepContext, following: Following): boolean 
     return true;
   }
   if (postgres.rejoinOptions !== null && isCloneDue(ctx, following.term))
-    ctx.note("info", "clone_instead_of_rewind", `is cloned and not rewound: ${way.why}`, { leader: following.leader });
+    ctx.note("info", "clone_instead_of_rewind", `is cloned and not rewound: ${way.why}`, {
+      leader: following.leader,
+      code: way.code,
+    });
   return false;
 }
 

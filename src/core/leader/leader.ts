@@ -155,7 +155,12 @@ function holdNames(ctx: StepContext, shown: string | null): void {
       : `set to '${shown}' by another program: the leader undoes that`;
   ctx.note("error", "foreign_names", `synchronous_standby_names was ${what}`, { term: Number(leading.term), shown });
   // Postgres enforces names late if they were empty (docs/postgres.md#trap-16): only a new term is safe then.
-  if (shown === "") return leaveInOrder(ctx, "synchronous_standby_names was emptied: commits wait for no follower");
+  if (shown === "")
+    return leaveInOrder(
+      ctx,
+      "standby_names_emptied",
+      "synchronous_standby_names was emptied: commits wait for no follower",
+    );
   updateLeading(ctx, { syncStandbyNames: "" });
 }
 

@@ -33,7 +33,7 @@ export function keepLease(ctx: StepContext): void {
     term: Number(leading.term),
     silent,
   });
-  stepDown(ctx, `its lease is over: ${silent.join(", ")} did not renew it`);
+  stepDown(ctx, "lease_expired", `its lease is over: ${silent.join(", ")} did not renew it`);
 }
 
 /** When leases need the next step, in ms of `nowMs`'s clock. */
@@ -59,7 +59,7 @@ export function leaveIfLeftOut(ctx: StepContext): void {
   const state = ctx.state();
   const known = knownLeader(state);
   if (known === null || known.term <= leading.term || !seesLeader(state, known)) return;
-  stepDown(ctx, `${known.leader} leads term ${known.term}, by rules that do not name this node`);
+  stepDown(ctx, "removed", `${known.leader} leads term ${known.term}, by rules that do not name this node`);
 }
 
 /** Has the change taken back, which `advanceChange` does. */

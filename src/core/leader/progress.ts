@@ -36,7 +36,7 @@ export function leaveIfUnhealthy(ctx: StepContext): void {
     const { stallMs, detectMs } = ctx.config.timings;
     const mayBeLoad = failure.error === null && !hasPassed(ctx, progress.mustLeadUntilMs);
     if (mayBeLoad && !hasPassed(ctx, failure.sinceMs, stallMs + detectMs)) continue;
-    yieldIfOthersCan(ctx, leading, troubleOf(probe, failure).text, { isUnhealthy: true });
+    yieldIfOthersCan(ctx, leading, "probe_failed", troubleOf(probe, failure).text, { isUnhealthy: true });
   }
 }
 
@@ -49,7 +49,7 @@ export function watchProgress(ctx: StepContext): void {
     // Meanwhile the quorum LSN is unknown.
     if (!hasPassed(ctx, silentSinceMs, stallMs)) return;
     const silentMs = Math.round(ctx.nowMs - silentSinceMs);
-    return yieldIfOthersCan(ctx, leading, `its Postgres has not answered for ${silentMs} ms`);
+    return yieldIfOthersCan(ctx, leading, "postgres_unresponsive", `its Postgres has not answered for ${silentMs} ms`);
   }
   const owed = leading.flushLsn > leading.quorumLsn;
   const { term, quorumLsn } = leading;
@@ -60,7 +60,7 @@ export function watchProgress(ctx: StepContext): void {
   if (progress.demandedMs !== null) {
     const times = wasSettling(ctx, leading, progress.demandedMs) ? SETTLING_TIMES : 1;
     if (hasPassed(ctx, progress.demandedMs, detectMs * times))
-      yieldIfOthersCan(ctx, leading, stalled(leading, ctx.nowMs - progress.demandedMs), {
+      yieldIfOthersCan(ctx, leading, "quorum_stalled", stalled(leading, ctx.nowMs - progress.demandedMs), {
         helpsItself: takesBackAChange,
       });
     return;
@@ -121,6 +121,7 @@ interface Yielding {
 function yieldIfOthersCan(
   ctx: StepContext,
   leading: Leading,
+  code: string,
   why: string,
   { helpsItself = () => false, isUnhealthy = false }: Yielding = {},
 ): void {
@@ -145,7 +146,7 @@ function yieldIfOthersCan(
     },
   });
   if (election.stage === "idle") ctx.set({ election: { ...election, notBeforeMs } });
-  stepDown(ctx, `${why}, and ${successor} could lead`);
+  stepDown(ctx, code, `${why}, and ${successor} could lead`);
 }
 
 interface Successor {

@@ -169,7 +169,7 @@ export function concludeLeaderTransfer(ctx: StepContext): void {
   const patienceMs = detectMs + 2 * establishMs;
   if (next === null && !stopping && ctx.nowMs < leaderTransfer.untilMs + patienceMs) return;
   // This term is not resumed: its door was shut, or is in an unknown state because shutting it failed.
-  if (isHandingOver(ctx)) stepDown(ctx, `its handover to ${leaderTransfer.to} is over`);
+  if (isHandingOver(ctx)) stepDown(ctx, "handover_ended", `its handover to ${leaderTransfer.to} is over`);
   if (next !== null) {
     if (leaderTransfer.givingUp !== undefined && !areGivenUp(ctx, leaderTransfer.givingUp, next.leader)) {
       const reason = `enough nodes took part to elect ${next.leader}, so none was given up`;

@@ -136,8 +136,8 @@ function drain(ctx: StepContext, leaderTransfer: LeaderTransfer): void {
  * Leaves office although Postgres still serves. If another node can take over, it gets the rest of the log first:
  * leaving at once would end the connections over which the followers receive it.
  */
-export function leaveInOrder(ctx: StepContext, cause: string): void {
-  if (!handOverByItself(ctx, cause)) stepDown(ctx, cause);
+export function leaveInOrder(ctx: StepContext, code: string, cause: string): void {
+  if (!handOverByItself(ctx, cause)) stepDown(ctx, code, cause);
 }
 
 /**
@@ -297,7 +297,7 @@ export function onLook(ctx: StepContext, seen: Observation): void {
     term: Number(leaderTransfer.term),
     to: leaderTransfer.to,
   });
-  stepDown(ctx, `hands over to ${leaderTransfer.to}`);
+  stepDown(ctx, "switchover", `hands over to ${leaderTransfer.to}`);
 }
 
 /** Begins the election early: when the deadline is over, the door could not be shut, or the target is gone. */
@@ -316,6 +316,7 @@ function considerElecting(ctx: StepContext, leaderTransfer: LeaderTransfer): voi
   const untilMs = failed ? Math.min(leaderTransfer.untilMs, ctx.nowMs + HAND_OVER_WITHIN_MS) : leaderTransfer.untilMs;
   ctx.set({ leaderTransfer: { ...leaderTransfer, stage: "electing", untilMs } });
   ctx.note("warn", "switchover_failed", `${why}: goes on under a higher term, not under ${leaderTransfer.term}`, {
+    code: gone ? "target_unreachable" : failed ? "clients_not_rejected" : "deadline",
     term: Number(leaderTransfer.term),
     to: leaderTransfer.to,
   });

@@ -24,6 +24,7 @@ import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { openTerm } from "../term/office.js";
 import { isCopied } from "../view/copied.js";
+import { type Objection, objection } from "./objection.js";
 
 /** The first event after a start that found a running Postgres. This node publishes nothing before it has judged it. */
 export function onFound(ctx: StepContext, found: FoundPostgres): void {
@@ -31,8 +32,8 @@ export function onFound(ctx: StepContext, found: FoundPostgres): void {
   const doubt = doubtsOf(ctx, found) ?? (as.kind === "primary" ? lead(ctx, found, as) : follow(ctx, found, as));
   const data = { term: Number(found.history.timeline), postmaster: postmasterPid, as: as.kind };
   if (doubt !== null) {
-    const text = `fences the running Postgres and starts it safely: ${doubt}`;
-    return ctx.note("warn", "not_adopted", text, { ...data, reason: doubt });
+    const text = `fences the running Postgres and starts it safely: ${doubt.reason}`;
+    return ctx.note("warn", "not_adopted", text, { ...data, ...doubt });
   }
   const role = as.kind === "primary" ? "the leader of" : "a follower in";
   ctx.note("info", "adopted", `goes on with the running Postgres, ${role} term ${found.history.timeline}`, data);
@@ -53,43 +54,49 @@ export function onFound(ctx: StepContext, found: FoundPostgres): void {
 }
 
 /** The reason not to adopt a Postgres, leader's or follower's; null if there is none so far. */
-function doubtsOf(ctx: StepContext, found: FoundPostgres): string | null {
+function doubtsOf(ctx: StepContext, found: FoundPostgres): Objection | null {
   const { durable, config } = ctx;
   const { promise, hadData, founding, joining, nonVoter, systemIdentifier } = durable;
-  if (config.witness === true) return "a witness has no Postgres";
+  if (config.witness === true) return objection("witness", "a witness has no Postgres");
   if (!hadData || founding !== TERM_NONE || joining !== TERM_NONE)
-    return "its initdb or its first clone was not finished";
-  if (nonVoter) return "this node has no vote until it has caught up";
-  if (isCopied(ctx)) return "its data_dir is a copy";
+    return objection("data_incomplete", "its initdb or its first clone was not finished");
+  if (nonVoter) return objection("non_voter", "this node has no vote until it has caught up");
+  if (isCopied(ctx)) return objection("copied", "its data_dir is a copy");
   if (systemIdentifier !== found.systemIdentifier)
-    return `its system identifier is ${found.systemIdentifier}, not ${systemIdentifier}`;
+    return objection("foreign_system", `its system identifier is ${found.systemIdentifier}, not ${systemIdentifier}`);
   const under = found.as.kind === "standby" ? found.as.term : found.history.timeline;
   if (under !== promise.term || found.history.timeline !== under)
-    return `it ran under term ${under} on timeline ${found.history.timeline}, and this node has promised term ${promise.term}`;
+    return objection(
+      "other_term",
+      `it ran under term ${under} on timeline ${found.history.timeline}, and this node has promised term ${promise.term}`,
+    );
   // A node may follow or lead on a timeline of which it has no record yet: its position is still on the older one.
-  if (found.flushLsn <= (switchPoint(found.history) ?? found.flushLsn)) return "it holds no record of its timeline";
-  if (promise.attempt === null) return `this node has forgotten to which attempt it promised term ${promise.term}`;
+  if (found.flushLsn <= (switchPoint(found.history) ?? found.flushLsn))
+    return objection("empty_timeline", "it holds no record of its timeline");
+  if (promise.attempt === null)
+    return objection("attempt_unknown", `this node has forgotten to which attempt it promised term ${promise.term}`);
   return null;
 }
 
 /** Resumes the term that this node led. Returns null, or the reason not to. */
-function lead(ctx: StepContext, found: FoundPostgres, primary: FoundPrimary): string | null {
+function lead(ctx: StepContext, found: FoundPostgres, primary: FoundPrimary): Objection | null {
   const { promise } = ctx.durable;
   const { leaseMs } = ctx.config.timings;
   const rules = inForce(found.rulesets);
-  if (rules === undefined) return "its table of rulesets is empty";
+  if (rules === undefined) return objection("no_rulesets", "its table of rulesets is empty");
   const begun = switchPoint(found.history);
-  if (primary.left === null) return "the previous sidecar left no restart record";
+  if (primary.left === null) return objection("no_restart_record", "the previous sidecar left no restart record");
   // The restart record must be of this term, and its lease must still run.
   const { term: of, untilMs, settled } = primary.left;
-  if (of !== promise.term || untilMs <= ctx.nowMs) return "its lease is over";
+  if (of !== promise.term || untilMs <= ctx.nowMs) return objection("lease_expired", "its lease is over");
   // The rulesets in the WAL do not show whether older ones still bind this leader: the restart record does.
   if (begun === undefined || compareNumbers(rules.newestNumber, settled) !== 0)
-    return `its newest ruleset is not the one that term ${promise.term} decided last`;
+    return objection("ruleset_undecided", `its newest ruleset is not the one that term ${promise.term} decided last`);
   // A term whose door was shut for a handover is never resumed.
-  if (found.door === "shut") return "its door is shut: it was handing over, or was not open yet";
+  if (found.door === "shut")
+    return objection("clients_rejected", "its door is shut: it was handing over, or was not open yet");
   const term = termFound(ctx, found, rules, { names: primary.syncStandbyNames, begun });
-  if (typeof term === "string") return term;
+  if ("code" in term) return term;
   ctx.set({
     leading: {
       ...term,
@@ -114,12 +121,12 @@ function termFound(
   found: FoundPostgres,
   rules: InForce,
   { names, begun }: { readonly names: string; readonly begun: Lsn },
-): Leading | string {
+): Leading | Objection {
   const { promise, incarnation, systemIdentifier } = ctx.durable;
   const ruleset = rules.newest;
   const member = memberOf(ruleset, ctx.self);
   if (promise.attempt === null || member?.incarnation !== incarnation || !member.eligible)
-    return "its rules do not let it lead";
+    return objection("not_eligible", "its rules do not let it lead");
   const { term, attempt } = promise;
   const subterm = Math.max(...found.rulesets.filter((r) => r.number.term === term).map((r) => r.number.subterm));
   const fault = faultOfNames(ruleset, ctx.self, { names, term });
@@ -161,23 +168,23 @@ function faultOfNames(
   ruleset: Ruleset,
   self: NodeId,
   { names, term }: { readonly names: string; readonly term: Term },
-): string | null {
+): Objection | null {
   const best = enforcementFor([ruleset], self);
   const wanted = best.ok ? formatNames(best.rule, term) : best.reason;
   if (names === wanted) return null;
   const rule = parseNames(names, term);
   if (best.ok && rule !== null && implies([ruleset], self, rule)) return null;
-  return `synchronous_standby_names is '${names}', not '${wanted}'`;
+  return objection("foreign_standby_names", `synchronous_standby_names is '${names}', not '${wanted}'`);
 }
 
 /** Goes on following the leader whose WAL still arrives. */
-function follow(ctx: StepContext, found: FoundPostgres, { leader, term }: FoundStandby): string | null {
+function follow(ctx: StepContext, found: FoundPostgres, { leader, term }: FoundStandby): Objection | null {
   const { attempt } = ctx.durable.promise;
   const rules = inForce(found.rulesets);
-  if (attempt === null || rules === undefined) return "its table of rulesets is empty";
+  if (attempt === null || rules === undefined) return objection("no_rulesets", "its table of rulesets is empty");
   // The leader was found by its address, which the configuration may have given to another node since.
   if (!rules.all.some((ruleset) => memberOf(ruleset, leader) !== undefined))
-    return `no ruleset in force names ${leader}, from which it seems to stream`;
+    return objection("leader_unknown", `no ruleset in force names ${leader}, from which it seems to stream`);
   const { history, systemIdentifier } = found;
   const ready = { history, systemIdentifier };
   ctx.set({ following: { term, attempt, leader, ready, beginsAt: null, sinceMs: ctx.nowMs, calledMs: ctx.nowMs } });

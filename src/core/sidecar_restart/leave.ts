@@ -15,6 +15,7 @@ import type { StepContext } from "../state/step_context.js";
 import { askedLeaseMs, mustFenceAtMs, rulesOf } from "../term/lease_held.js";
 import { stepDown } from "../term/office.js";
 import { isHandingOver } from "../view/office.js";
+import { type Objection, objection } from "./objection.js";
 
 /** `waits` for grants; `leaves`: the sidecar may end and Postgres goes on; `fences`: Postgres has to end as well. */
 export type LeaveStage = "waits" | "leaves" | "fences";
@@ -40,12 +41,14 @@ export function onLeave(ctx: StepContext, backWithinMs: number): void {
 }
 
 /** Why the next sidecar would not adopt this Postgres. It has to end now: the other nodes would wait for it in vain. */
-function whyNotLeft(ctx: StepContext): string | null {
+function whyNotLeft(ctx: StepContext): Objection | null {
   const { leading, following, postgres } = ctx.volatile;
-  if (isHandingOver(ctx)) return "it is handing over";
-  if (leading === null) return following !== null && postgres.streaming ? null : "it neither leads nor streams";
-  if (leading.stage !== "established" || leading.mark !== "durable") return "its rules are not decided yet";
-  return leading.change !== null ? "its rules are being changed" : null;
+  if (isHandingOver(ctx)) return objection("handover", "it is handing over");
+  if (leading === null)
+    return following !== null && postgres.streaming ? null : objection("not_streaming", "it neither leads nor streams");
+  if (leading.stage !== "established" || leading.mark !== "durable")
+    return objection("ruleset_undecided", "its rules are not decided yet");
+  return leading.change !== null ? objection("ruleset_change", "its rules are being changed") : null;
 }
 
 /** Whether the longer lease is granted in full. Grants from before the sidecar began to leave are shorter. */
@@ -66,15 +69,18 @@ export function watchLeaving(ctx: StepContext): void {
   const short = (id: NodeId) => (lookUp(lease.received, id)?.untilMs ?? 0) < leavingSinceMs + askedMs;
   const silent = leading === null ? [] : followersOf(rulesOf(leading), ctx.self).filter(short);
   const why =
-    leading === null ? "it has left office" : `${silent.join(" and ")} did not grant it a lease of ${askedMs} ms`;
+    leading === null
+      ? objection("stepped_down", "it has left office")
+      : objection("lease_not_granted", `${silent.join(" and ")} did not grant it a lease of ${askedMs} ms`);
   endWithPostgres(ctx, why, silent);
 }
 
-function endWithPostgres(ctx: StepContext, why: string, silent: readonly NodeId[]): void {
+function endWithPostgres(ctx: StepContext, { code, reason: why }: Objection, silent: readonly NodeId[]): void {
   ctx.set({ backWithinMs: 0, following: null, pending: null });
   ctx.note("warn", "not_left", `fences its Postgres, which cannot go on without a sidecar: ${why}`, {
     silent,
+    code,
     reason: why,
   });
-  stepDown(ctx, `its sidecar ends, and its Postgres cannot go on without one: ${why}`);
+  stepDown(ctx, "sidecar_restart", `its sidecar ends, and its Postgres cannot go on without one: ${why}`);
 }

@@ -92,7 +92,7 @@ export function openTerm(
 }
 
 /** Leaves office for good: a term that has ended is never resumed. The keeper then fences Postgres. */
-export function stepDown(ctx: StepContext, why: string): void {
+export function stepDown(ctx: StepContext, code: string, why: string): void {
   const { leading } = ctx.volatile;
   if (leading === null) return;
   answerOnLeaving(ctx, leading, why);
@@ -104,6 +104,7 @@ export function stepDown(ctx: StepContext, why: string): void {
   ctx.setPostgres({ finalPosition: null, retryAtMs: ctx.nowMs });
   ctx.note("warn", "stepped_down", `no longer leads term ${leading.term}: ${why}`, {
     term: Number(leading.term),
+    code,
     reason: why,
   });
 }

@@ -20,20 +20,19 @@ describe("how a diverged node rejoins", () => {
     expect(way({ waitedMs: 60_000 })).toEqual({ way: "rewind" });
   });
 
-  const clones: readonly [Partial<RejoinChoiceFacts>, RegExp][] = [
-    [{ rejoinOptions: null }, /not known whether/],
-    [{ rejoinOptions: { bytes: null, noRewind: null } }, /not known/],
-    [{ rejoinOptions: { bytes: 4999, noRewind: null } }, /cloned quickly/],
-    [{ rejoinOptions: { bytes: 5000, noRewind: "there is no pg_rewind" } }, /no pg_rewind/],
-    [{ tried: true }, /rewound under this term/],
-    [{ others: "too_few" }, /vote may be needed/],
-    [{ others: "not_yet", waitedMs: 1500 }, /vote may be needed/],
-    [{ checkpointed: false, waitedMs: 15_000 }, /not checkpointed/],
+  const clones: readonly [Partial<RejoinChoiceFacts>, string][] = [
+    [{ rejoinOptions: null }, "options_unknown"],
+    [{ rejoinOptions: { bytes: null, noRewind: null } }, "size_unknown"],
+    [{ rejoinOptions: { bytes: 4999, noRewind: null } }, "small_data"],
+    [{ rejoinOptions: { bytes: 5000, noRewind: "there is no pg_rewind" } }, "rewind_unavailable"],
+    [{ tried: true }, "rewind_ineffective"],
+    [{ others: "too_few" }, "vote_needed"],
+    [{ others: "not_yet", waitedMs: 1500 }, "vote_needed"],
+    [{ checkpointed: false, waitedMs: 15_000 }, "no_checkpoint"],
   ];
-  for (const [facts, why] of clones)
-    it(`is a clone, and says why: ${why.source}`, () => {
-      const found = way(facts);
-      expect(found.way === "clone" ? found.why : found.way).toMatch(why);
+  for (const [facts, code] of clones)
+    it(`is a clone because of ${code}: ${JSON.stringify(facts)}`, () => {
+      expect(way(facts)).toMatchObject({ way: "clone", code });
     });
 
   it("is a rewind of little data as well where there is no room for a clone", () => {

@@ -265,5 +265,5 @@ function finish(ctx: StepContext, leading: Leading, change: Joint): void {
   });
   answerChange(ctx, change.call, { kind: "done", number: change.number });
   if (memberOf(leading.ruleset, ctx.self)?.eligible !== true)
-    stepDown(ctx, "the rules in force do not let it lead any more");
+    stepDown(ctx, "not_eligible", "the rules in force do not let it lead any more");
 }
