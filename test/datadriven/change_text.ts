@@ -1,10 +1,10 @@
 import type { Enforced } from "../../src/core/messages/leader_shown.js";
 import type { ChangeResult, CohortOrder, RulesOrder } from "../../src/core/messages/operators.js";
-import { policyText } from "../../src/core/ruleset/policy.js";
 import { readPolicy } from "../../src/core/ruleset/read_policy.js";
 import type { Ruleset } from "../../src/core/ruleset/ruleset.js";
 import { orderFor, type WishedMember } from "../core/rules_order.js";
 import { policyFrom } from "./craft.js";
+import { refusalText } from "./order_text.js";
 
 /**
  * Reads an operator's change: `[majority | at_least K | n1:n2+n3 n4:n5|n6] [{n1 n2! n3= n4/zone:a}] [wait MS]`. `!` marks a
@@ -77,16 +77,13 @@ export function changeText(result: ChangeResult): string {
         `both: ${settingText(enforced.joint)}`,
         `${rulesText(after)}: ${settingText(enforced.after)}`,
       ];
-      return [`planned${refusal === null ? "" : `, not now: ${refusal.reason}`}`, ...lines].join("\n  ");
+      return [`planned${refusal === null ? "" : `, not now: ${refusalText(refusal)}`}`, ...lines].join("\n  ");
     }
     case "unknown":
-      return `unknown: ${result.reason}; next: ${result.nextStep}`;
+      return "unknown";
     case "refused":
-    case "voided": {
-      const { code, reason, missing, nextStep } = result.refusal;
-      const lacks = missing.length === 0 ? "" : ` [${missing.join(" ")}]`;
-      return `${result.kind}: ${code}${lacks}, ${reason}; next: ${nextStep}`;
-    }
+    case "voided":
+      return `${result.kind}: ${refusalText(result.refusal)}`;
   }
 }
 
@@ -95,7 +92,7 @@ function rulesText({ policy, cohort }: Ruleset): string {
     const places = Object.entries(labels).map(([key, value]) => `/${key}:${value}`);
     return `${id}${eligible ? "" : "!"}${places.join("")}${priority === undefined ? "" : `^${priority}`}`;
   });
-  return `${policyText(policy)} {${members.join(" ")}}`;
+  return `${JSON.stringify(policy)} {${members.join(" ")}}`;
 }
 
 function settingText(enforced: Enforced | null): string {

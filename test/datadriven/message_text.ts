@@ -25,7 +25,7 @@ export function requestText(kind: string, request: Request): string {
 }
 
 export function answerText(result: RecruitResult | PromoteResult | CatchUpResult | FollowResult): string {
-  if (!result.ok) return `${result.refusal.code}, ${result.refusal.reason}`;
+  if (!result.ok) return `${result.refusal.code} promise=${result.refusal.promise}`;
   if ("answer" in result)
     return `${formatPosition(result.answer.position)}${result.answer.voter ? "" : ", without a vote"}${result.answer.replayLsn === undefined ? "" : ", unreplayed"}`;
   return "yes";

@@ -1,4 +1,5 @@
 import { formatPosition } from "../../src/core/log/position.js";
+import { statusOf } from "../../src/core/status/status.js";
 import type { Machine } from "./machine.js";
 
 /** The state of a node in one line, for the command `show`. */
@@ -24,6 +25,21 @@ export function nodeLine({ id, loop, postgres }: Machine): string {
     volatile.postgres.door === "open" ? ", door open" : "",
   ].join("");
   return `${id} ${role}, promised ${durable.promise.term}${rest}; ${log}`;
+}
+
+/** Whether a node votes, and the fields that explain why not, for the command `vote`. */
+export function voteLine({ id, loop }: Machine): string {
+  if (loop === null) throw new Error(`${id} does not run`);
+  if (statusOf(loop.state).voter) return `${id} votes`;
+  const { data, clone, clonesFailed, walDamage } = loop.state.volatile.postgres;
+  const fields = [
+    `data=${data}`,
+    `non_voter=${loop.state.durable.nonVoter}`,
+    `clone_source=${clone?.source ?? null}`,
+    `clones_failed=${clonesFailed.length}`,
+    `clone_blocked=${walDamage?.obstacle != null}`,
+  ];
+  return `${id} does not vote: ${fields.join(" ")}`;
 }
 
 function logText(log: Machine["postgres"]["log"]): string {

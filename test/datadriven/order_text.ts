@@ -7,6 +7,7 @@ import type {
   OrderRefusal,
   RestartResult,
 } from "../../src/core/messages/operators.js";
+import type { State } from "../../src/core/state/state.js";
 import { policyFrom } from "./craft.js";
 
 /**
@@ -47,13 +48,13 @@ export function handoverText(result: AdoptResult): string {
     case "done":
       return `done, ${result.leader} leads term ${result.term}`;
     case "failed":
-      return `failed, ${result.leader} leads term ${result.term}: ${result.reason}`;
+      return `failed, ${result.leader} leads term ${result.term}`;
     case "planned":
       return planText(result.plan);
     case "unknown":
-      return `unknown: ${result.reason}; next: ${result.nextStep}`;
+      return "unknown";
     case "refused":
-      return `${refusalText(result.refusal)}${result.plan === undefined ? "" : `; then ${planText(result.plan)}`}`;
+      return `refused: ${refusalText(result.refusal)}${result.plan === undefined ? "" : `; then ${planText(result.plan)}`}`;
   }
 }
 
@@ -61,9 +62,8 @@ function planText({ term, nodes }: AdoptionPlan): string {
   return `planned, term ${term}: ${nodes.map(({ id, does }) => `${id} ${does}`).join(", ")}`;
 }
 
-function refusalText({ code, reason, missing, nextStep }: OrderRefusal): string {
-  const lacks = missing.length === 0 ? "" : ` [${missing.join(" ")}]`;
-  return `refused: ${code}${lacks}, ${reason}; next: ${nextStep}`;
+export function refusalText({ code, missing }: OrderRefusal): string {
+  return missing.length === 0 ? code : `${code} [${missing.join(" ")}]`;
 }
 
 export function restartText(result: RestartResult): string {
@@ -73,9 +73,9 @@ export function restartText(result: RestartResult): string {
     case "not_needed":
       return "not needed";
     case "unknown":
-      return `unknown: ${result.reason}; next: ${result.nextStep}`;
+      return "unknown";
     case "refused":
-      return refusalText(result.refusal);
+      return `refused: ${refusalText(result.refusal)}`;
   }
 }
 
@@ -83,9 +83,12 @@ export function pauseText({ paused, number, by }: Pause): string {
   return `${paused ? "paused" : "not paused"} (${number} by ${by === "" ? "nobody" : by})`;
 }
 
-export function cancelText({ orders }: CancelResult): string {
-  const each = orders.map(
-    ({ order, takenBack, reason }) => `${order}: ${takenBack ? "taken back" : `goes on, ${reason}`}`,
-  );
+/** The answer has no code for a request that cannot be cancelled any more, so the trace shows the stages of the operations. */
+export function cancelText({ orders }: CancelResult, state: State | undefined): string {
+  const { leading, leaderTransfer, restart } = state?.volatile ?? {};
+  const stages = Object.entries({ change: leading?.change, handover: leaderTransfer, restart })
+    .flatMap(([name, operation]) => (operation == null ? [] : [`${name}=${operation.stage}`]))
+    .join(" ");
+  const each = orders.map(({ takenBack }) => (takenBack ? "cancelled" : `continues ${stages}`));
   return each.length === 0 ? "no order is under way" : each.join("; ");
 }

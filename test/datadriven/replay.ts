@@ -1,10 +1,17 @@
 import { Script } from "./script.js";
 
+/** The lines of a trace that report a broken invariant or a failed step. No script may expect one. */
+export const BROKEN = /^(LOST|ROGUE|STALE)|FATAL|VIOLATION/m;
+
 /** Runs a script, and returns its text with the real trace after each block of commands. */
 export function replay(text: string): string {
+  return `${Array.from(replayBlocks(text), ({ actual }) => actual).join("\n\n")}\n`;
+}
+
+/** Runs a script block by block, and yields each block as it is written and with its real trace. */
+export function* replayBlocks(text: string): Generator<{ readonly expected: string; readonly actual: string }> {
   const script = new Script();
-  const blocks = text.trimEnd().split(/\n{2,}/);
-  return `${blocks.map((block) => replayBlock(script, block)).join("\n\n")}\n`;
+  for (const expected of text.trimEnd().split(/\n{2,}/)) yield { expected, actual: replayBlock(script, expected) };
 }
 
 function replayBlock(script: Script, block: string): string {

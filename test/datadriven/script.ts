@@ -1,6 +1,5 @@
 import type { InitialRuleset } from "../../src/core/ruleset/ruleset.js";
 import { withPromise } from "../../src/core/state/durable.js";
-import { statusOf } from "../../src/core/status/status.js";
 import { rulesShown } from "../core/rules_order.js";
 import { failOperation } from "./altered.js";
 import { changeFrom, cohortFrom, rulesFrom } from "./change_text.js";
@@ -9,7 +8,7 @@ import { craft, policyFrom, zoneIn } from "./craft.js";
 import { durableLoss, establishedLeaders, newestLeader, rogueTerms } from "./judge.js";
 import { leaseLine } from "./lease_line.js";
 import { leave } from "./leave.js";
-import { nodeLine } from "./node_line.js";
+import { nodeLine, voteLine } from "./node_line.js";
 import { adoptFrom, orderFrom } from "./order_text.js";
 import { poolersSay, routeLine } from "./poolers.js";
 import { RULESETS_DROPPED } from "./postgres_table.js";
@@ -189,12 +188,8 @@ export class Script {
         postgres.append(postgres.primary, { write: RULESETS_DROPPED });
         return this.world.settle();
       }
-      case "vote": {
-        const { id, loop } = first();
-        if (loop === null) throw new Error(`${id} does not run`);
-        const { voter, whyNot } = statusOf(loop.state);
-        return this.world.say(`${id} ${voter ? "votes" : "does not vote"}${whyNot === null ? "" : `: ${whyNot}`}`);
-      }
+      case "vote":
+        return this.world.say(voteLine(first()));
       case "keeps":
         return this.world.say(keptText(first()));
       case "settle":

@@ -121,6 +121,6 @@ export class Calls {
 }
 
 function sayResult(result: CallResult): string {
-  if (!result.ok) return `refused: ${result.refusal.reason}`;
+  if (!result.ok) return `refused: ${result.refusal.code}`;
   return "answer" in result ? `${result.answer.position.timeline}:${result.answer.position.lsn}` : "yes";
 }

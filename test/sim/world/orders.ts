@@ -109,7 +109,7 @@ export class Orders {
     const { world } = this;
     const order = this.asked.get(call);
     world.mark(`order ${result.kind}`);
-    const why = result.kind === "refused" ? `: ${result.refusal.reason}` : "";
+    const why = result.kind === "refused" ? `: ${result.refusal.code}` : "";
     world.say(`${machine.id} answers ${call}: ${result.kind}${why}`);
     if (order === undefined) return world.violate("ledger", `${call} was answered twice, or never given`);
     this.asked.delete(call);
