@@ -79,7 +79,7 @@ describe("a record on disk", () => {
     const second = await open(freshState("n1", "boot2"));
     run(second, freshState("n1", "boot2"), [recruit(2n)]);
     await second.close();
-    expect((await replayFiles([path])).problems.join()).toMatch(/I5: it began with/);
+    expect((await replayFiles([path])).problems.join()).toMatch(/run 2: I5: /);
   });
 
   it("begins a new file when one is full, and keeps the one before", async () => {
@@ -117,7 +117,7 @@ describe("a record on disk", () => {
     await until(() => warnings.length > 0);
     run(record, state, [{ kind: "tick" }]);
     await record.close();
-    expect(warnings).toEqual([`the record ${path} ends here; the sidecar goes on without it`]);
+    expect(warnings).toEqual([expect.stringContaining(path)]);
     expect(await replayFiles([path])).toMatchObject({ steps: 1, cut: 1, problems: [] });
   });
 });

@@ -62,13 +62,15 @@ function whyNot(
   return seenFrom({ n2: told }, { heardMsAgo, rulesets, observers }).nodes[1]?.why_not;
 }
 
-test("a sidecar that announced a restart is expected back for as long as it said, and silent afterwards", () => {
+test("a sidecar that announced a restart is expected back for as long as it said, and silent afterwards", {
+  tags: ["wording"],
+}, () => {
   const told = { backWithinMs: 9_000 };
   expect(whyNot(told, 2_000)).toBe("its sidecar restarts and should be back within 7 s; its Postgres goes on");
   expect(whyNot(told, 9_000)).toBe("its sidecar is silent: it closed the connection");
 });
 
-test("a node that an observer's line names waits for no order, and says what keeps it", () => {
+test("a node that an observer's line names waits for no order, and says what keeps it", { tags: ["wording"] }, () => {
   const rulesets = [
     {
       number: { term: 2n, subterm: 0 },
@@ -82,7 +84,9 @@ test("a node that an observer's line names waits for no order, and says what kee
   expect(whyNot(told, 0, rulesets, ["n2"])).toBe(told.whyNot);
 });
 
-test("a member that comes back without its state says what keeps it: nothing, or the old data that it has found", () => {
+test("a member that comes back without its state says what keeps it: nothing, or the old data that it has found", {
+  tags: ["wording"],
+}, () => {
   const cohort = ["n1", "n2"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: true }));
   const ruleset = { policy: "majority", cohort } as const;
   const rulesets = [{ number: { term: 2n, subterm: 0 }, state: "proposed", ruleset, writtenBy: "n1" }] as const;

@@ -106,7 +106,8 @@ describe("a witness", () => {
     const gone = ["n2", "n3"].map((id) => ({ id, incarnation: `${id}-a` }));
     expect(rulesWithout(ruleset, gone, null)).toMatchObject({
       ok: false,
-      fault: { reason: expect.stringContaining("keeps the end of the log and no data") },
+      fault: { code: "invalid_ruleset", path: [], reason: expect.stringContaining("n1") },
     });
+    expect(rulesWithout(ruleset, gone.slice(1), null)).toMatchObject({ ok: true });
   });
 });

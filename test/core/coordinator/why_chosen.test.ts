@@ -1,3 +1,4 @@
+/** @module-tag wording */
 import { expect, test } from "vitest";
 import { Script } from "../../datadriven/script.js";
 import { World } from "../../datadriven/world.js";

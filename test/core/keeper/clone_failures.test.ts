@@ -52,7 +52,7 @@ describe("the pause between clones that fail", () => {
       );
   });
 
-  it("is explained in the status", () => {
+  it("is explained in the status", { tags: ["wording"] }, () => {
     const failed = failures(times(3));
     const nowMs = failed.at(-1)?.atMs ?? 0;
     expect(nextCloneText(failed, 3n, RETRY_MS, nowMs)).toBe(

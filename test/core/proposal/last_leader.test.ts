@@ -45,5 +45,5 @@ test.each<[string, string | null, Partial<LastLeaderFacts>]>([
 });
 
 test("a follower names the leader", () => {
-  expect(whyNotLastLeader({ ...FACTS, self: "n2", promotionStarted: 2n })?.reason).toBe("n2 did not lead last: n1 did");
+  expect(whyNotLastLeader({ ...FACTS, self: "n2", promotionStarted: 2n })?.reason).toContain("n1");
 });

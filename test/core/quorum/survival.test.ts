@@ -65,12 +65,12 @@ describe("what rules survive", () => {
     const cohort = cohortIn("a2 b2 c1").map((m) => ({ ...m, labels: { ...m.labels, host: m.id, dc: "x" } }));
     const places = lossesOf({ policy: { spread: "zone", at_least: 2 }, cohort }).flatMap(
       ({ lost, label, elections }) =>
-        label === undefined ? [] : [[`${label.key} ${label.value}`, lost.join(" "), elections]],
+        label === undefined ? [] : [[`${label.key}=${label.value}`, lost.join(" "), elections]],
     );
     expect(places).toEqual([
-      ["zone a", "a1 a2", true],
-      ["zone b", "b1 b2", true],
-      ["zone c", "c1", true],
+      ["zone=a", "a1 a2", true],
+      ["zone=b", "b1 b2", true],
+      ["zone=c", "c1", true],
     ]);
   });
 

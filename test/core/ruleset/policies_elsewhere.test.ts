@@ -36,19 +36,24 @@ const WRITTEN: readonly (readonly [written: string, policy: string])[] = [
   ["{ at_least: 0, of: { zone: b } }", "{ all: [{ at_least: 2 }, { at_least: 1, of: { zone: b } }] }"],
 ];
 
-it.each(WRITTEN)("%s is answered with %s, which four nodes can live by", (written, instead) => {
+it.each(WRITTEN)("the hint for %s is %s", { tags: ["wording"] }, (written, instead) => {
   const refused = readPolicy(parse(written));
   if (refused.ok) return expect.unreachable("it is a policy");
   expect(refused.message).toMatch(/^[^;]+; write /);
   expect(refused.message.split("; write ")[1]?.replace(/ for a copy on .*/, "")).toBe(instead);
-  const read = readPolicy(parse(instead));
-  if (!read.ok) return expect.unreachable(read.message);
-  expect(faultOfRules({ policy: read.policy, cohort })).toBeNull();
-  // On a command line the same is said, with or without braces.
+  // The command line gives the same hint, with or without braces.
   expect(() => readPolicyArgument(written.replaceAll('"', ""))).toThrow(`; write ${instead}`);
 });
 
-it("leaves words that it does not know to the list of all forms", () => {
+it.each(WRITTEN)("%s is refused, and four nodes can satisfy the suggested %s", (written, instead) => {
+  const refused = readPolicy(parse(written));
+  expect(refused).toMatchObject({ ok: false, message: expect.stringContaining(instead) });
+  const read = readPolicy(parse(instead));
+  if (!read.ok) return expect.unreachable(read.message);
+  expect(faultOfRules({ policy: read.policy, cohort })).toBeNull();
+});
+
+it("leaves words that it does not know to the list of all forms", { tags: ["wording"] }, () => {
   for (const written of ["", "n2", "any", "{}", "[]", "{ foo: bar }", "{ toString: 1 }", "constructor"])
     expect(readPolicy(parse(written))).toMatchObject({
       ok: false,

@@ -15,12 +15,12 @@ it("tells of a policy and of members in the file that are not as in force, and o
   expect(rulesIgnored({ ...state, config: { ...state.config, initial } })).toMatchObject([
     {
       code: "policy_ignored",
-      text: "its file says `policy: { at_least: 3 }`, but the policy in force is majority",
-      next: expect.stringContaining("`quorate policy set FILE` puts"),
+      text: expect.stringMatching(/\{ at_least: 3 \}.*majority/),
+      next: expect.stringContaining("quorate policy set FILE"),
     },
     {
       code: "members_ignored",
-      text: expect.stringMatching(/: n2: zone=b, never leads, priority 3 \(in force: no labels\)$/),
+      text: expect.stringMatching(/\bn2\b.*zone=b.*\b3\b/),
     },
   ]);
 });

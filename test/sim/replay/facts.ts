@@ -116,7 +116,9 @@ export class Facts {
   private strangers(): string[] {
     const found = new Set(this.systems.values());
     if (found.size <= 1) return [];
-    return [`the nodes hold data of different systems: ${[...this.systems].map(([n, s]) => `${n} ${s}`).join(", ")}`];
+    return [
+      `system_mismatch: the nodes hold data of different systems: ${[...this.systems].map(([n, s]) => `${n} ${s}`).join(", ")}`,
+    ];
   }
 
   private answers(complete: ReadonlySet<string>): string[] {
