@@ -1,7 +1,9 @@
 import { availableParallelism } from "node:os";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
+import { bundledTests } from "./test/setup/bundled.js";
 import { ResumingSequencer } from "./test/setup/resume.js";
 import { SummaryReporter } from "./test/setup/summary.js";
+import { V8_FLAGS } from "./test/sim/running/v8_flags.js";
 
 /** A backstop against a hang. The waits inside the tests have their own deadlines. */
 const PG_TIMEOUT_MS = 600_000;
@@ -38,7 +40,7 @@ const PROJECTS: readonly Options[] = [
     exclude: ["test/**/*.{smoke,long,pg,alone,container}.test.ts"],
   },
   { ...withPostgres, name: "smoke", include: ["test/**/*.smoke.test.ts"] },
-  { ...withoutPostgres, name: "long", include: ["test/**/*.long.test.ts"] },
+  { ...withoutPostgres, name: "long", include: ["test/**/*.long.test.ts"], execArgv: V8_FLAGS },
   // These tests wait for timeouts much of the time.
   { ...withPostgres, name: "pg", include: ["test/**/*.pg.test.ts"], maxWorkers: 2 * CPUS },
   // These compare failover times within one run, or limit the CPU, so nothing else may run beside them.
@@ -55,7 +57,10 @@ const PROJECTS: readonly Options[] = [
 
 export default defineConfig({
   test: {
-    projects: PROJECTS.map((options, index) => ({ test: { ...options, sequence: { groupOrder: index + 1 } } })),
+    projects: PROJECTS.map((options, index) => ({
+      plugins: [bundledTests],
+      test: { ...options, sequence: { groupOrder: index + 1 } },
+    })),
     reporters: ["default", new SummaryReporter()],
     sequence: { sequencer: ResumingSequencer },
     experimental: { fsModuleCache: true },

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { Script } from "./script.js";
+import { WALK_SIZE } from "./walk_size.js";
 
 /**
  * A random walk around an adoption: sidecars and machines die, links are cut, messages are late. No commit of the Postgres
@@ -72,6 +73,6 @@ it("an adoption loses no commit, touches nothing too early, and ends with a lead
         expect(led, trace.join("\n")).toBe(true);
       },
     ),
-    { numRuns: Number(process.env.WALKS ?? 60), interruptAfterTimeLimit: Number(process.env.WALKS_MS ?? 10_000) },
+    WALK_SIZE,
   );
 });

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Script } from "./script.js";
+import { WALK_SIZE } from "./walk_size.js";
 
 /**
  * A random walk with changes of the rules among all other commands. Members and policies are asymmetric, the leader may be no
@@ -106,12 +107,12 @@ function walk(commands: readonly string[], leases = ""): { complaints: string[];
 
 /** The walks must have reached these states, or they test nothing. */
 const SEEN = [
-  /is decided/,
-  /is taken back/,
+  /: decided /,
+  /: change_(voiding|given_up) /,
   /answers c\d+: done/,
   /answers c\d+: voided/,
   /answers c\d+: unknown/,
-  /do not let it lead any more/,
+  /: stepped_down .*code=not_eligible/,
 ];
 
 describe("a random walk with changes of the rules", () => {
@@ -129,7 +130,7 @@ describe("a random walk with changes of the rules", () => {
         // Without that disk there may be no leader: one copy was on it, and one on a node that was removed.
         if (!commands.includes("wipe n2")) expect(led, trace.join("\n")).toBe(true);
       }),
-      { numRuns: Number(process.env.WALKS ?? 60), interruptAfterTimeLimit: Number(process.env.WALKS_MS ?? 12_000) },
+      WALK_SIZE,
     );
     if (process.env.WALKS !== undefined && walks > 100)
       expect(Object.fromEntries(SEEN.map((m, i) => [m.source, (seen[i] ?? 0) > 0]))).toEqual(
@@ -144,6 +145,6 @@ describe("a random walk with changes of the rules", () => {
         expect(complaints, trace.join("\n")).toEqual([]);
         if (!commands.includes("wipe n2")) expect(led, trace.join("\n")).toBe(true);
       }),
-      { numRuns: Number(process.env.WALKS ?? 60), interruptAfterTimeLimit: Number(process.env.WALKS_MS ?? 12_000) },
+      WALK_SIZE,
     ));
 });

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Script } from "./script.js";
+import { WALK_SIZE } from "./walk_size.js";
 
 /**
  * A random walk with the commands of the scripts, smaller than a run of the simulator. After every command the judge looks for
@@ -85,7 +86,7 @@ function walk(policy: string, commands: readonly string[]): { complaints: string
   return { complaints, trace, led: trace.slice(-4).some((line) => line.includes("(established)")) };
 }
 
-function holdsUp(policies: readonly string[], commands: typeof command, numRuns: number): void {
+function holdsUp(policies: readonly string[], commands: typeof command): void {
   fc.assert(
     fc.property(fc.constantFrom(...policies), fc.array(commands, { minLength: 5, maxLength: 40 }), (policy, lines) => {
       const { complaints, trace, led } = walk(policy, lines);
@@ -93,20 +94,16 @@ function holdsUp(policies: readonly string[], commands: typeof command, numRuns:
       // A wiped node does not become a member again here, so there may be no leader.
       if (!lines.includes("wipe n1")) expect(led, trace.join("\n")).toBe(true);
     }),
-    { numRuns, interruptAfterTimeLimit: Number(process.env.WALKS_MS ?? 10_000) },
+    WALK_SIZE,
   );
 }
 
 describe("a random walk over three nodes", () => {
-  const walks = Number(process.env.WALKS ?? 60);
-
-  it("loses no acknowledged write, has one leader a term, and ends with a leader", () =>
-    holdsUp(POLICIES, command, walks));
+  it("loses no acknowledged write, has one leader a term, and ends with a leader", () => holdsUp(POLICIES, command));
 
   it("with leases, and with leaders that watch their quorum, serves no read from an old leader either", () =>
     holdsUp(
       POLICIES.map((policy) => `${policy} leases progress`),
       leaseCommand,
-      walks,
     ));
 });

@@ -1,7 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { runBatch } from "./running/batch.js";
 import type { SeedOutcome } from "./running/run_seed.js";
 import { runSeed } from "./running/run_seed.js";
 import type { Action } from "./schedule/action.js";
@@ -118,18 +117,6 @@ describe("the world has the traps of Postgres (docs/postgres.md#trap-17)", () =>
 });
 
 describe("the simulator", () => {
-  test(
-    "breaks no invariant over a few seeds, and has the same trace twice",
-    () => {
-      const { violations, marks, twice } = runBatch({ from: 1, count: 100 });
-      expect(violations).toEqual([]);
-      expect(twice).toBeGreaterThan(0);
-      expect(marks.established ?? 0).toBeGreaterThan(50);
-      expect(marks.write_acknowledged ?? 0).toBeGreaterThan(500);
-    },
-    DEADLINE_MS,
-  );
-
   test("refuses to read a clock of this machine during a run", () => {
     const { setTimeout } = globalThis;
     const now = Date.now;

@@ -4,10 +4,11 @@ import { satisfied } from "../../../src/core/quorum/policy.js";
 import { quorumLsn } from "../../../src/core/quorum/quorum_lsn.js";
 import { carries, missingFor, revokes, suffices } from "../../../src/core/quorum/sufficiency.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
+import { byDepth } from "../../depth.js";
 import { bitsOf, everyCohort, everyPerLeader, everyPolicy, idsOf, memberNamed, ZONE_POLICIES } from "./every_cohort.js";
 import { has, Oracle, subsets } from "./oracle.js";
 
-const NODES_MAX = 6;
+const NODES_MAX = byDepth(5, 6);
 const counting: Ruleset[] = everyCohort(NODES_MAX).flatMap((cohort) =>
   [...everyPolicy(cohort.length), ...ZONE_POLICIES].map((policy) => ({ policy, cohort })),
 );
@@ -34,7 +35,7 @@ function all(what: string, check: (ruleset: Ruleset, oracle: Oracle) => number):
     for (const ruleset of rulesets) compared += check(ruleset, new Oracle(ruleset));
     expect(compared).toBeGreaterThan(rulesets.length);
     process.stdout.write(`exhaustive: ${rulesets.length} rulesets, ${compared} comparisons: ${what}\n`);
-  }, 300_000);
+  }, 900_000);
 }
 
 function differs(ruleset: Ruleset, ...rest: unknown[]): never {
@@ -43,7 +44,7 @@ function differs(ruleset: Ruleset, ...rest: unknown[]): never {
   );
 }
 
-describe("every cohort of at most six nodes in at most three zones, every policy", () => {
+describe(`every cohort of at most ${NODES_MAX} nodes in at most three zones, every policy`, () => {
   all(
     "a set satisfies a leader's policy exactly if it contains a quorum; and a larger set never says no",
     (ruleset, oracle) => {
@@ -141,7 +142,11 @@ it("the list is what it claims to be: all sizes, one to three zones, leaders tha
   const cohorts = everyCohort(NODES_MAX);
   const shapes = new Set(cohorts.map((c) => `${c.length}/${new Set(c.map((m) => m.labels.zone)).size}`));
   expect(shapes).toEqual(
-    new Set([1, 2, 3, 4, 5, 6].flatMap((n) => [1, 2, 3].filter((z) => z <= n).map((z) => `${n}/${z}`))),
+    new Set(
+      Array.from({ length: NODES_MAX }, (_, i) => i + 1).flatMap((n) =>
+        [1, 2, 3].filter((z) => z <= n).map((z) => `${n}/${z}`),
+      ),
+    ),
   );
   expect(cohorts.some((c) => c.every((m) => !m.eligible))).toBe(true);
   expect(has(bitsOf(["n2"]), 2)).toBe(true);

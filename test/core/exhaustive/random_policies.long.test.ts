@@ -1,8 +1,11 @@
 import { expect, it } from "vitest";
+import { byDepth } from "../../depth.js";
 import { checkRandomPolicies } from "./random_policies.js";
 
-it("six thousand policies of any shape over up to six nodes in up to three zones", () => {
-  const seen = checkRandomPolicies({ from: 1001, count: 6000, nodesMax: 6 });
+const COUNT = byDepth(600, 6000);
+
+it(`${COUNT} policies of any shape over up to six nodes in up to three zones`, () => {
+  const seen = checkRandomPolicies({ from: 1001, count: COUNT, nodesMax: 6 });
   process.stdout.write(`random policies: ${JSON.stringify(seen)}\n`);
-  expect(Math.min(seen.exact, seen.stricter, seen.sufficient, seen.refused)).toBeGreaterThan(500);
+  expect(Math.min(seen.exact, seen.stricter, seen.sufficient, seen.refused)).toBeGreaterThan(COUNT / 12);
 }, 300_000);

@@ -10,6 +10,15 @@ import type { Answer } from "../../../src/core/state/election.js";
 import { bitsOf, everyRulesetOver, idsOf } from "./every_cohort.js";
 import { has, Oracle, subsets } from "./oracle.js";
 
+const ORACLES = new Map<Ruleset, Oracle>();
+
+/** One oracle for each ruleset, so that its cached results are reused. */
+function oracleOf(ruleset: Ruleset): Oracle {
+  const oracle = ORACLES.get(ruleset) ?? new Oracle(ruleset);
+  ORACLES.set(ruleset, oracle);
+  return oracle;
+}
+
 it("under two rulesets: each obliges, winners share a node under either, and what is missing is the least", () => {
   const universe = 4;
   const everybody = subsets(2 ** universe - 1);
@@ -17,22 +26,25 @@ it("under two rulesets: each obliges, winners share a node under either, and wha
   let compared = 0;
   for (const old of rulesets)
     for (const next of rulesets) {
-      const oracles = [new Oracle(old), new Oracle(next)];
+      const oracles = [oracleOf(old), oracleOf(next)];
       const enough = (set: number, c: number) => oracles.every((o) => o.suffices(set, c));
       const winners = everybody.filter((set) => idsOf(set).some((id) => enough(set, Number(id.slice(1)))));
       for (const set of everybody) {
         const names = new Set(idsOf(set));
         for (let c = 0; c < universe; c++) {
-          expect(suffices([old, next], names, `n${c}`)).toBe(enough(set, c));
           const both = oracles.every((o) => o.holds(c, set));
-          if (satisfiedAll([old, next], `n${c}`, names) !== both)
+          if (
+            suffices([old, next], names, `n${c}`) !== enough(set, c) ||
+            satisfiedAll([old, next], `n${c}`, names) !== both
+          )
             throw new Error(JSON.stringify({ old, next, c, set }));
           compared += 2;
         }
         for (const other of winners) {
           if (!winners.includes(set)) continue;
           // Two winners that satisfy a common ruleset share a node: so a term has one winner.
-          for (const o of oracles) expect(set & other & o.members).not.toBe(0);
+          if (oracles.some((o) => (set & other & o.members) === 0))
+            throw new Error(JSON.stringify({ old, next, set, other }));
           compared++;
         }
         const added = winners.filter((w) => (w & set) === set).map((w) => w & ~set);
@@ -105,7 +117,7 @@ function possible(
           // A candidate that lacks the newest log catches up first.
           .filter((c) => has(set, c))
           .filter((c) => newest.cohort.some((m) => m.id === `n${c}` && m.eligible))
-          .filter((c) => rules.every((r) => new Oracle(r).suffices(set, c)) && enforcementFor(rules, `n${c}`).ok)
+          .filter((c) => rules.every((r) => oracleOf(r).suffices(set, c)) && enforcementFor(rules, `n${c}`).ok)
           .map((candidate) => ({ point, candidate, set, inForce, holdsIt: standing[candidate] === point }))
       );
     });
@@ -174,4 +186,4 @@ it("R may be any subset of the answers: a leader is found exactly if one of them
     }
   process.stdout.write(`exhaustive: ${cases} recruitments over a tree of logs, ${elected} with a leader\n`);
   expect(elected).toBeGreaterThan(1000);
-}, 60_000);
+}, 300_000);

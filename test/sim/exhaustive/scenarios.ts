@@ -58,7 +58,7 @@ function changes(size: Size, suffix: string): Scenario[] {
   ];
 }
 
-/** These are complete within seconds, and run with the tests. */
+/** The search of each of these is complete within seconds. */
 export const BOUNDED: readonly Scenario[] = [
   scenario("majority", "majority of 3", SMALL, same(decided(majority))),
   scenario("all", "all of 3", SMALL, same(decided(ruleset("n1 n2 n3", all)))),
@@ -67,7 +67,7 @@ export const BOUNDED: readonly Scenario[] = [
 ];
 
 /** Minutes each. */
-export const LONG: readonly Scenario[] = [
+const LONG: readonly Scenario[] = [
   scenario(
     "majority-two-terms",
     "majority of 3, two more terms, two writes",

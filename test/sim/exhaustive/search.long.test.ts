@@ -1,12 +1,14 @@
 import { describe, expect, it } from "vitest";
-import { BOUNDED } from "./scenarios.js";
+import { byDepth } from "../../depth.js";
+import { BOUNDED, SCENARIOS } from "./scenarios.js";
 import { search } from "./search.js";
 
-/** On a busy machine the largest takes half a minute; alone, two seconds. */
-const DEADLINE_MS = 120_000;
+const DEADLINE_MS = 300_000;
+const SMALLEST = BOUNDED.filter(({ name }) => ["majority", "all", "grow"].includes(name));
+const COMPLETE = byDepth(SMALLEST, BOUNDED);
 
 describe("every reachable state of a small cluster, over the core's own step", () => {
-  for (const scenario of BOUNDED)
+  for (const scenario of COMPLETE)
     it(
       `${scenario.name}: ${scenario.what}`,
       () => {
@@ -22,4 +24,17 @@ describe("every reachable state of a small cluster, over the core's own step", (
       },
       DEADLINE_MS + 10_000,
     );
+});
+
+/** `npm run evidence` searches these scenarios further. */
+const LARGE_STATES = byDepth(1_000, 500_000);
+
+describe(`the first ${LARGE_STATES} states of the larger scenarios`, () => {
+  for (const scenario of SCENARIOS.filter((s) => !COMPLETE.includes(s)))
+    it(`${scenario.name}: ${scenario.what}`, () => {
+      const bounds = { statesMax: LARGE_STATES, until: Number.POSITIVE_INFINITY, now: () => 0, progress: () => {} };
+      const found = search(scenario, bounds);
+      expect(found.violation).toBeNull();
+      expect(found.states).toBeGreaterThanOrEqual(1_000);
+    }, 900_000);
 });

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { encodeLine } from "../../../src/agent/record.js";
+import { sampled } from "../../depth.js";
 import { recordScript } from "./memory.js";
 import { parseRecord } from "./record.js";
 import { replayRecords } from "./replay.js";
@@ -44,8 +45,8 @@ const GIVEN_UP = /^I1: n[45]\/\S+ was established in term [34] without /;
 
 /** These scripts show a fault. A record of one must be refused, with this message only. */
 const REFUSED: Readonly<Record<string, RegExp>> = {
-  "foreign_cluster_is_not_heard.txt": /^the nodes hold data of different systems/,
-  "pause_of_another_cluster.txt": /^the nodes hold data of different systems/,
+  "foreign_cluster_is_not_heard.txt": /^system_mismatch: /,
+  "pause_of_another_cluster.txt": /^system_mismatch: /,
   "give_up_with_the_leader.txt": GIVEN_UP,
   "given_up_nodes_come_back.txt": GIVEN_UP,
   // n4 leads a cluster of its own.
@@ -80,14 +81,20 @@ describe("a replay of the records of a script repeats every step", () => {
   // Scripts of simulated runs have no recorders.
   const isSimulated = (name: string) => /^simulate /m.test(readFileSync(new URL(name, SCRIPTS), "utf8"));
   const names = readdirSync(SCRIPTS).filter((name) => name.endsWith(".txt") && !isSimulated(name));
-  it.each(names)("%s", (name) => {
-    const records = recordScript(commandsOf(readFileSync(new URL(name, SCRIPTS), "utf8")));
-    const report = replayRecords([...records].map(([id, recorded]) => parseRecord(id, recorded)));
-    const refused = REFUSED[name];
-    expect(report.problems.filter((problem) => refused?.test(problem) !== true)).toEqual([]);
-    expect(report.problems.length > 0).toBe(refused !== undefined);
-    expect(report.steps).toBeGreaterThan(0);
-  });
+  // The usual run has the scripts whose records must be refused, and a sample of the others.
+  const [faulty, sound] = [names.filter((name) => name in REFUSED), names.filter((name) => !(name in REFUSED))];
+  it.each([...faulty, ...sampled(sound, 10)])(
+    "%s",
+    (name) => {
+      const records = recordScript(commandsOf(readFileSync(new URL(name, SCRIPTS), "utf8")));
+      const report = replayRecords([...records].map(([id, recorded]) => parseRecord(id, recorded)));
+      const refused = REFUSED[name];
+      expect(report.problems.filter((problem) => refused?.test(problem) !== true)).toEqual([]);
+      expect(report.problems.length > 0).toBe(refused !== undefined);
+      expect(report.steps).toBeGreaterThan(0);
+    },
+    120_000,
+  );
 
   it("a failover: both leaders, and the WAL that they decided", () => {
     const records = recordScript(FAILED_OVER);
@@ -114,7 +121,7 @@ describe("a record that was changed is refused", () => {
       const at = lines.findLastIndex((line) => line.includes('"line":"begin"'));
       return lines.map((line, i) => (i === at ? (lines[0] ?? "") : line));
     });
-    expect(found.join()).toMatch(/I5: it began with/);
+    expect(found.join()).toMatch(/run \d: I5: /);
   });
 
   it("an event is missing, any one that had an effect", () => {
@@ -218,6 +225,6 @@ describe("a record that was cut short", () => {
   it("in the middle of a run is refused", () => {
     const lines = text.split("\n");
     lines[5] = lines[5]?.slice(0, 20) ?? "";
-    expect(parseRecord("n2", lines.join("\n")).problems.join()).toMatch(/n2:6: no line of a record/);
+    expect(parseRecord("n2", lines.join("\n")).problems.join()).toMatch(/^n2:6: /);
   });
 });

@@ -5,14 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { bundle } from "../mutants/substitute.js";
 import type { Batch, Broken, Work } from "./batch.js";
+import { V8_FLAGS } from "./v8_flags.js";
 
-/** A run makes much short-lived garbage: a larger nursery saves a fifth of the time. */
-const NURSERY_MB = 64;
-/**
- * How much V8 inlines into one function, in bytes of bytecode; its default is 920. A step is a tree of many calls. With the
- * default, V8 compiles it again and again as one large function: a third of the processor time of a worker's first 90 seeds.
- */
-const INLINED_MAX = 200;
 const BATCH_SEEDS = 50;
 
 export interface PoolOptions {
@@ -98,9 +92,7 @@ async function spread(options: PoolOptions, program: string): Promise<Totals> {
 
 function work(program: string, take: () => Batch | null, done: (outcome: Work) => void): Promise<void> {
   return new Promise((resolve, reject) => {
-    const worker: ChildProcess = fork(program, {
-      execArgv: [`--max-semi-space-size=${NURSERY_MB}`, `--max-inlined-bytecode-size-cumulative=${INLINED_MAX}`],
-    });
+    const worker: ChildProcess = fork(program, { execArgv: V8_FLAGS });
     let idle = false;
     const give = () => {
       const batch = take();

@@ -25,6 +25,7 @@ export interface SeedOptions {
   readonly config?: SimConfig;
   readonly schedule?: readonly Action[];
   readonly tracing?: boolean;
+  readonly recorderOf?: World["recorderOf"];
 }
 
 /** Runs one seed: first the faults of the schedule, then the ending. Equal seeds, configurations and schedules run equally. */
@@ -32,6 +33,7 @@ export function runSeed(seed: number, options: SeedOptions = {}): SeedOutcome {
   const config = options.config ?? drawConfig(seed);
   const schedule = options.schedule ?? drawSchedule(config);
   const world = new World(config, options.tracing ?? false);
+  if (options.recorderOf !== undefined) world.recorderOf = options.recorderOf;
   let violation: SeedOutcome["violation"] = null;
   withoutAmbientClocks(() => {
     try {

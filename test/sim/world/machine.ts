@@ -246,7 +246,7 @@ export class Machine {
     world.say(`${this.id} sidecar starts (promise ${this.disk.promise.term})`);
     world.checker.started(this);
     world.promises.started(this);
-    this.loop = new Loop(state, portsOf(world, this, this.boot));
+    this.loop = new Loop(state, portsOf(world, this, this.boot), world.recorderOf(state));
     world.streams.started(this);
     this.loop.start(found);
     const { leading, following } = this.loop.state.volatile;

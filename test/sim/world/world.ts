@@ -1,4 +1,6 @@
+import type { Recorder } from "../../../src/agent/record.js";
 import type { InitialRuleset } from "../../../src/core/ruleset/ruleset.js";
+import type { State } from "../../../src/core/state/state.js";
 import { Checker } from "../checks/checker.js";
 import { Promises } from "../checks/promises.js";
 import { StaleReads } from "../checks/stale_reads.js";
@@ -41,6 +43,8 @@ export class World {
   readonly trace: string[] | null;
   /** When the faults begin. */
   chaosFromUs = Number.POSITIVE_INFINITY;
+  /** Makes the recorder of a loop that starts. */
+  recorderOf: (initial: State) => Recorder | null = () => null;
   private readonly heap = new EventHeap();
   private readonly markHashes = new Map<string, number>();
   private hash = 0x811c9dc5;

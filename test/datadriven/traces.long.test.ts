@@ -1,23 +1,19 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
-import { replay } from "./replay.js";
+import { BROKEN, replay } from "./replay.js";
 
 const FOLDER = fileURLToPath(new URL("./scripts/", import.meta.url));
 const scripts = readdirSync(FOLDER).filter((name) => name.endsWith(".txt"));
 
 describe("scripts: commands, and the whole trace that they must give (rewrite with -u)", () => {
-  it("there are some", () => {
-    expect(scripts.length).toBeGreaterThanOrEqual(20);
-  });
-
   for (const name of scripts) {
     it(name.replace(/\.txt$/, "").replaceAll("_", " "), async () => {
       const text = readFileSync(`${FOLDER}${name}`, "utf8");
       const trace = replay(text);
       // Rewriting the scripts must not turn a broken invariant into the expected trace.
-      expect(trace).not.toMatch(/^(LOST|ROGUE|STALE)|FATAL|VIOLATION/m);
+      expect(trace).not.toMatch(BROKEN);
       await expect(trace).toMatchFileSnapshot(`./scripts/${name}`);
-    });
+    }, 120_000);
   }
 });

@@ -1,0 +1,76 @@
+import { isDeepStrictEqual } from "node:util";
+import { afterEach, expect, test, vi } from "vitest";
+import { followersToServe } from "../../src/core/leader/followers.js";
+import { decide } from "../../src/core/proposal/decide.js";
+import { anyNode, decideAgain } from "../../src/core/proposal/decide_again.js";
+import { answersFromStatuses, byRank } from "../../src/core/proposal/from_statuses.js";
+import { enforcementFor } from "../../src/core/quorum/enforcement.js";
+import { compact } from "../../src/core/ruleset/in_force.js";
+import type { State } from "../../src/core/state/state.js";
+import { StepContext } from "../../src/core/state/step_context.js";
+import { currentStatus } from "../../src/core/status/publish.js";
+import { statusOf } from "../../src/core/status/status.js";
+import { mustFenceAtMs, rulesOf } from "../../src/core/term/lease_held.js";
+import { membersHeard, rulesKnown } from "../../src/core/view/membership.js";
+import { runSeed } from "./running/run_seed.js";
+import { drawConfig } from "./schedule/config.js";
+import { Machine } from "./world/machine.js";
+
+/** The answers of the core's caches, each beside the answer that it computes for an equal state without a cache. */
+function remembered(state: State): Record<string, readonly [unknown, unknown]> {
+  const { leading, lease, suspicion, postgres } = state.volatile;
+  const { self, initial } = state.config;
+  // What is remembered by the configuration is not known of another object.
+  const anew = { ...state, config: { ...state.config } };
+  const pairs: Record<string, readonly [unknown, unknown]> = {
+    status: [currentStatus(state).status, statusOf(anew)],
+    members: [membersHeard(state), membersHeard(anew)],
+    rules: [rulesKnown(state), rulesKnown(anew)],
+    compact: [compact(postgres.rulesets), compact([...postgres.rulesets])],
+  };
+  if (suspicion !== null) {
+    const answers = answersFromStatuses(state, suspicion);
+    const rule = { mayBeCandidate: anyNode, prefer: byRank(state), givingUp: null };
+    pairs.decision = [decideAgain(state.config, answers, rule), decide(answers, initial, byRank(state))];
+  }
+  if (leading === null) return pairs;
+  // Copies of the same values: the caches do not know these objects.
+  const heldAnew = { ...state.volatile, lease: { ...lease, received: { ...lease.received } } };
+  const readAnew = { ...leading, rulesInForce: leading.rulesInForce.map((ruleset) => ({ ...ruleset })) };
+  pairs.fence = [
+    mustFenceAtMs(state, rulesOf(leading)),
+    mustFenceAtMs({ ...state, volatile: heldAnew }, rulesOf(leading)),
+  ];
+  pairs.audience = [
+    followersToServe(new StepContext(state), leading),
+    followersToServe(new StepContext(state), readAnew),
+  ];
+  pairs.names = [
+    enforcementFor(leading.rulesInForce, self, leading.liveIncarnations),
+    enforcementFor(readAnew.rulesInForce, self, { ...leading.liveIncarnations }),
+  ];
+  return pairs;
+}
+
+afterEach(() => {
+  vi.restoreAllMocks();
+});
+
+test("the core's caches answer as a new computation does, after every event", () => {
+  const checked = new Map<string, number>();
+  const { looked } = Machine.prototype;
+  vi.spyOn(Machine.prototype, "looked").mockImplementation(function (this: Machine) {
+    looked.call(this);
+    if (this.loop === null) return;
+    for (const [name, [before, anew]] of Object.entries(remembered(this.loop.state))) {
+      checked.set(name, (checked.get(name) ?? 0) + 1);
+      if (!isDeepStrictEqual(before, anew)) expect(before, `${name} of ${this.id}`).toEqual(anew);
+    }
+  });
+  // Half of the seeds have leases.
+  const seeds = Array.from({ length: 40 }, (_, i) => i + 1);
+  const some = [true, false].flatMap((leases) => seeds.filter((s) => drawConfig(s).leases === leases).slice(0, 4));
+  for (const seed of some) expect(runSeed(seed).violation).toBeNull();
+  for (const name of ["status", "members", "rules", "compact", "decision", "fence", "audience", "names"])
+    expect(checked.get(name), name).toBeGreaterThan(100);
+}, 120_000);
