@@ -5,7 +5,7 @@ const { parentPort, workerData } = require("node:worker_threads");
 import(workerData.url).then((module) => parentPort.postMessage(module[workerData.name](...workerData.args)));
 `;
 
-/** The outcome of a call. A mutant may loop for ever: that counts as noticed. */
+/** The outcome of a call. A mutant may loop for ever. */
 export type Outcome<T> =
   | { readonly kind: "returned"; readonly value: T }
   | { readonly kind: "threw" | "hung"; readonly reason: string };

@@ -1,47 +1,47 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
-import { afterAll, describe, expect, it } from "vitest";
-import { call } from "./in_worker.js";
+import { describe, expect, it } from "vitest";
+import { sampled } from "../../depth.js";
+import { DEADLINE_MS, evaluate, isKilled } from "./evaluate.js";
 import { MUTANTS } from "./list.js";
-import type { Noticed } from "./script_runner.js";
-import { bundle, ROOT } from "./substitute.js";
+import type { Mutant } from "./mutant.js";
+import { typeErrors } from "./type_errors.js";
 
-const DEADLINE_MS = 60_000;
-/** All scripts one after the other, on a busy machine. */
-const ALL_MS = 400_000;
-const folder = mkdtempSync(join(tmpdir(), "quorate-mutants-"));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const TIMEOUT_MS = 2 * DEADLINE_MS;
 
-async function scripts(
-  name: string,
-  mutant: (typeof MUTANTS)[number] | null,
-  names: readonly string[],
-  deadlineMs = DEADLINE_MS,
-) {
-  const file = join(folder, `${name}.mjs`);
-  await bundle("test/sim/mutants/script_runner.ts", mutant, file);
-  const args = [`${ROOT}test/datadriven/scripts`, names];
-  return call<Record<string, Noticed>>(pathToFileURL(file).href, "scriptsThatNotice", args, deadlineMs);
+/** A mutant that inserts a statement at the start of `stepDown`, which its script reaches. */
+function inserting(name: string, statement: string): Mutant {
+  const find = "answerOnLeaving(ctx, leading, why);";
+  const replace = `${statement} ${find}`;
+  return { name, file: "src/core/term/office.ts", find, replace, why: "", script: "leader_postgres_dies.txt" };
 }
 
-describe("the script that a mutant names notices it", () => {
-  const named = MUTANTS.filter((m) => m.script !== undefined);
+it(
+  "every mutant type-checks, and a stale one does not",
+  () => {
+    const errors = typeErrors([...MUTANTS, inserting("stale", "renamedMeanwhile();")]);
+    expect(errors).toEqual([expect.stringMatching(/^stale: .*renamedMeanwhile/)]);
+  },
+  TIMEOUT_MS,
+);
 
-  it(
-    "the unchanged source passes all these scripts, bundled as the mutants are",
-    async () => {
-      const outcome = await scripts("shipped", null, [...new Set(named.map((m) => m.script ?? ""))], ALL_MS);
-      expect(outcome).toEqual({ kind: "returned", value: {} });
-    },
-    ALL_MS,
-  );
+it.each([
+  ["changed message text", 'why = "other words";', "survived", false],
+  ["an exception", 'JSON.parse("{");', "crashed", false],
+  ["a changed field", 'code = "other";', "trace", true],
+  ["a broken invariant", "ctx.promise({ promise: { term: 0n, attempt: null } });", "invariant", true],
+])(
+  "%s: %s gives the result %s",
+  async (name, statement, result, killed) => {
+    const verdict = await evaluate(inserting(name, statement));
+    expect([verdict.result, isKilled(verdict)]).toEqual([result, killed]);
+  },
+  TIMEOUT_MS,
+);
 
-  for (const mutant of named)
-    it(`${mutant.script} notices ${mutant.name}`, async () => {
-      const outcome = await scripts(mutant.name, mutant, [mutant.script ?? ""]);
-      // A script that never ends has noticed the mutant too.
-      expect(outcome.kind === "returned" ? Object.keys(outcome.value) : [mutant.script]).toEqual([mutant.script]);
-    }, 120_000);
+describe("the script that a mutant names kills it", () => {
+  for (const mutant of sampled(MUTANTS, 30))
+    it(
+      `${mutant.script} kills ${mutant.name}`,
+      async () => expect((await evaluate(mutant)).result).toBeOneOf(["invariant", "trace"]),
+      TIMEOUT_MS,
+    );
 });

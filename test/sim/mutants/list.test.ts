@@ -1,29 +1,49 @@
+import { existsSync, readFileSync } from "node:fs";
+import ts from "typescript";
 import { describe, expect, it } from "vitest";
 import { MUTANTS } from "./list.js";
-import { occurrences } from "./substitute.js";
-import { SURVIVORS } from "./survivors.js";
+import type { Mutant } from "./mutant.js";
+import { occurrences, ROOT } from "./substitute.js";
 
-describe("the list of mutants", () => {
-  it("has at least thirty, each under a name of its own", () => {
-    expect(MUTANTS.length).toBeGreaterThanOrEqual(30);
-    expect(new Set(MUTANTS.map((m) => m.name)).size).toBe(MUTANTS.length);
+const namesOf = (isWrong: (mutant: Mutant) => boolean) => MUTANTS.filter(isWrong).map(({ name }) => name);
+
+/** The parts of a source text that are words of a message: two words in a row, or one beside a placeholder. */
+function proseRanges(text: string): (readonly [number, number])[] {
+  const ranges: (readonly [number, number])[] = [];
+  const file = ts.createSourceFile("source.ts", text, ts.ScriptTarget.Latest);
+  const visit = (node: ts.Node): void => {
+    if ((ts.isStringLiteral(node) || ts.isTemplateLiteralToken(node)) && /[a-z] | [a-z]/.test(node.text))
+      ranges.push([node.getStart(file) + 1, node.end - 1]);
+    ts.forEachChild(node, visit);
+  };
+  visit(file);
+  return ranges;
+}
+
+describe("each mutant", () => {
+  it("has a name and a change of its own", () => {
+    const change = ({ file, find, replace }: Mutant) => [file, find, replace].join("\n");
+    expect(namesOf((m) => MUTANTS.some((o) => o !== m && (o.name === m.name || change(o) === change(m))))).toEqual([]);
   });
 
-  for (const mutant of MUTANTS)
-    it(`${mutant.name}: its text occurs once, and is changed`, () => {
-      expect(occurrences(mutant)).toBe(1);
-      expect(mutant.replace).not.toBe(mutant.find);
+  it("changes a text that occurs once in its file", () => {
+    expect(namesOf((m) => occurrences(m) !== 1 || m.replace === m.find)).toEqual([]);
+  });
+
+  it("names a script that exists", () => {
+    expect(namesOf(({ script }) => !existsSync(`${ROOT}test/datadriven/scripts/${script}`))).toEqual([]);
+  });
+
+  it("matches no message text and no comment, so that rewording does not affect it", () => {
+    const worded = [...new Set(MUTANTS.map(({ file }) => file))].flatMap((file) => {
+      const text = readFileSync(`${ROOT}${file}`, "utf8");
+      const ranges = proseRanges(text);
+      return namesOf(({ file: own, find }) => {
+        if (own !== file) return false;
+        const at = text.indexOf(find);
+        return /\/[/*]/.test(find) || ranges.some(([from, to]) => at < to && from < at + find.length);
+      });
     });
-
-  it("names a script that notices each mutant, or explains why none does", () => {
-    expect(MUTANTS.filter((m) => m.script === undefined && SURVIVORS[m.name] === undefined)).toEqual([]);
-  });
-
-  it("explains only mutants that exist and that no script notices", () => {
-    for (const name of Object.keys(SURVIVORS)) {
-      const mutant = MUTANTS.find((m) => m.name === name);
-      expect(mutant, name).toBeDefined();
-      expect(mutant?.script, name).toBeUndefined();
-    }
+    expect(worded).toEqual([]);
   });
 });

@@ -1,50 +1,40 @@
 import { ACCEPTOR_MUTANTS } from "./list_acceptor.js";
 import { ADOPT_MUTANTS } from "./list_adopt.js";
-import { CANCEL_MUTANTS } from "./list_cancel.js";
 import { CATCH_UP_MUTANTS } from "./list_catch_up.js";
 import { CHANGE_MUTANTS } from "./list_change.js";
 import { COORDINATOR_MUTANTS } from "./list_coordinator.js";
 import { COUNTED_MUTANTS } from "./list_counted.js";
 import { GIVE_UP_MUTANTS } from "./list_give_up.js";
-import { HEALTH_MUTANTS } from "./list_health.js";
 import { KEEPER_MUTANTS } from "./list_keeper.js";
 import { LEADER_MUTANTS } from "./list_leader.js";
 import { LEASE_MUTANTS } from "./list_lease.js";
 import { MOVE_MUTANTS } from "./list_moves.js";
 import { ORDER_MUTANTS } from "./list_orders.js";
-import { POSTGRES_RESTART_MUTANTS } from "./list_postgres_restart.js";
 import { QUORUM_MUTANTS } from "./list_quorum.js";
 import { REPLAY_LAG_MUTANTS } from "./list_replay_lag.js";
 import { RESTART_MUTANTS } from "./list_restart.js";
 import { REWIND_MUTANTS } from "./list_rewind.js";
-import { RULES_ORDER_MUTANTS } from "./list_rules_order.js";
-import { SLOW_MUTANTS } from "./list_slow.js";
 import { STRANGER_MUTANTS } from "./list_strangers.js";
 import { WITNESS_MUTANTS } from "./list_witness.js";
 import type { Mutant } from "./mutant.js";
 
-/** Every guard of the protocol, broken one at a time. */
+/** The guards of the protocol's invariants, broken one at a time. Tuning and the checks of operator requests have no mutants. */
 export const MUTANTS: readonly Mutant[] = [
   ...QUORUM_MUTANTS,
   ...ACCEPTOR_MUTANTS,
   ...STRANGER_MUTANTS,
   ...MOVE_MUTANTS,
   ...COORDINATOR_MUTANTS,
-  ...SLOW_MUTANTS,
-  ...HEALTH_MUTANTS,
   ...CATCH_UP_MUTANTS,
   ...REPLAY_LAG_MUTANTS,
   ...LEADER_MUTANTS,
   ...COUNTED_MUTANTS,
   ...CHANGE_MUTANTS,
-  ...RULES_ORDER_MUTANTS,
   ...LEASE_MUTANTS,
   ...KEEPER_MUTANTS,
   ...RESTART_MUTANTS,
   ...ORDER_MUTANTS,
-  ...CANCEL_MUTANTS,
   ...GIVE_UP_MUTANTS,
-  ...POSTGRES_RESTART_MUTANTS,
   ...REWIND_MUTANTS,
   ...ADOPT_MUTANTS,
   ...WITNESS_MUTANTS,

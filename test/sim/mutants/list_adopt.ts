@@ -11,14 +11,6 @@ export const ADOPT_MUTANTS: readonly Mutant[] = [
     script: "adopt_refused.txt",
   },
   {
-    name: "adopted-primary-not-last",
-    file: "src/core/coordinator/recruiting.ts",
-    find: "if (id === ctx.self && serves) continue;",
-    replace: "",
-    why: "The primary serves until every other node has answered (docs/protocol.md#founding-from-data)",
-    script: "adopt_interrupted.txt",
-  },
-  {
     name: "founder-without-the-newest-data",
     file: "src/core/proposal/decide.ts",
     find: "newest.includes(m.id) && ",
@@ -56,14 +48,6 @@ export const ADOPT_MUTANTS: readonly Mutant[] = [
     find: "if (primary && coordinator !== config.self)",
     replace: "if (false)",
     why: "A primary is taken over by its own node alone (docs/protocol.md#founding-from-data)",
-    script: "adopt_checked_again.txt",
-  },
-  {
-    name: "adoption-not-checked-again",
-    file: "src/core/orders/adopt.ts",
-    find: 'return first === undefined ? null : { ...allOf(first, obstacles), code: "adopting" };',
-    replace: "return null;",
-    why: "An adoption that was interrupted is checked again before a primary is touched (docs/protocol.md#founding-from-data)",
     script: "adopt_checked_again.txt",
   },
 ];

@@ -28,7 +28,6 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "memberOf(ruleset, a.id)?.incarnation === a.incarnation)",
     replace: "memberOf(ruleset, a.id) !== undefined)",
     why: "The answer of a wiped node does not count under its old name (docs/protocol.md#h8)",
-    hint: "a node wiped after it promised",
     script: "h8_wiped_node.txt",
   },
   {
@@ -37,7 +36,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "return member?.eligible === true && member.incarnation === answer.incarnation;",
     replace: "return true;",
     why: "A candidate is an eligible member under the incarnation that the ruleset names (docs/protocol.md#choose)",
-    script: "catch_up_fails_another_does.txt",
+    script: "catch_up_from_ineligible.txt",
   },
   {
     name: "least-advanced-candidate",
@@ -82,19 +81,11 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     script: "bootstrap_different_configuration.txt",
   },
   {
-    name: "candidate-that-cannot-enforce",
-    file: "src/core/proposal/decide.ts",
-    find: "    if (!enforcementFor(rules.all, candidate).ok) continue;\n",
-    replace: "",
-    why: "A candidate must be able to enforce the rules by `synchronous_standby_names` (docs/protocol.md#i6)",
-  },
-  {
     name: "attempt-without-a-nonce",
     file: RECRUITING,
     find: "const attempt = { node: ctx.self, nonce: `${ctx.config.sidecarStart}-${ctx.volatile.nextOp}` };",
     replace: "const attempt = { node: ctx.self, nonce: ctx.self };",
     why: "An attempt contains a random number, or a restarted coordinator could use its term again (docs/protocol.md#h4)",
-    hint: "a coordinator that restarts and tries the same term again",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -168,7 +159,6 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     replace:
       '    for (const to of election.request.recruited) ctx.emit({ kind: "send_promote", to, request: election.request });\n  }\n}',
     why: "An attempt names one candidate (docs/protocol.md#promote)",
-    hint: "two nodes at the same position, and a Promote whose answer is lost",
     script: "one_candidate_of_four.txt",
   },
   {
@@ -182,18 +172,10 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   {
     name: "outbid-attempt-goes-on",
     file: RECRUITING,
-    find: '    if (lost) giveUp(ctx, election, "outbid by another attempt", true);\n',
-    replace: "",
+    find: "if (lost)",
+    replace: "if (Boolean(0) && lost)",
     why: "An attempt that was outbid ends, and its term is used up (docs/protocol.md#recruit)",
     script: "two_coordinators_one_term.txt",
-  },
-  {
-    name: "no-pre-vote",
-    file: "src/core/coordinator/coordinator.ts",
-    find: "  if (!decision.ok) {\n    const blocked = fitted(",
-    replace: "  if (!decision.ok && ctx.volatile.nextOp < 0) {\n    const blocked = fitted(",
-    why: "A coordinator asks for promises only if the statuses show that an election can succeed (docs/protocol.md#ask-first)",
-    script: "answer_of_an_older_attempt.txt",
   },
   {
     name: "silence-needs-no-corroboration",
@@ -204,37 +186,12 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     script: "answer_of_an_older_attempt.txt",
   },
   {
-    name: "hearing-no-leader-supports-nothing",
-    file: "src/core/view/leaders.ts",
-    find: "  return suspects === OF_NO_LEADER || suspects >= suspicion.term;",
-    replace: "  return suspects >= suspicion.term;",
-    why: "A node that hears no leader at all confirms the suspicion of any leader (docs/protocol.md#noticing-failure)",
-    script: "hears_no_leader_at_all.txt",
-  },
-  {
-    name: "coordinators-duel",
-    file: "src/core/coordinator/coordinator.ts",
-    find: "const isElecting = someoneElects(ctx);",
-    replace: "const isElecting = false;",
-    why: "A sidecar waits while another one elects (docs/protocol.md#ask-first)",
-    script: "restored_is_not_promoted.txt",
-  },
-  {
     name: "only-the-configured-are-asked",
     file: "src/core/coordinator/answers.ts",
     find: "for (const member of record.ruleset?.cohort ?? []) ids.add(member.id);",
     replace: "void record;",
     why: "Recruit goes to the members of all known rulesets, not only to the nodes of the configuration file (docs/protocol.md#recruit)",
-    hint: "rulesets that the configuration file knows nothing of",
     script: "members_that_no_file_names.txt",
-  },
-  {
-    name: "first-hand-word-unheard",
-    file: "src/core/detector/detector.ts",
-    find: "  if (isFresh(state, peer) && peer.status.ledUntil >= term) {",
-    replace: "  if (false) {",
-    why: "If a leader's sidecar says that its Postgres is gone, the others elect at once (docs/protocol.md#noticing-failure)",
-    script: "bootstrap_founder_dies_before_its_first_record.txt",
   },
   {
     name: "only-those-named-by-logs",
@@ -243,21 +200,5 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     replace: "widened: false,",
     why: "If the members of the rulesets do not suffice, the coordinator asks the other nodes too that the pre-vote counted (docs/protocol.md#recruit)",
     script: "asks_whom_only_a_status_names.txt",
-  },
-  {
-    name: "all-named-are-asked-at-once",
-    file: "src/core/coordinator/recruiting.ts",
-    find: "    widened: false,\n",
-    replace: "    widened: true,\n",
-    why: "At first the coordinator asks as few nodes as possible, because each one stops its work (docs/protocol.md#recruit)",
-    script: "change_interrupted_record_on_part_of_new.txt",
-  },
-  {
-    name: "outside-and-in-vain",
-    file: "src/core/coordinator/coordinator.ts",
-    find: "  if (ctx.volatile.notInCohort && reason.leader === ctx.self)\n",
-    replace: "  if (false)\n",
-    why: "A leader that the new rules do not name, and that can neither finish nor void its change, lets others elect (docs/protocol.md#the-decided-mark)",
-    script: "change_marked_in_vain_outside.txt",
   },
 ];

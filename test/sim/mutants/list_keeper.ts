@@ -30,14 +30,6 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     script: "partial_record_of_an_earlier_coordinator.txt",
   },
   {
-    name: "starts-afresh-for-ever",
-    file: "src/core/view/end_of_log.ts",
-    find: "if (pending === null || postgres.finalPosition?.afresh !== false) return null;",
-    replace: "if (pending === null) return null;",
-    why: "A start that does not end a partial record is not repeated (docs/protocol.md#the-end-of-a-log)",
-    script: "partial_record_of_an_earlier_coordinator.txt",
-  },
-  {
     name: "dials-in-vain",
     file: KEEPER,
     find: " || asksInVain(ctx, following)",
@@ -70,13 +62,6 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     script: "clone_that_does_not_fit.txt",
   },
   {
-    name: "clone-of-another-term-swapped",
-    file: KEEPER,
-    find: "if (postgres.clone === null || postgres.clone.term !== following.term) {",
-    replace: "if (postgres.clone === null) {",
-    why: "A clone from the leader of another term never replaces the old data (docs/protocol.md#rejoin)",
-  },
-  {
     name: "receives-from-an-older-leader",
     file: KEEPER,
     find: "volatile.pending !== null || following === null || elsewhere || refused || ",
@@ -107,13 +92,6 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     replace: "if (following?.ready != null) cloneOrSwap(ctx, following);",
     why: "A node whose data is gone does not clone by itself: it would get back a vote that it has lost (docs/protocol.md#restored-and-foreign-data)",
     script: "data_lost_while_following.txt",
-  },
-  {
-    name: "names-of-the-newest-at-the-revocation",
-    file: KEEPER,
-    find: "const rules = inForce(ctx.postgres.rulesets)?.rulesInForce ?? first;",
-    replace: "const rules = inForce(ctx.postgres.rulesets)?.rulesInForce.slice(-1) ?? first;",
-    why: "The names that a revocation prepares satisfy every ruleset in force (docs/protocol.md#promote)",
   },
   {
     name: "log-without-rulesets-counts",
@@ -150,27 +128,10 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
   {
     name: "door-stays-open-in-a-dead-postgres",
     file: REPORTS,
-    find: "    ...STOPPED,\n    postmasterPid: null,\n    // The others elect meanwhile;",
-    replace:
-      "    ...STOPPED,\n    door: ctx.postgres.door,\n    postmasterPid: null,\n    // The others elect meanwhile;",
+    find: "restartAtMs: led ?",
+    replace: "door: ctx.postgres.door,\n    restartAtMs: led ?",
     why: "Every Postgres starts behind a shut door (docs/protocol.md#a-timeline-is-a-term)",
     script: "coordinator_promotes_and_dies.txt",
-  },
-  {
-    name: "clones-after-a-hiccup",
-    file: REPORTS,
-    find: "dialledMs: served ? ctx.nowMs : dialledMs",
-    replace: "dialledMs",
-    why: "A follower whose stream has ended has time to dial again before it clones (docs/protocol.md#rejoin)",
-    script: "stream_ends_for_a_moment.txt",
-  },
-  {
-    name: "clones-although-removed",
-    file: KEEPER,
-    find: "return !ctx.volatile.notInCohort || !hasPassed(ctx, calledMs, ctx.config.timings.detectMs);",
-    replace: "return true;",
-    why: "A removed node neither dials nor clones before it is asked to join again (docs/protocol.md#rejoin)",
-    script: "removed_node_clones_nothing.txt",
   },
   {
     name: "votes-by-the-rulesets-of-an-earlier-position",

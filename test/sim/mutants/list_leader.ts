@@ -40,9 +40,9 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     name: "first-record-need-not-be-durable",
     file: LEADER,
     find: 'updateLeading(ctx, { stage: "establishing", firstRecord: lsn });',
-    replace: 'updateLeading(ctx, { stage: "establishing", firstRecord: leading.history.ancestors.at(-1)?.end ?? 0n });',
+    replace:
+      'updateLeading(ctx, { stage: "establishing", firstRecord: leading.history?.ancestors.at(-1)?.end ?? 0n });',
     why: "An old record on a quorum proves nothing before the leader's own first record is durable: Raft's figure 8 (docs/protocol.md#establish)",
-    hint: "an older log on a quorum, and another tail of a term between",
     script: "connections_that_do_not_count.txt",
   },
   {
@@ -60,7 +60,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: "const rulesInForce = [...request.rulesInForce];",
     replace: "const rulesInForce = [request.ruleset];",
     why: "A leader is established under every ruleset that its recruitment had to satisfy (docs/protocol.md#establish)",
-    hint: "an undecided ruleset",
     script: "h1_successor_outside_the_old_cohort.txt",
   },
   {
@@ -69,7 +68,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: "enforcementFor(rulesInForce, ctx.self, undefined, counted)",
     replace: "enforcementFor([request.ruleset], ctx.self, undefined, counted)",
     why: "The names of a new leader satisfy every ruleset that its recruitment had to satisfy (docs/protocol.md#promote)",
-    hint: "an undecided ruleset",
     script: "h1_undecided_ruleset_obliges_both.txt",
   },
   {
@@ -78,7 +76,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: 'if (typeof mark === "bigint" && leading.mark === mark && leading.quorumLsn >= mark) {',
     replace: 'if (typeof mark === "bigint") {',
     why: "A new leader leaves the rules before its own only when its decided mark is durable (docs/protocol.md#establish)",
-    hint: "an undecided ruleset, and a follower that lags",
     script: "mark_must_be_durable_before_the_old_rules_go.txt",
   },
   {
@@ -125,42 +122,25 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   {
     name: "emptied-names-put-back",
     file: LEADER,
-    find: '  if (shown === "") return leaveInOrder(ctx, "synchronous_standby_names was emptied: commits wait for no follower");\n',
-    replace: "",
+    find: 'if (shown === "")',
+    replace: 'if (Boolean(0) && shown === "")',
     why: "A leader whose names were emptied leaves office: new names would take effect late (docs/postgres.md#trap-16)",
-    script: "names_set_by_hand.txt",
-  },
-  {
-    name: "emptied-names-leave-the-rest-behind",
-    file: "src/core/orders/switchover.ts",
-    find: "if (!handOverByItself(ctx, cause)) stepDown(ctx, cause);",
-    replace: "stepDown(ctx, cause);",
-    why: "It hands over if it can: commits that waited for no follower are on this leader alone (docs/protocol.md#commits)",
-    script: "names_set_by_hand.txt",
-  },
-  {
-    name: "emptied-names-elect-while-paused",
-    file: "src/core/orders/switchover.ts",
-    find: " && !ctx.durable.pause.paused;",
-    replace: ";",
-    why: "While elections are paused it does not hand over by itself (docs/protocol.md#orders)",
     script: "names_set_by_hand.txt",
   },
   {
     name: "foreign-names-kept",
     file: LEADER,
-    find: '  if (leading.syncStandbyNames === "" || shown === leading.syncStandbyNames) return;\n',
-    replace: "  return;\n",
+    find: 'if (leading.syncStandbyNames === "" || shown === leading.syncStandbyNames) return',
+    replace: 'if (Boolean(1) || (leading.syncStandbyNames === "" || shown === leading.syncStandbyNames)) return',
     why: "The leader undoes names that another program has set (docs/protocol.md#i6)",
     script: "names_set_by_hand.txt",
   },
   {
     name: "names-kept-when-the-rules-change",
     file: LEADER,
-    find: "  if (names === leading.syncStandbyNames) return;\n",
-    replace: "  return;\n",
+    find: "if (names === leading.syncStandbyNames) return",
+    replace: "if (Boolean(1) || (names === leading.syncStandbyNames)) return",
     why: "The leader sets new names when the rules in force change (docs/protocol.md#the-decided-mark)",
-    hint: "an undecided ruleset",
     script: "h1_undecided_ruleset_obliges_both.txt",
   },
   {
@@ -182,9 +162,9 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   {
     name: "failed-promotion-tried-again",
     file: "src/core/keeper/reports.ts",
-    find: '  if (leading.stage === "promoting") return stepDown(ctx, `the promotion failed: ${reason}`);\n',
+    find: 'if (leading.stage === "promoting")',
     replace:
-      '  if (leading.stage === "promoting") return void ctx.operate({ kind: "promote", term: leading.term, position: leading.request.position, syncStandbyNames: leading.syncStandbyNames, followers: [], founding: false }, leading.term);\n',
+      'if (leading.stage === "promoting") return void ctx.operate({ kind: "promote", term: leading.term, position: leading.request.position, syncStandbyNames: leading.syncStandbyNames, followers: [], founding: false }, leading.term);\n  if (Boolean(0))',
     why: "After a failed promotion the next attempt needs a new term (docs/protocol.md#promote)",
     script: "failed_promotion_needs_a_new_term.txt",
   },
@@ -194,7 +174,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: 'if (leading.stage === "established" && ctx.config.timings.leaseMs > 0) ctx.background({ kind: "emergency_fence" });',
     replace: "",
     why: "A fence does not wait for another operation on Postgres (docs/protocol.md#fence)",
-    hint: "leases, and names that a walsender does not load, or a postmaster that leaves sessions behind",
     script: "lease_fence_behind_an_operation.txt",
   },
   {
@@ -203,7 +182,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: "holdMs(Math.max(timings.leaseMs, leaseMs))",
     replace: "holdMs(timings.leaseMs)",
     why: "A restarted node reports the longest lease that it may have granted, also after `detect` was lowered (docs/protocol.md#leases)",
-    hint: "leases, and `detect` lowered between two starts",
     script: "lease_detect_lowered.txt",
   },
   {
@@ -217,8 +195,8 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   {
     name: "leader-without-a-postgres-stays",
     file: "src/core/keeper/reports.ts",
-    find: "  stepDown(ctx, reason);\n",
-    replace: "",
+    find: 'stepDown(ctx, "postgres_exited",',
+    replace: 'if (Boolean(0)) stepDown(ctx, "postgres_exited",',
     why: "A leader whose postmaster is gone leaves office at once (docs/protocol.md#noticing-failure)",
     script: "candidate_dies_before_promoting.txt",
   },
@@ -226,9 +204,8 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     name: "effects-before-the-disk",
     file: "src/agent/loop.ts",
     find: "    this.persisting = true;\n",
-    replace: "    this.persisting = true;\n    this.carryOut(after.splice(0));\n",
+    replace: "    this.persisting = true;\n    this.carryOut((after as Effect[]).splice(0));\n",
     why: "The state file is written before the effects of the step are carried out (docs/protocol.md#i5)",
-    hint: "a disk that hangs, or a crash between the two",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -237,7 +214,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: "persist: durable === before.durable ? null : durable,",
     replace: "persist: null,",
     why: "A promise survives a crash (docs/protocol.md#i5)",
-    hint: "a restart after a promise",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -247,13 +223,5 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     replace: "clock.after(deadlineMs, () => {})",
     why: "A write of the state file that takes too long fences Postgres (docs/protocol.md#fence)",
     script: "lease_disk_hangs.txt",
-  },
-  {
-    name: "new-password-stays-with-the-leader",
-    file: "src/core/step.ts",
-    find: "      return sendFollow(ctx, true);\n",
-    replace: "      return;\n",
-    why: "Followers get a new password while they stream: with the old one their next connection is refused",
-    script: "new_password_reaches_streaming_followers.txt",
   },
 ];

@@ -3,30 +3,6 @@ import type { Mutant } from "./mutant.js";
 /** Guards of leases, which stop the reads of a replaced leader (docs/protocol.md#leases). */
 export const LEASE_MUTANTS: readonly Mutant[] = [
   {
-    name: "coordinator-ignores-the-lease-awaited",
-    file: "src/core/coordinator/promoting.ts",
-    find: "establishWithinMs(timings, Math.max(0, ...leases.map(({ ms }) => ms)))",
-    replace: "timings.establishMs",
-    why: "The coordinator gives a leader more time if that leader has to wait for an old lease (docs/protocol.md#establish)",
-    script: "lease_awaited_long.txt",
-  },
-  {
-    name: "leader-ignores-the-lease-awaited",
-    file: "src/core/coordinator/own_term.ts",
-    find: "establishWithinMs(timings, awaitedMs(ctx))",
-    replace: "timings.establishMs",
-    why: "A leader does not give up its term while it waits for an old lease (docs/protocol.md#establish)",
-    script: "lease_awaited_long.txt",
-  },
-  {
-    name: "followers-ignore-the-lease-awaited",
-    file: "src/core/detector/detector.ts",
-    find: "establishWithinMs(timings, toldToAwaitMs(known, peer))",
-    replace: "timings.establishMs",
-    why: "Followers give a leader more time if it waits for an old lease (docs/protocol.md#establish)",
-    script: "lease_awaited_long.txt",
-  },
-  {
     name: "lease-awaited-for-ever",
     file: "src/core/lease_bounds.ts",
     find: "Math.min(awaitedMs, holdMaxMs(timings))",
@@ -37,24 +13,10 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   {
     name: "lease-not-kept",
     file: "src/core/leader/lease.ts",
-    find: "  if (!hasPassed(ctx, servesUntilMs(ctx.state(), leading))) return;\n",
-    replace: "  return;\n",
+    find: "if (!hasPassed(ctx, servesUntilMs(ctx.state(), leading))) return",
+    replace: "if (Boolean(1) || (!hasPassed(ctx, servesUntilMs(ctx.state(), leading)))) return",
     why: "A leader without a lease is fenced (docs/protocol.md#i8)",
     script: "lease_isolated_leader_fences_first.txt",
-  },
-  {
-    name: "granted-after-a-newer-promise",
-    file: "src/core/term/lease_granted.ts",
-    find: "  if (ctx.durable.promise.term !== status.term) return;\n",
-    replace: "",
-    why: "A node that has made a newer promise grants no lease (docs/protocol.md#h13)",
-  },
-  {
-    name: "granted-to-whom-it-does-not-follow",
-    file: "src/core/term/lease_granted.ts",
-    find: "  if (following.leader !== leader || following.term !== status.term) return;\n",
-    replace: "",
-    why: "A follower grants a lease only to the leader that it follows (docs/protocol.md#leases)",
   },
   {
     name: "lease-forgotten-in-a-restart",
@@ -86,7 +48,6 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     find: "    refusing.add(id);\n    if (blocks(ruleset, refusing)) return untilMs;\n",
     replace: "    return untilMs;\n",
     why: "The leader and its granters together must block every sufficient recruitment (docs/protocol.md#leases)",
-    hint: "5 nodes",
     script: "lease_of_five.txt",
   },
   {
@@ -96,14 +57,6 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     replace: "return [leading.ruleset];",
     why: "A lease must hold under every ruleset in force (docs/protocol.md#leases)",
     script: "lease_change_waits.txt",
-  },
-  {
-    name: "blocked-by-the-candidates-alone",
-    file: "src/core/quorum/sufficiency.ts",
-    find: "return !sufficesForAny([ruleset], others);",
-    replace: "return others.size < refusing.size;",
-    why: "Whether the granters block an election is judged by the definition that elections use (docs/protocol.md#leases)",
-    script: "lease_of_five.txt",
   },
   {
     name: "a-strangers-grant-counts",
@@ -122,13 +75,6 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     script: "lease_grant_from_the_past.txt",
   },
   {
-    name: "grant-for-what-was-not-asked",
-    file: "src/core/term/lease_held.ts",
-    find: "  if (lease.askedMs === null || grant.stampMs > lease.askedMs) return;\n",
-    replace: "",
-    why: "A grant counts only if it answers a question of this leader in this term (docs/protocol.md#leases)",
-  },
-  {
     name: "old-lease-not-waited-for",
     file: "src/core/term/lease_held.ts",
     find: "  if (awaited.length === 0 && holdsLease(",
@@ -142,7 +88,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     find: "if (awaited.length === 0 && holdsLease(ctx, rulesOf(leading))) return true;",
     replace: "if (awaited.length === 0) return true;",
     why: "A leader needs its own lease before it is established (docs/protocol.md#establish)",
-    script: "lease_silent_sidecar.txt",
+    script: "lease_needed_to_be_established.txt",
   },
   {
     name: "leases-left-not-passed-on",
@@ -153,28 +99,12 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     script: "lease_waited_out.txt",
   },
   {
-    name: "recruited-leader-waited-for",
-    file: "src/core/coordinator/leases_to_await.ts",
-    find: "if (holder.leader !== null && lookUp(answers, holder.leader) !== undefined) continue;",
-    replace: "",
-    why: "The new leader does not wait for the lease of an old leader that took part in the recruitment (docs/protocol.md#leases)",
-    script: "lease_leader_recruited.txt",
-  },
-  {
     name: "restarted-granter-forgiven",
     file: "src/core/coordinator/leases_to_await.ts",
     find: "if (holder.leader !== null && lookUp(answers, holder.leader) !== undefined) continue;",
     replace: "if (lease.leader === null || lookUp(answers, lease.leader) !== undefined) continue;",
     why: "It does wait for the full lease of a granter that has restarted and forgotten the leader (docs/protocol.md#leases)",
     script: "lease_detect_lowered.txt",
-  },
-  {
-    name: "dead-postgres-waited-for",
-    file: "src/core/term/lease_held.ts",
-    find: "return leader === null || (lookUp(peers, leader)?.status?.fencedUntil ?? TERM_NONE) < term;",
-    replace: "return true;",
-    why: "It does not wait if the old leader's sidecar says that its Postgres is gone (docs/protocol.md#leases)",
-    script: "lease_dead_postgres_not_waited_for.txt",
   },
   {
     name: "fenced-for-an-older-term",

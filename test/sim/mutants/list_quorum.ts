@@ -16,7 +16,6 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "const others = new Set([...holders].filter((id) => id !== leader));",
     replace: "const others = new Set(holders);",
     why: "The copy of a leader that is no eligible member does not count (docs/protocol.md#h5)",
-    hint: "a ruleset change that removes its leader",
     script: "h5_leader_that_could_not_lead_before.txt",
   },
   {
@@ -25,7 +24,6 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "return ruleset.cohort.some((m) => m.eligible && others.has(m.id) && quorumOf(ruleset, m, others));",
     replace: "return ruleset.cohort.some((m) => quorumOf(ruleset, m, others));",
     why: "A leader that is no eligible member needs a quorum of some eligible one (docs/protocol.md#h5)",
-    hint: "members that may not lead, and a leader outside the cohort",
     script: "h5_quorum_needs_somebody_who_may_lead.txt",
   },
   {
@@ -42,7 +40,6 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "return revokes(ruleset, known) && carries(ruleset, withCandidate, candidate);",
     replace: "return carries(ruleset, withCandidate, candidate);",
     why: "No eligible leader outside the recruitment could form a quorum from nodes outside it (docs/protocol.md#sufficient-recruitments)",
-    hint: "equivalent under majorities; any 1 of 3, any 2 of 5",
     script: "revocation_beyond_candidacy.txt",
   },
   {
@@ -51,7 +48,6 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "return revokes(ruleset, known) && carries(ruleset, withCandidate, candidate);",
     replace: "return revokes(ruleset, known);",
     why: "The recruitment contains the candidate and a quorum for it (docs/protocol.md#sufficient-recruitments)",
-    hint: "equivalent under majorities; all of 3",
     script: "candidacy_beyond_revocation.txt",
   },
   {
@@ -60,7 +56,6 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "return rules.all.every((ruleset) => {",
     replace: "return [rules.newest].every((ruleset) => {",
     why: "A recruitment satisfies each ruleset in force, not the newest alone (docs/protocol.md#h1)",
-    hint: "an undecided ruleset",
     script: "h1_undecided_ruleset_obliges_both.txt",
   },
   {
@@ -69,7 +64,6 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "rulesInForce: distinct([decided, ...pending].map((p) => p.ruleset)),",
     replace: "rulesInForce: distinct([decided, newest].map((p) => p.ruleset)),",
     why: "All rulesets since the last decided one are in force, those between included (docs/protocol.md#h2)",
-    hint: "two undecided rulesets",
     script: "h2_two_undecided.txt",
   },
   {
@@ -78,7 +72,6 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "const newest = pending.at(-1) ?? decided;",
     replace: "pending = [];\n  const newest = decided;",
     why: "A new leader finishes an undecided ruleset that it finds (docs/protocol.md#changing-the-rules)",
-    hint: "a ruleset change that is interrupted after its record",
     script: "h1_successor_outside_the_old_cohort.txt",
   },
   {
@@ -95,7 +88,6 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "pending = laterThan(record.number, pending);",
     replace: "",
     why: "A ruleset that is void is not in force (docs/protocol.md#void)",
-    hint: "a change taken back, whose nodes are gone",
     script: "void_obliges_nobody.txt",
   },
   {
@@ -121,7 +113,6 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "return ancestor !== undefined && position.lsn <= ancestor.end;",
     replace: "return ancestor !== undefined;",
     why: "A position beyond the end of an ancestor is not contained in the history (docs/protocol.md#a-timeline-is-a-term)",
-    hint: "a leader with a tail that nobody else has",
     script: "clone_cancelled_by_a_higher_term.txt",
   },
   {
@@ -130,7 +121,6 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "const need = Math.max(1, failing + 1);",
     replace: "const need = Math.max(1, failing);",
     why: "The names in force release no commit that the policy would not count (docs/protocol.md#commits)",
-    hint: "joint rules over different cohorts",
     script: "h1_undecided_ruleset_obliges_both.txt",
   },
   {
@@ -139,7 +129,6 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "satisfies ? Math.max(-1, ",
     replace: "satisfies ? Math.min(size, ",
     why: "Where several rulesets have no exact setting, the names are stricter than each of them (docs/protocol.md#commits)",
-    hint: "joint rules over different cohorts",
     script: "h1_undecided_ruleset_obliges_both.txt",
   },
   {

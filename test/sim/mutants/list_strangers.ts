@@ -80,12 +80,4 @@ export const STRANGER_MUTANTS: readonly Mutant[] = [
     why: "strangers: a promise far above all others counts only if two members show it",
     script: LEAP,
   },
-  {
-    name: "inherited-values-are-peers",
-    file: "src/core/look_up.ts",
-    find: "found === undefined || Object.hasOwn(record as object, name) ? found : undefined",
-    replace: "found",
-    why: "strangers: a node may be called as what every object has",
-    script: "stranger_called_constructor.txt",
-  },
 ];

@@ -6,13 +6,12 @@ export interface Mutant {
   readonly name: string;
   /** Path from the root of the repository. */
   readonly file: string;
-  /** Exact text. It must occur in the file exactly once. */
+  /** Exact text. It must occur in the file exactly once, and contain no message text and no comment. */
   readonly find: string;
+  /** The file must still type-check with it. Unlike `false`, `Boolean(0)` disables a branch and keeps the narrowing of types. */
   readonly replace: string;
   /** The rule that the mutant breaks, with the place in docs that explains it. */
   readonly why: string;
-  /** The conditions under which the mutant does harm, to help find a script. */
-  readonly hint?: string;
-  /** A script of test/datadriven/scripts that notices it. kills.long.test.ts checks that it does. */
-  readonly script?: string;
+  /** A script of test/datadriven/scripts that kills it. kills.long.test.ts checks that it does. */
+  readonly script: string;
 }

@@ -3,30 +3,28 @@ import { parseArgs } from "node:util";
 import type { Verdict } from "./evaluate.js";
 import { evaluate, isKilled } from "./evaluate.js";
 import { MUTANTS } from "./list.js";
-import { SURVIVORS } from "./survivors.js";
 import { row, tableOf, toJson } from "./table.js";
+import { typeErrors } from "./type_errors.js";
 
-const USAGE = `Breaks each guard in turn, and prints which tests notice.
+const USAGE = `Breaks each guard of the protocol in turn, and prints which tests fail.
 
 npm run -s sim:mutants -- [options]
   --name PART          only mutants whose name contains PART
-  --seeds N            random schedules that each mutant meets (100)
-  --seconds N          and for how long at most (20)
-  --scripts all|named  named: each mutant meets only the script that it names (all)
-  --table FILE         writes the result there, as Markdown
+  --seeds N            random runs of the simulator for each mutant, besides its script (0)
+  --seconds N          time limit of these runs, for each mutant (20)
+  --report FILE        writes a report in Markdown
   -o, --output json    prints JSON
   -h, --help
 
-Exit code 1: no test notices a mutant, and survivors.ts does not explain why.
+Exit code 1: a mutant does not type-check, or no invariant and no assertion fails with it.
 `;
 
 const { values } = parseArgs({
   options: {
     name: { type: "string" },
-    seeds: { type: "string", default: "100" },
+    seeds: { type: "string", default: "0" },
     seconds: { type: "string", default: "20" },
-    scripts: { type: "string", default: "all" },
-    table: { type: "string" },
+    report: { type: "string" },
     output: { type: "string", short: "o", default: "table" },
     help: { type: "boolean", short: "h" },
   },
@@ -37,13 +35,11 @@ if (values.help) {
 }
 
 const json = values.output === "json";
-const budget = {
-  seeds: Number(values.seeds),
-  seedsMs: Number(values.seconds) * 1000,
-  namedOnly: values.scripts === "named",
-};
+const budget = { seeds: Number(values.seeds), seedsMs: Number(values.seconds) * 1000 };
 const chosen = MUTANTS.filter(({ name }) => values.name === undefined || name.includes(values.name));
 if (chosen.length === 0) throw new Error(`there is no mutant ${values.name}`);
+const errors = typeErrors(chosen);
+if (errors.length > 0) throw new Error(`mutants do not type-check:\n${errors.join("\n")}`);
 
 const verdicts: Verdict[] = [];
 for (const mutant of chosen) {
@@ -51,12 +47,9 @@ for (const mutant of chosen) {
   verdicts.push(verdict);
   if (!json) process.stdout.write(`${row(verdict)}\n`);
 }
-const alive = verdicts.filter((v) => !isKilled(v));
-const unexplained = alive.filter(({ mutant }) => SURVIVORS[mutant.name] === undefined);
-if (json) process.stdout.write(`${JSON.stringify(toJson(verdicts), null, 2)}\n`);
-else
-  process.stdout.write(
-    `${verdicts.length} mutants, ${verdicts.length - alive.length} killed, ${unexplained.length} unexplained\n`,
-  );
-if (values.table !== undefined) writeFileSync(values.table, tableOf(verdicts, budget));
-process.exitCode = unexplained.length > 0 ? 1 : 0;
+const killed = verdicts.filter(isKilled).length;
+process.stdout.write(
+  json ? `${JSON.stringify(toJson(verdicts), null, 2)}\n` : `${verdicts.length} mutants, ${killed} killed\n`,
+);
+if (values.report !== undefined) writeFileSync(values.report, tableOf(verdicts));
+process.exitCode = killed < verdicts.length ? 1 : 0;

@@ -1,22 +1,17 @@
-import type { Budget, Verdict } from "./evaluate.js";
+import { commit } from "../commit.js";
+import type { Verdict } from "./evaluate.js";
 import { isKilled } from "./evaluate.js";
-import { SURVIVORS } from "./survivors.js";
+import { MUTANTS } from "./list.js";
 
-const SCRIPTS_SHOWN = 2;
+function seedsText({ seeds }: Verdict): string {
+  if (seeds === null) return "";
+  const { killing, ran } = seeds;
+  return `${killing.length} of ${ran} seeds${killing.length === 0 ? "" : `, first ${killing[0]}`}`;
+}
 
-/** The tests that notice a mutant, in one line. */
-export function by({ seeds, scripts, search, mutant }: Verdict): string {
-  const parts: string[] = [];
-  if (seeds !== null && seeds.noticed > 0)
-    parts.push(`${seeds.noticed} of ${seeds.ran} seeds, the first ${seeds.first?.seed}`);
-  if (scripts.length > 0) {
-    const more = scripts.length > SCRIPTS_SHOWN ? ` and ${scripts.length - SCRIPTS_SHOWN} more` : "";
-    parts.push(`${scripts.slice(0, SCRIPTS_SHOWN).join(", ")}${more}`);
-  }
-  if (search !== null) parts.push(`search ${search}`);
-  if (parts.length === 0)
-    parts.push(SURVIVORS[mutant.name] === undefined ? "NOTHING" : "nothing, and survivors.ts says why");
-  return parts.join("; ");
+/** The results of the tests with a mutant, in one line. */
+function by(verdict: Verdict): string {
+  return `${verdict.mutant.script}: ${verdict.result}${verdict.seeds === null ? "" : `; ${seedsText(verdict)}`}`;
 }
 
 export function row(verdict: Verdict): string {
@@ -33,38 +28,27 @@ export function toJson(verdicts: readonly Verdict[]) {
 
 /** A citation such as `docs/protocol.md#h5` as a link of the report in test/sim/reports. */
 function linked(text: string): string {
-  return text.replace(/docs\/([\w-]+\.md)#([\w-]+)/g, "[$2](../../../docs/$1#$2)");
+  return text.replace(/(?<!\/)docs\/([\w-]+\.md)#([\w-]+)/g, "[$2](../../../docs/$1#$2)");
 }
 
-/** Writes test/sim/reports/mutants.md. */
-export function tableOf(verdicts: readonly Verdict[], budget: Budget): string {
-  const killed = verdicts.filter(isKilled);
-  const lines = verdicts.map((v) => {
-    const { seeds, scripts, mutant } = v;
-    const rate = seeds === null ? "" : `${seeds.noticed} of ${seeds.ran}`;
-    const what = seeds?.first == null ? "" : `${seeds.first.seed}`;
-    const script =
-      scripts[0] === undefined
-        ? (v.search ?? "")
-        : `${scripts[0].replace(/\.txt$/, "")}${scripts.length > 1 ? ` (+${scripts.length - 1})` : ""}`;
-    return `| ${mutant.name} | ${linked(mutant.why).replaceAll("|", "/")} | ${rate} | ${what} | ${isKilled(v) ? script : "**nothing**"} |`;
+/** The report in Markdown. */
+export function tableOf(verdicts: readonly Verdict[]): string {
+  const lines = verdicts.map((verdict) => {
+    const { mutant, result } = verdict;
+    const cells = [mutant.name, linked(mutant.why).replaceAll("|", "/"), mutant.script, result, seedsText(verdict)];
+    return `| ${cells.join(" | ")} |`;
   });
-  const explained = Object.entries(SURVIVORS).filter(([name]) => verdicts.some((v) => v.mutant.name === name));
   return `# Mutants
 
-Each guard of the protocol is taken away, one at a time, and the tests run against the broken program. A mutant is *killed* if some test
-fails. The table names that test: how many seeds of the [simulator](../README.md) notice, and the first of them; the script of
-\`test/datadriven/scripts\`, or the exhaustive search. At the end stand the survivors, with the reason why each guard is redundant, and kept.
+Each [mutant](../README.md#mutants) removes one guard of the protocol. It is killed if its script breaks an invariant (\`invariant\`) or has
+other events than expected (\`trace\`), or if a random run of the simulator breaks an invariant.
 
-Written by \`npm run -s sim:mutants -- --seeds ${budget.seeds} --seconds ${budget.seedsMs / 1000}${budget.namedOnly ? " --scripts named" : ""} --table test/sim/reports/mutants.md\`:
-${verdicts.length} mutants, ${killed.length} killed.${budget.namedOnly ? " Each mutant was tried with the one script that it names." : ""}
+- command: \`npm run -s sim:mutants -- ${process.argv.slice(2).join(" ")}\`
+- commit ${commit()}, Node ${process.version}
+- ${verdicts.length} of ${MUTANTS.length} mutants ran, ${verdicts.filter(isKilled).length} were killed
 
-| mutant | breaks | seeds that notice | first | script, or search |
+| mutant | guard | script | result | random runs that fail |
 |---|---|---|---|---|
 ${lines.join("\n")}
-
-## Survivors, and why
-
-${explained.map(([name, reason]) => `- **${name}**: ${reason}`).join("\n")}
 `;
 }

@@ -1,0 +1,22 @@
+import { execFileSync } from "node:child_process";
+
+/** Where `npm run evidence` writes, from the root of the repository. */
+export const REPORTS = "test/sim/reports";
+
+function git(...args: string[]): string {
+  return execFileSync("git", args, { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] }).trimEnd();
+}
+
+/** The uncommitted changes outside of the reports, as `git status` lists them. @throws Error outside of a git checkout. */
+export function uncommitted(): string {
+  return git("status", "--porcelain", "--", ":/", `:(top,exclude)${REPORTS}`);
+}
+
+/** The commit that a report describes, with `+changes` if the working tree differs from it. */
+export function commit(): string {
+  try {
+    return `${git("rev-parse", "--short=12", "HEAD")}${uncommitted() === "" ? "" : "+changes"}`;
+  } catch {
+    return "unknown (not a git checkout)";
+  }
+}
