@@ -35,7 +35,7 @@ Examples:
   npm run -s sim -- --seed 185 --shrink
   npm run -s sim -- --replay n1.record n2.record n3.record
   npx -y node@24 --import tsx test/sim/main.ts --hashes
-  npm run -s sim:soak -- --minutes 60 --report test/sim/reports/soak.md
+  npm run -s sim:soak -- --minutes 60
 
 Exit codes: 0 no invariant was broken, 1 one was, or (from 20000 seeds on) a state that must be reached was not, 64 usage.
 `;
@@ -81,9 +81,7 @@ function replay(seed: number, shrinking: boolean): number {
   const { path, before, after } = shrinkAndKeep(seed, violation.invariant, SHRINK_TRIES, SCRIPTS);
   out(readFileSync(path, "utf8"));
   out(`${before} actions shrunk to ${after}: ${path}`);
-  out(
-    "once it is mended: say in its first line what was wrong, and rewrite it with `npx vitest run test/datadriven -u`",
-  );
+  out("once it is mended: say in its first line what was wrong, and rewrite it with `npx vitest run traces.long -u`");
   return 1;
 }
 

@@ -1,16 +1,19 @@
 /**
- * `npm run -s sim:exhaustive -- [--scenario NAME] [--minutes N] [--states N]` visits every reachable state of each scenario, and
- * prints how many there are. If an invariant is broken, it prints the shortest way there, and the exit code is 1.
+ * `npm run -s sim:exhaustive -- [--scenario NAME] [--minutes N] [--states N] [--report FILE]` visits every reachable state of each
+ * scenario, and prints how many there are. If an invariant is broken, it prints the shortest path to it and exits with 1.
  */
+import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
+import { outcomeOf, reportOf, type Searched, summaryOf } from "./report.js";
 import { SCENARIOS } from "./scenarios.js";
-import { type Found, search } from "./search.js";
+import { search } from "./search.js";
 
 const { values } = parseArgs({
   options: {
     scenario: { type: "string" },
     minutes: { type: "string", default: "5" },
     states: { type: "string", default: "12000000" },
+    report: { type: "string" },
   },
 });
 
@@ -19,7 +22,7 @@ const chosen = SCENARIOS.filter((s) => values.scenario === undefined || s.name =
 if (chosen.length === 0)
   throw new Error(`there is no scenario ${values.scenario}; there are ${SCENARIOS.map((s) => s.name).join(", ")}`);
 
-const all: Found[] = [];
+const all: Searched[] = [];
 for (const scenario of chosen) {
   const began = performance.now();
   const found = search(scenario, {
@@ -28,9 +31,9 @@ for (const scenario of chosen) {
     now: () => performance.now(),
     progress: say,
   });
-  all.push(found);
+  all.push({ scenario, found });
   const seconds = ((performance.now() - began) / 1000).toFixed(1);
-  const end = found.violation !== null ? "BROKEN" : found.complete ? "complete" : "cut";
+  const end = outcomeOf(found);
   say(
     `${scenario.name} (${scenario.what}): ${found.states} states, ${found.transitions} transitions, depth ${found.depth}, ${end}, ${seconds} s; ${found.steps} steps of the core over ${found.nodes} states of a node; reached: ${found.reached.join(", ")}`,
   );
@@ -38,9 +41,6 @@ for (const scenario of chosen) {
   say(`  ${found.violation.what}`);
   for (const line of found.violation.trace) say(`    ${line}`);
 }
-const states = all.reduce((sum, f) => sum + f.states, 0);
-const broken = all.filter((f) => f.violation !== null).length;
-say(
-  `${all.length} searches, ${all.filter((f) => f.complete).length} complete, ${states} states, ${broken} invariants broken`,
-);
-process.exitCode = broken > 0 ? 1 : 0;
+say(summaryOf(all));
+if (values.report !== undefined) writeFileSync(values.report, reportOf(all));
+process.exitCode = all.some(({ found }) => found.violation !== null) ? 1 : 0;

@@ -1,7 +1,7 @@
-import { execFileSync } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { basename } from "node:path";
 import { LISTED } from "../checks/sometimes.js";
+import { commit } from "../commit.js";
 import type { Broken } from "./batch.js";
 import type { Totals } from "./pool.js";
 
@@ -120,16 +120,4 @@ export function reportText({ total, missed, kept, interrupted }: Soaked): string
     ...rows((mark) => !isFault(mark)),
     "",
   ].join("\n");
-}
-
-/** The commit that ran; `+changes` if the working tree differs from it. */
-function commit(): string {
-  const git = (...args: string[]) =>
-    execFileSync("git", args, { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] }).trim();
-  try {
-    const changes = git("status", "--porcelain", "--untracked-files=no") === "" ? "" : "+changes";
-    return `${git("rev-parse", "--short=12", "HEAD")}${changes}`;
-  } catch {
-    return "unknown (no git here)";
-  }
 }

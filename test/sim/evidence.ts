@@ -1,0 +1,74 @@
+import { spawnSync } from "node:child_process";
+import { mkdirSync, rmSync } from "node:fs";
+import { parseArgs } from "node:util";
+import { commit, REPORTS, uncommitted } from "./commit.js";
+
+const USAGE = `Usage: npm run evidence -- [options]
+
+Replaces the reports in ${REPORTS}: mutants, exhaustive search and soak. Each report names the commit, so the working
+tree must be clean.
+
+  --soak-minutes M     duration of the soak (60)
+  --workers W          processes of the soak (one for each CPU)
+  --search-minutes M   time limit of each scenario of the exhaustive search (2)
+  --scenario NAME      searches only this scenario
+  --mutant-seeds N     random runs of the simulator for each mutant, besides its script (5)
+  --mutant PART        runs only the mutants whose name contains PART
+  -h, --help
+
+Exit codes: 0 success, 1 an invariant was broken or a mutant survived, 64 invalid option or uncommitted changes.
+`;
+const EXIT_USAGE = 64;
+
+function refuse(message: string): never {
+  process.stderr.write(`${message}\n`);
+  process.exit(EXIT_USAGE);
+}
+
+function readOptions() {
+  try {
+    return parseArgs({
+      options: {
+        "soak-minutes": { type: "string", default: "60" },
+        workers: { type: "string" },
+        "search-minutes": { type: "string", default: "2" },
+        scenario: { type: "string" },
+        "mutant-seeds": { type: "string", default: "5" },
+        mutant: { type: "string" },
+        help: { type: "boolean", short: "h" },
+      },
+    }).values;
+  } catch (error) {
+    return refuse(`${error instanceof Error ? error.message : error}\n\n${USAGE}`);
+  }
+}
+
+const values = readOptions();
+if (values.help) {
+  process.stdout.write(USAGE);
+  process.exit(0);
+}
+for (const name of ["soak-minutes", "search-minutes"] as const)
+  if (!(Number(values[name]) > 0)) refuse(`--${name} takes a number above 0, not ${values[name]}`);
+for (const name of ["mutant-seeds", "workers"] as const)
+  if (!/^\d+$/.test(values[name] ?? "1")) refuse(`--${name} takes a whole number, not ${values[name]}`);
+const changes = uncommitted();
+if (changes !== "") refuse(`could not write the reports: the working tree has uncommitted changes\n${changes}`);
+
+/** The soak comes last: it saves failing runs in the working tree. */
+const RUNS = [
+  ["mutants", { seeds: values["mutant-seeds"], name: values.mutant }],
+  ["exhaustive", { minutes: values["search-minutes"], scenario: values.scenario }],
+  ["soak", { minutes: values["soak-minutes"], workers: values.workers }],
+] as const;
+
+rmSync(REPORTS, { recursive: true, force: true });
+mkdirSync(REPORTS);
+for (const [name, options] of RUNS) {
+  const args = Object.entries({ ...options, report: `${REPORTS}/${name}.md` }).flatMap(([option, value]) =>
+    value === undefined ? [] : [`--${option}`, value],
+  );
+  const { status } = spawnSync("npm", ["run", "-s", `sim:${name}`, "--", ...args], { stdio: "inherit" });
+  process.stdout.write(`evidence: ${name} ${status === 0 ? "passed" : "FAILED"} at commit ${commit()}\n`);
+  if (status !== 0) process.exitCode = 1;
+}

@@ -1,0 +1,39 @@
+import { commit } from "../commit.js";
+import type { Scenario } from "./scenario.js";
+import type { Found } from "./search.js";
+
+export interface Searched {
+  readonly scenario: Scenario;
+  readonly found: Found;
+}
+
+export function outcomeOf({ violation, complete }: Found): string {
+  return violation !== null ? "BROKEN" : complete ? "complete" : "cut";
+}
+
+export function summaryOf(all: readonly Searched[]): string {
+  const count = (outcome: string) => all.filter(({ found }) => outcomeOf(found) === outcome).length;
+  const states = all.reduce((sum, { found }) => sum + found.states, 0);
+  return `${all.length} searches, ${count("complete")} complete, ${states} states, ${count("BROKEN")} invariants broken`;
+}
+
+/** The report in Markdown. */
+export function reportOf(all: readonly Searched[]): string {
+  const rows = all.map(({ scenario: { name, what, termMax, writes, crashes, attempts }, found }) => {
+    const cells = [name, what, termMax, writes, crashes, attempts, found.states, found.transitions, found.depth];
+    return `| ${cells.join(" | ")} | ${outcomeOf(found)} |`;
+  });
+  return `# Exhaustive search
+
+The [search](../README.md#exhaustive-search) visits the states that three nodes can reach within small bounds, and checks the invariants of the
+protocol in each. A search that is \`cut\` reached its limit of time or states first.
+
+- command: \`npm run -s sim:exhaustive -- ${process.argv.slice(2).join(" ")}\`
+- commit ${commit()}, Node ${process.version}
+- ${summaryOf(all)}
+
+| scenario | description | highest term | writes | crashes | attempts | states | transitions | depth | result |
+|---|---|---|---|---|---|---|---|---|---|
+${rows.join("\n")}
+`;
+}
