@@ -56,19 +56,25 @@ it("is degraded if fewer nodes may fail than the policy allows, but not while th
   const stiff = { ...ofThree, survives: [] };
   expect(clusterState({ ...ofThree, survives: [["n1"], ["n2"], ["n3"]] })).toBe("healthy");
   expect(clusterState(stiff)).toBe("degraded");
-  expect(headline({ ...stiff, blocked: null })).toBe("degraded: fewer nodes may fail than its policy allows");
   expect(clusterState({ ...stiff, change: { stage: "marking" } })).toBe("healthy");
 });
 
-it("a cluster that can never lose a node is healthy, and says so at once", () => {
-  const two = { ...healthy, ruleset: { cohort: ["n1", "n2"], policy: "majority" }, survives: [], blocked: null };
+const two = { ...healthy, ruleset: { cohort: ["n1", "n2"], policy: "majority" }, survives: [], blocked: null };
+
+it("a cluster that can never lose a node is healthy", () => {
   expect(clusterState(two)).toBe("healthy");
+});
+
+it("the headline reports how many nodes may fail", { tags: ["wording"] }, () => {
+  expect(headline({ ...ofThree, survives: [], blocked: null })).toBe(
+    "degraded: fewer nodes may fail than its policy allows",
+  );
   expect(headline(two)).toBe("healthy, but every commit needs both nodes: if one of them fails, writes stop");
   const all = { ...ofThree, ruleset: { cohort: three, policy: { at_least: 3 } }, survives: [], blocked: null };
   expect(headline(all)).toBe("healthy, but every commit needs all 3 nodes: if one of them fails, writes stop");
 });
 
-it("names what is wrong first", () => {
+it("names what is wrong first", { tags: ["wording"] }, () => {
   const told = (change: Partial<Judged> & { readonly blocked?: { readonly code: string } }) =>
     headline({ ...ofThree, blocked: null, ...change });
   expect(told({ leader: null })).toBe("no leader: no writes");

@@ -29,7 +29,7 @@ test.each<[PolicyShown, number, number | null]>([
   expect(rules === null ? null : largestLoss(rules)).toBe(losses);
 });
 
-test("says what a cluster that can lose no node depends on", () => {
+test("says what a cluster that can lose no node depends on", { tags: ["wording"] }, () => {
   const text = (policy: PolicyShown, members: number) => {
     const rules = rulesShown(shown(policy, members));
     return rules === null ? null : outlookText(rules);
