@@ -8,6 +8,7 @@ import { V8_FLAGS } from "./test/sim/running/v8_flags.js";
 /** A backstop against a hang. The waits inside the tests have their own deadlines. */
 const PG_TIMEOUT_MS = 600_000;
 const UNIT_TIMEOUT_MS = 20_000;
+const LONG_TIMEOUT_MS = 120_000;
 const CPUS = availableParallelism();
 
 const tags = [
@@ -40,7 +41,13 @@ const PROJECTS: readonly Options[] = [
     exclude: ["test/**/*.{smoke,long,pg,alone,container}.test.ts"],
   },
   { ...withPostgres, name: "smoke", include: ["test/**/*.smoke.test.ts"] },
-  { ...withoutPostgres, name: "long", include: ["test/**/*.long.test.ts"], execArgv: V8_FLAGS },
+  {
+    ...withoutPostgres,
+    name: "long",
+    include: ["test/**/*.long.test.ts"],
+    execArgv: V8_FLAGS,
+    testTimeout: LONG_TIMEOUT_MS,
+  },
   // These tests wait for timeouts much of the time.
   { ...withPostgres, name: "pg", include: ["test/**/*.pg.test.ts"], maxWorkers: 2 * CPUS },
   // These compare failover times within one run, or limit the CPU, so nothing else may run beside them.

@@ -14,6 +14,6 @@ describe("scripts: commands, and the whole trace that they must give (rewrite wi
       // Rewriting the scripts must not turn a broken invariant into the expected trace.
       expect(trace).not.toMatch(BROKEN);
       await expect(trace).toMatchFileSnapshot(`./scripts/${name}`);
-    }, 120_000);
+    });
   }
 });

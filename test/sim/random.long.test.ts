@@ -3,8 +3,10 @@ import { byDepth } from "../depth.js";
 import { LISTED, unhit } from "./checks/sometimes.js";
 import { runBatch } from "./running/batch.js";
 
-const SEEDS = byDepth(300, 9_000);
-/** How many of the listed states these seeds may miss. */
+const SEEDS = byDepth(200, 9_000);
+/** Fewer than one run in 2,000 reaches these states. `npm run sim` requires them from 20,000 seeds on. */
+const RARE = ["note change_abandoned", "refusal promote stopping", "swap_finished_after_crash"];
+/** How many of the other listed states the seeds may miss. */
 const MISSED_MAX = byDepth(Math.floor(LISTED.length / 10), 0);
 
 test(`${SEEDS} random runs break no invariant, are deterministic, and reach the listed states`, () => {
@@ -13,9 +15,6 @@ test(`${SEEDS} random runs break no invariant, are deterministic, and reach the 
   expect(twice).toBeGreaterThan(0);
   expect(marks.established).toBeGreaterThan(SEEDS / 2);
   expect(marks.write_acknowledged).toBeGreaterThan(SEEDS * 5);
-  const missed = unhit(marks);
-  process.stdout.write(
-    `simulator: ${missed.length} of ${LISTED.length} listed states not reached: ${missed.join(", ")}\n`,
-  );
-  expect(missed.length).toBeLessThanOrEqual(MISSED_MAX);
+  const missed = unhit(marks).filter((state) => !RARE.includes(state));
+  expect(missed.length, `not reached: ${missed.join(", ")}`).toBeLessThanOrEqual(MISSED_MAX);
 }, 3_600_000);

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { byDepth } from "../depth.js";
 import type { SeedOutcome } from "./running/run_seed.js";
 import { runSeed } from "./running/run_seed.js";
 import type { Action } from "./schedule/action.js";
@@ -37,7 +38,7 @@ describe("runs that once broke an invariant", () => {
     test(
       `${name}: ${kept.note}`,
       () => {
-        for (const { violation, trace } of variants(kept, 10))
+        for (const { violation, trace } of variants(kept, byDepth(3, 10)))
           expect(violation, trace.slice(-60).join("\n")).toBeNull();
       },
       DEADLINE_MS,

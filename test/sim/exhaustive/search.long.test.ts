@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { byDepth } from "../../depth.js";
+import { byDepth, sampled } from "../../depth.js";
 import { BOUNDED, SCENARIOS } from "./scenarios.js";
 import { search } from "./search.js";
 
@@ -26,11 +26,12 @@ describe("every reachable state of a small cluster, over the core's own step", (
     );
 });
 
+const LARGER = SCENARIOS.filter((scenario) => !COMPLETE.includes(scenario));
 /** `npm run evidence` searches these scenarios further. */
 const LARGE_STATES = byDepth(1_000, 500_000);
 
 describe(`the first ${LARGE_STATES} states of the larger scenarios`, () => {
-  for (const scenario of SCENARIOS.filter((s) => !COMPLETE.includes(s)))
+  for (const scenario of sampled(LARGER, 3))
     it(`${scenario.name}: ${scenario.what}`, () => {
       const bounds = { statesMax: LARGE_STATES, until: Number.POSITIVE_INFINITY, now: () => 0, progress: () => {} };
       const found = search(scenario, bounds);

@@ -38,7 +38,7 @@ it.each([
 );
 
 describe("the script that a mutant names kills it", () => {
-  for (const mutant of sampled(MUTANTS, 30))
+  for (const mutant of sampled(MUTANTS, 50))
     it(
       `${mutant.script} kills ${mutant.name}`,
       async () => expect((await evaluate(mutant)).result).toBeOneOf(["invariant", "trace"]),

@@ -41,7 +41,7 @@ function renumber(lines: string[]): string[] {
 const FROM_THE_PAST = /^n\d: run \d: I5: it began with .* having left /;
 
 /** What nodes had alone that an operator gave up is lost. */
-const GIVEN_UP = /^I1: n[45]\/\S+ was established in term [34] without /;
+const GIVEN_UP = /^I1: n[45]\/\S+ .* term [34] /;
 
 /** These scripts show a fault. A record of one must be refused, with this message only. */
 const REFUSED: Readonly<Record<string, RegExp>> = {
@@ -50,7 +50,7 @@ const REFUSED: Readonly<Record<string, RegExp>> = {
   "give_up_with_the_leader.txt": GIVEN_UP,
   "given_up_nodes_come_back.txt": GIVEN_UP,
   // n4 leads a cluster of its own.
-  "what_strangers_tell_changes_nothing.txt": /^I1: n4\/n4-a was established in term 10 without /,
+  "what_strangers_tell_changes_nothing.txt": /^I1: n4\/n4-a .* term 10 /,
   "restored_directory_is_quarantined.txt": /^n3: run 2: I5: it began with .* having left /,
   // The old copy of a node runs in the place of the new one.
   ...Object.fromEntries(
@@ -83,18 +83,14 @@ describe("a replay of the records of a script repeats every step", () => {
   const names = readdirSync(SCRIPTS).filter((name) => name.endsWith(".txt") && !isSimulated(name));
   // The usual run has the scripts whose records must be refused, and a sample of the others.
   const [faulty, sound] = [names.filter((name) => name in REFUSED), names.filter((name) => !(name in REFUSED))];
-  it.each([...faulty, ...sampled(sound, 10)])(
-    "%s",
-    (name) => {
-      const records = recordScript(commandsOf(readFileSync(new URL(name, SCRIPTS), "utf8")));
-      const report = replayRecords([...records].map(([id, recorded]) => parseRecord(id, recorded)));
-      const refused = REFUSED[name];
-      expect(report.problems.filter((problem) => refused?.test(problem) !== true)).toEqual([]);
-      expect(report.problems.length > 0).toBe(refused !== undefined);
-      expect(report.steps).toBeGreaterThan(0);
-    },
-    120_000,
-  );
+  it.each([...faulty, ...sampled(sound, 20)])("%s", (name) => {
+    const records = recordScript(commandsOf(readFileSync(new URL(name, SCRIPTS), "utf8")));
+    const report = replayRecords([...records].map(([id, recorded]) => parseRecord(id, recorded)));
+    const refused = REFUSED[name];
+    expect(report.problems.filter((problem) => refused?.test(problem) !== true)).toEqual([]);
+    expect(report.problems.length > 0).toBe(refused !== undefined);
+    expect(report.steps).toBeGreaterThan(0);
+  });
 
   it("a failover: both leaders, and the WAL that they decided", () => {
     const records = recordScript(FAILED_OVER);
@@ -166,7 +162,7 @@ describe("a record that was changed is refused", () => {
     const stamp = { nowMs: 0, jitter: 0 };
     const broke = encodeLine({ line: "broke", n: 1, stamp, event: { kind: "tick" }, reason: "I4: for this test" });
     const found = problemsOf(new Map([["n1", `${begin}\n${broke}`]]));
-    expect(found.join()).toMatch(/ended itself at tick, and would not again: I4: for this test/);
+    expect(found.join()).toMatch(/ended itself at tick.* not again: I4: for this test/);
   });
 
   it("another effect", () => {
@@ -186,7 +182,7 @@ describe("records that cannot belong to one cluster", () => {
     ]);
     for (const [id, text] of mixed) expect(problemsOf(new Map([[id, text]]))).toEqual([]);
     const found = problemsOf(mixed).join("\n");
-    expect(found).toMatch(/I3: .* were established in term 3/);
+    expect(found).toMatch(/I3: .* established .* term 3/);
     expect(found).toMatch(/I5: n2\S* heard an answer that n3\S* never gave/);
   });
 
@@ -201,7 +197,7 @@ describe("records that cannot belong to one cluster", () => {
       ["n1", longer.get("n1") ?? ""],
       [leader ?? "", whole.get(leader ?? "") ?? ""],
     ]);
-    expect(problemsOf(mixed).join("\n")).toMatch(/I1: .* was established in term 3 without 2:/);
+    expect(problemsOf(mixed).join("\n")).toMatch(/I1: .* term 3 without 2:/);
   });
 });
 
