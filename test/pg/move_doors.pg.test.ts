@@ -23,7 +23,7 @@ import { skipAllIf } from "./requirements.js";
 const ORDERS = "create table orders (n int primary key); grant all on orders to guest; insert into orders values (1)";
 
 /** Row 7 waits on a server for as long as that has a role `gate7`. */
-const PASSES = `create function passes(n int) returns boolean language plpgsql as $$ begin
+const PASSES = `create function passes(n int) returns boolean language plpgsql set search_path = pg_catalog as $$ begin
   while exists (select from pg_roles where rolname = 'gate' || n) loop perform pg_sleep(0.05); end loop; return true; end $$`;
 const AT_A_GATE = "select exists (select from pg_stat_activity where wait_event = 'PgSleep')";
 
