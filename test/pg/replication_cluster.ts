@@ -1,11 +1,11 @@
 import { spawn } from "node:child_process";
-import { chmod, cp, mkdir, mkdtemp, rename, rm } from "node:fs/promises";
+import { chmod, mkdir, mkdtemp, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { chooseOsUser, giveTo, type OsUser } from "../../src/postgres/os/os_user.js";
 import type { Binaries } from "../../src/postgres/programs/binaries.js";
 import { clusterBinaries } from "./cluster/binaries.js";
-import { copyOfInitdb } from "./harness/initdb_template.js";
+import { copyDirectory, copyOfInitdb } from "./harness/initdb_template.js";
 import { freePort } from "./harness/instance.js";
 
 import { Node } from "./replication_node.js";
@@ -41,8 +41,7 @@ export class Cluster {
     await giveTo(this.user, home);
     const node = new Node(this, id, home, await freePort());
     this.nodes.push(node);
-    await cp(from?.dataDir ?? this.template, node.dataDir, { recursive: true, preserveTimestamps: true });
-    await this.giveAll(node.dataDir);
+    await copyDirectory(from?.dataDir ?? this.template, node.dataDir);
     await node.configure();
     return node;
   }

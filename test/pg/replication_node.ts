@@ -2,7 +2,6 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Position, Term } from "../../src/core/log/position.js";
 import type { NodeIdentity } from "../../src/core/ruleset/members.js";
 import { giveTo, type OsUser, spawnIdentity } from "../../src/postgres/os/os_user.js";
@@ -13,6 +12,7 @@ import { finalPosition, type PostgresControl, revoke } from "../../src/postgres/
 import { slotName } from "../../src/postgres/replication/slots.js";
 import type { LoadedNames } from "../../src/postgres/replication/sync_names.js";
 import { Session } from "../../src/postgres/session/session.js";
+import { waitForValue } from "./cluster/waiting.js";
 
 export const SUPERUSER = "postgres";
 export const REPLICATION_PASSWORD = "repl-secret";
@@ -43,13 +43,10 @@ export async function until<T>(
   ask: () => Promise<T | undefined | false>,
   deadlineMs = DEADLINE_MS,
 ): Promise<T> {
-  const end = performance.now() + deadlineMs;
-  for (;;) {
+  return waitForValue(what, deadlineMs, async () => {
     const answer = await ask();
-    if (answer !== undefined && answer !== false) return answer;
-    if (performance.now() > end) throw new Error(`not within ${deadlineMs} ms: ${what}`);
-    await sleep(2);
-  }
+    return answer === undefined || answer === false ? null : { answer };
+  }).then(({ answer }) => answer);
 }
 
 /** The parts of its cluster that a node needs. */

@@ -31,9 +31,6 @@ export type Seated = (planned: readonly NodePlan[]) => readonly NodePlan[];
 /** Far longer than any step takes: the deadline catches a hang, and measures nothing. */
 export const HEAL_MS = 180_000;
 const STORY_LINES = 80;
-/** A poll opens a connection to each sidecar, and the command starts a process: neither should compete with the cluster. */
-const POLL_MS = 250;
-const COMMAND_POLL_MS = 500;
 
 /** A cluster of real sidecars, run by the built command, each with its Postgres, in a temporary directory. */
 export class TestCluster {
@@ -249,15 +246,10 @@ export class TestCluster {
   async untilStatus(what: string, wanted: (status: DemoStatus) => boolean): Promise<DemoStatus> {
     let last: DemoStatus | null = null;
     const describe = () => `${what}: ${trouble(last)}`;
-    return waitForValue(
-      describe,
-      HEAL_MS,
-      async () => {
-        last = await this.status();
-        return last !== null && wanted(last) ? last : null;
-      },
-      POLL_MS,
-    );
+    return waitForValue(describe, HEAL_MS, async () => {
+      last = await this.status();
+      return last !== null && wanted(last) ? last : null;
+    });
   }
 
   /** Waits for an established leader other than these nodes. Followers may not stream yet. */
@@ -304,7 +296,6 @@ export class TestCluster {
         last = troublesIn(stdout) || stderr || stdout;
         return code === 0 ? (JSON.parse(stdout) as DemoStatus) : null;
       },
-      COMMAND_POLL_MS,
     );
     const { leader, term } = status;
     if (leader === null) throw new Error("`quorate status` ended with 0 and names no leader");

@@ -86,6 +86,9 @@ export class MigrationPair {
   /** `quorate move start`, and `quorate move status --wait`. */
   async follow(more: Partial<StartRequest> = {}): Promise<void> {
     await this.start(more);
+    // One query, where the progress takes dozens of connections.
+    const copied = "select not exists (select from pg_subscription_rel where srsubstate <> 'r')";
+    await waitFor("the tables of shop", HEAL_MS, async () => (await this.target.ask(copied, "shop")) === "true");
     await waitFor("all tables to be copied", HEAL_MS, async () => (await this.progress())?.phase === "following");
   }
 

@@ -17,7 +17,8 @@ import { waitFor } from "./waiting.js";
 
 /** The package from npm has no programs but the server's. */
 export const HAS_DUMP = existsSync(join((await clusterBinaries()).binDir, "pg_dump"));
-const RETRY_MS = 5;
+const RETRY_MS = 25;
+const PAUSE_MS = 10;
 const PAGE = new URL("../../../docs/upgrade-postgres.md", import.meta.url);
 
 /** The commands of one section of the page, by default the first, in their order: the words behind `quorate move`. */
@@ -68,6 +69,7 @@ export class Application {
         client ??= await connect({ host: HOST, port: ports[at % ports.length] ?? 0, database, user });
         await client.query(`begin; insert into orders (n) values (${n}); insert into log_no_key values (${n}); commit`);
         this.acked.push(n);
+        await delay(PAUSE_MS);
       } catch {
         if (client !== null) hangUp(client);
         client = null;

@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { cp, mkdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { HOST } from "../../../src/demo/plan.js";
@@ -7,6 +7,7 @@ import { readPostmasterPid } from "../../../src/postgres/data_directory/postmast
 import { giveTo, spawnIdentity } from "../../../src/postgres/os/os_user.js";
 import { stopFast } from "../../../src/postgres/server/fence.js";
 import { initdb } from "../../../src/postgres/server/initdb.js";
+import { copyDirectory } from "../harness/initdb_template.js";
 import { testUser } from "../harness/instance.js";
 import { clusterBinaries } from "./binaries.js";
 import { HEAL_MS, type TestCluster } from "./cluster.js";
@@ -79,8 +80,7 @@ export async function copyPlain(cluster: TestCluster, from: string, to: string):
   const home = cluster.node(to).dataDir;
   await mkdir(home, { recursive: true });
   await giveTo(testUser, home);
-  await cp(plainDir(cluster, from), plainDir(cluster, to), { recursive: true, preserveTimestamps: true });
-  await chownAll(plainDir(cluster, to));
+  await copyDirectory(plainDir(cluster, from), plainDir(cluster, to));
 }
 
 /** Makes a stopped copy a standby of `primary`. */

@@ -17,7 +17,12 @@ type Options = Pick<InitdbOptions, "binaries" | "user" | "dataDir" | "walSegment
 export async function copyOfInitdb(options: Options, lineage = 0): Promise<void> {
   const template = join(tmpdir(), `initdb-${options.binaries.version}-${options.walSegmentSizeMb}-${lineage}`);
   if (!existsSync(template)) await create(template, options);
-  await promisify(execFile)("cp", ["-a", template, options.dataDir]);
+  await copyDirectory(template, options.dataDir);
+}
+
+/** Keeps owners and times. `fs.cp` takes ten times as long for the thousand files of a data directory. */
+export async function copyDirectory(from: string, to: string): Promise<void> {
+  await promisify(execFile)("cp", ["-a", `${from}/.`, to]);
 }
 
 async function create(template: string, options: Options): Promise<void> {

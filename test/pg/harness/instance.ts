@@ -16,6 +16,7 @@ import { commandLine } from "../../../src/postgres/server/settings.js";
 import type { SafeStartOptions } from "../../../src/postgres/server/start_options.js";
 import { Session } from "../../../src/postgres/session/session.js";
 import { clusterBinaries } from "../cluster/binaries.js";
+import { waitFor } from "../cluster/waiting.js";
 import { copyOfInitdb } from "./initdb_template.js";
 
 export const testUser = await chooseOsUser({});
@@ -171,10 +172,5 @@ export async function until(
   condition: () => Promise<boolean> | boolean,
   deadlineMs = 60_000,
 ): Promise<void> {
-  const deadline = performance.now() + deadlineMs;
-  for (;;) {
-    if (await condition()) return;
-    if (performance.now() > deadline) throw new Error(`not within ${deadlineMs} ms: ${what}`);
-    await new Promise((done) => setTimeout(done, 5));
-  }
+  await waitFor(what, deadlineMs, condition);
 }
