@@ -14,6 +14,7 @@ const CPUS = availableParallelism();
 const tags = [
   { name: "wording", description: "The subject of the test is the text of a message." },
   { name: "gate", description: "A real-PostgreSQL test that runs for every change." },
+  { name: "gate-newest", description: "Runs for every change on the newest PostgreSQL version." },
 ];
 
 type Options = NonNullable<TestProjectInlineConfiguration["test"]>;

@@ -24,7 +24,7 @@ jobs:
           - { script: test, postgres: 18 }
           - { script: "test:long", postgres: 18 }
           - { script: "test:gate", postgres: 15 }
-          - { script: "test:gate", postgres: 18 }
+          - { script: "test:gate:newest", postgres: 18 }
     steps:
       - uses: actions/checkout@v4
         with:
