@@ -1,5 +1,6 @@
 /** Sessions on the source and the target cluster. */
 
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "pg";
 import { addressesOf, connected, firstRow, hangUp, intoDatabase, placeOf } from "../feed/sessions.js";
 import { MOVE_DATABASE, MOVE_TRUST } from "../postgres/sql/move_notes.js";
@@ -13,6 +14,11 @@ export const STATE_DATABASE = MOVE_DATABASE;
 const APPLICATION_NAME = "quorate_move";
 
 const ADDRESS = /^postgres(ql)?:\/\/([^@/?]*@)?[^@/?]+(\/[^/?]*)?(\?.*)?$/;
+
+/** A command opens about a hundred sessions. The host that was the primary last time is tried first, which spares the standbys. */
+const lastPrimary = new Map<string, string>();
+/** After this time the other hosts are tried as well, because that one may be down. */
+const HEAD_START_MS = 500;
 
 /** A walsender accepts replication commands, and SQL without parameters. */
 export type Protocol = "sql" | "walsender";
@@ -60,16 +66,22 @@ async function findPrimary(
     );
   const addresses = addressesOf(intoDatabase(uri, database), startupSettings(kind));
   let found = false;
-  const attempts = addresses.map(async (address) => {
+  const attempt = async (address: string) => {
     const client = await connected({ uri: address, logins }, APPLICATION_NAME, protocol);
     const row = await firstRow(client, "select pg_catalog.pg_is_in_recovery() as standby");
     if (!found && row?.standby === "f") {
       found = true;
+      lastPrimary.set(uri, placeOf(address));
       return client;
     }
     hangUp(client);
     throw new Error("the server is a standby");
-  });
+  };
+  const likely = addresses.find((address) => placeOf(address) === lastPrimary.get(uri));
+  const first = likely === undefined ? null : attempt(likely);
+  if (first !== null) await Promise.race([Promise.allSettled([first]), sleep(HEAD_START_MS, null, { ref: false })]);
+  if (found && first !== null) return first;
+  const attempts = addresses.map((address) => (address === likely && first !== null ? first : attempt(address)));
   try {
     return await Promise.any(attempts);
   } catch (error) {
