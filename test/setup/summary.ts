@@ -7,6 +7,8 @@ const ERROR_LINES = 25;
 /** Ends a run with the skipped tests and their reasons, the failures, and the line `N passed, N failed`. */
 export class SummaryReporter implements Reporter {
   #journal: Journal | null = null;
+  #unhandled: () => readonly unknown[] = () => [];
+  #unhandledSeen = 0;
   #results: FileResult[] = [];
   #isFiltered = false;
   #isCancelled = false;
@@ -14,6 +16,7 @@ export class SummaryReporter implements Reporter {
   onInit(vitest: Vitest): void {
     this.#journal = Journal.ofThisRun(vitest.config.root);
     this.#isFiltered = vitest.config.testNamePattern !== undefined || (vitest.config.tagsFilter ?? []).length > 0;
+    this.#unhandled = () => vitest.state.getUnhandledErrors();
     vitest.onCancel(() => {
       this.#isCancelled = true;
     });
@@ -25,31 +28,44 @@ export class SummaryReporter implements Reporter {
 
   onTestRunStart(): void {
     this.#results = [...(this.#journal?.read() ?? [])];
+    this.#unhandledSeen = 0;
   }
 
   onTestModuleEnd(module: TestModule): void {
-    const result = this.#resultOf(module);
+    const own = this.#resultOf(module);
+    const result = { ...own, failed: [...own.failed, ...this.#newUnhandled()] };
     this.#results.push(result);
     if (!this.#isCancelled) this.#journal?.add(result);
   }
 
-  onTestRunEnd(_modules: readonly TestModule[], unhandled: readonly SerializedError[], reason: TestRunEndReason): void {
-    const skipped = this.#results.flatMap(({ file, skipped }) =>
+  onTestRunEnd(modules: readonly TestModule[], _unhandled: unknown, reason: TestRunEndReason): void {
+    const results = [...this.#results, { file: "the run", passed: 0, skipped: [], failed: this.#newUnhandled() }];
+    const skipped = results.flatMap(({ file, skipped }) =>
       skipped.map(({ test, reason }) => `SKIPPED ${file}: ${test}\n    ${reason}`),
     );
-    const failed = [
-      ...this.#results.flatMap(({ file, failed }) =>
-        failed.map(({ test, error }) => `FAILED ${file}: ${test}\n${error}`),
-      ),
-      ...unhandled.map((error) => `FAILED outside of a test\n${describe([error])}`),
-      ...(reason === "interrupted" ? ["FAILED: the run was interrupted"] : []),
-    ];
-    const passed = this.#results.reduce((sum, result) => sum + result.passed, 0);
-    if (reason !== "interrupted") this.#journal?.remove();
+    const failed = results.flatMap(({ file, failed }) =>
+      failed.map(({ test, error }) => `FAILED ${file}: ${test}\n${error}`),
+    );
+    const passed = results.reduce((sum, result) => sum + result.passed, 0);
+    // vitest reports "failed" without any module if the global setup throws.
+    const isComplete = reason === "passed" || (reason === "failed" && modules.length > 0);
+    if (isComplete) this.#journal?.remove();
+    else failed.push("FAILED: the run did not complete");
+    if (passed + failed.length + skipped.length === 0) failed.push("FAILED: no test was selected");
     // vitest does not know about the failures before an interruption.
     if (failed.length > 0) process.exitCode = 1;
     const lines = [...skipped, ...failed, `${skipped.length} skipped`, `${passed} passed, ${failed.length} failed`];
     process.stdout.write(`${lines.join("\n")}\n`);
+  }
+
+  /** They are stored with the next file that ends, so that a resumed run still reports them. */
+  #newUnhandled(): FileResult["failed"] {
+    const errors = this.#unhandled().slice(this.#unhandledSeen) as SerializedError[];
+    this.#unhandledSeen += errors.length;
+    return errors.map((error) => ({
+      test: "an unhandled error, possibly from another file",
+      error: describe([error]),
+    }));
   }
 
   #resultOf(module: TestModule): FileResult {
