@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
+import { isHealthy } from "../../src/demo/cluster_status.js";
 import { freePorts } from "../../src/demo/free_ports.js";
 import { Backrest, findBackrest } from "./cluster/backrest.js";
 import { clusterBinaries } from "./cluster/binaries.js";
@@ -26,8 +27,10 @@ describe("archiving with pgBackRest", () => {
     await cluster.configure({ archive_command: backrest.archiveCommand });
     await backrest.configure(cluster);
     cluster.startAll();
+    // Until the stanza exists, archive_command fails and the status is degraded.
+    await cluster.untilStatus("all nodes to stream", isHealthy);
+    await backrest.do(await cluster.untilLed(), "stanza-create");
     const { leader: first, term } = await cluster.healed();
-    await backrest.do(first, "stanza-create");
     await cluster.askPostgres(first, "create table archived (n int primary key)");
     await insert(cluster, first, 1);
     await backrest.do(first, "backup", "--type=full", "--start-fast");

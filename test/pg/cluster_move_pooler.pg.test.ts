@@ -32,7 +32,7 @@ class Writers {
   }
 
   async goOn(): Promise<void> {
-    const wanted = this.acked.length + 50;
+    const wanted = this.acked.length + 20;
     const moved = () => this.acked.length >= wanted || this.errors.length > 0;
     await waitFor(() => `the writers to go on: ${this.errors.join("; ")}`, HEAL_MS, moved);
   }
@@ -50,7 +50,7 @@ class Writers {
         for (const text of ["begin", "select 1", `insert into held values (${n})`, "commit"]) await client.query(text);
         this.acked.push(n);
         // Leaves CPU time to the apply worker and the commands.
-        await delay(20);
+        await delay(100);
       } catch (error) {
         this.errors.push((error as Error).message);
         return;

@@ -96,6 +96,7 @@ test("control: where the witness is lost as well, the same loss costs acknowledg
   const load = await loadOn(cluster);
   const leader = await cluster.leader();
   const gone = [leader, WITNESS];
+  cluster.losesCommits = true;
   const [follower = ""] = cluster.ids.filter((id) => !gone.includes(id));
   await cluster.killNode(follower);
   await load.goesOn();

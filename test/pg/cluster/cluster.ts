@@ -42,6 +42,9 @@ export class TestCluster {
   /** Programs that start the sidecar of a node in surroundings of its own, where hosts have other names. */
   readonly starters = new Map<string, string>();
 
+  /** Set by a test that destroys a quorum and forces an election, after which acknowledged commits may be missing. */
+  losesCommits = false;
+
   /** What `destroy` runs before it removes the directory, such as unmounting. */
   readonly beforeRemoval: (() => Promise<void>)[] = [];
 

@@ -12,7 +12,8 @@ import type { TestCluster } from "./cluster.js";
 export async function expectReplayed(cluster: TestCluster): Promise<void> {
   const files = cluster.ids.map((id) => cluster.record(id)).filter(existsSync);
   const { problems, steps } = await replayFiles(files);
-  const found = [...problems, ...(await passwordsIn(cluster, files))];
+  const unexpected = problems.filter((problem) => !(cluster.losesCommits && problem.startsWith("I1:")));
+  const found = [...unexpected, ...(await passwordsIn(cluster, files))];
   if (steps === 0) found.push("the records hold no step");
   if (found.length === 0) return;
   const kept = await mkdtemp(join(tmpdir(), "quorate-records-"));
