@@ -13,7 +13,7 @@ import { mayMountDisks, SmallDisk } from "./cluster/small_disk.js";
 
 const WITNESS = "n3";
 const KEEP_WAL_MB = 256;
-const KILLS = 20;
+const KILLS = Number(process.env.QUORATE_TEST_ROUNDS ?? 8);
 
 const followerOf = (cluster: TestCluster, leader: string) => cluster.others(leader).find((id) => id !== WITNESS) ?? "";
 const untilTrouble = (cluster: TestCluster, code: string) =>

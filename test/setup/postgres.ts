@@ -1,21 +1,22 @@
 /** Global setup of the projects that start real servers: a current build, and a temporary directory for the run. */
 import { execFileSync } from "node:child_process";
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, statfsSync, statSync } from "node:fs";
+import { chmodSync, mkdtempSync, readdirSync, readFileSync, realpathSync, statfsSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestProject } from "vitest/node";
+import { removeRunDirectory } from "./leftovers.js";
 
 const SHARED_MEMORY = "/dev/shm";
 /** The largest tests write gigabytes of WAL on each node. */
 const MEMORY_NEEDED = 7 * 2 ** 30;
 
-export function setup({ config }: TestProject): () => void {
+export function setup({ config }: TestProject): void {
   if (isBuildStale(config.root)) execFileSync(process.execPath, ["build.js"], { cwd: config.root, stdio: "inherit" });
-  const directory = mkdtempSync(join(hasMemoryFileSystem() ? SHARED_MEMORY : tmpdir(), "quorate-"));
+  const directory = mkdtempSync(join(hasMemoryFileSystem() ? SHARED_MEMORY : realpathSync(tmpdir()), "quorate-"));
   // PostgreSQL runs as another user when root runs the tests.
   chmodSync(directory, 0o1777);
   config.env = { ...config.env, TMPDIR: directory, QUORATE_TEST_CACHE: join(tmpdir(), "quorate-test-cache") };
-  return () => rmSync(directory, { recursive: true, force: true });
+  process.once("exit", () => removeRunDirectory(directory));
 }
 
 function isBuildStale(root: string): boolean {

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
-import { cp, mkdtemp, readFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { cp, mkdir, mkdtemp, readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { replayFiles } from "../../sim/replay/replay.js";
+import { CACHE } from "./binaries.js";
 import type { TestCluster } from "./cluster.js";
 
 /**
@@ -16,7 +16,8 @@ export async function expectReplayed(cluster: TestCluster): Promise<void> {
   const found = [...unexpected, ...(await passwordsIn(cluster, files))];
   if (steps === 0) found.push("the records hold no step");
   if (found.length === 0) return;
-  const kept = await mkdtemp(join(tmpdir(), "quorate-records-"));
+  await mkdir(CACHE, { recursive: true });
+  const kept = await mkdtemp(join(CACHE, "records-"));
   for (const file of files) await cp(file, join(kept, basename(file)));
   throw new Error(`the records of this cluster, kept in ${kept}, do not hold:\n${found.join("\n")}`);
 }
