@@ -28,6 +28,10 @@ export const GONE = "the connection is gone";
 const ONLY_ROUTE =
   "the certificate is a pooler's, which only tells where clients may go; use that of a member, or an administrator's";
 
+export function notMember(node: NodeId): string {
+  return `the certificate is that of ${node}, which is no member; use that of a member, or an administrator's`;
+}
+
 /** Judges who calls. A call that does not show it is refused: its client may have hung up for that. */
 export class Callers {
   constructor(private readonly options: CallersOptions) {}
@@ -61,7 +65,7 @@ export class Callers {
     const reason =
       role === "witness"
         ? `the certificate is that of ${identity.node}, a witness, which cannot run administrative commands; run the command on a data node, or use an administrator's certificate`
-        : `the certificate is that of ${identity.node}, which is no member; use that of a member, or an administrator's`;
+        : notMember(identity.node);
     refusals.tell(`an order of ${identity.node}`, reason);
     return reason;
   }

@@ -11,6 +11,7 @@ import * as orders from "../../src/transport/wire/orders.js";
 import * as poolers from "../../src/transport/wire/poolers.js";
 import * as any from "./arbitraries.js";
 import { sampleStatus } from "./cluster_of_transports.js";
+import { type AnyCodec, expectNoInternalError } from "./decoding.js";
 import { readByProto, writeByProto } from "./proto_files.js";
 
 const ENVELOPE: Envelope = {
@@ -116,14 +117,13 @@ describe("round trips", () => {
 describe("malformed messages become a reason", () => {
   const everyCodec = Object.entries({ ...codecs, ...orders, ...poolers }).filter(
     ([, one]) => typeof one === "object" && "encode" in one,
-  ) as [string, Codec<unknown>][];
+  ) as [string, AnyCodec][];
 
   it("whatever the bytes are", () => {
     expect(everyCodec.length).toBe(38);
     fc.assert(
       fc.property(fc.constantFrom(...everyCodec), fc.uint8Array({ maxLength: 300 }), ([, codec], bytes) => {
-        const decoded = codec.decode(bytes);
-        if (!decoded.ok) expect(decoded).toEqual(refusal(decoded.code, decoded.field));
+        expectNoInternalError(codec, bytes);
       }),
       { numRuns: 2000 },
     );
@@ -135,8 +135,8 @@ describe("malformed messages become a reason", () => {
       fc.property(any.nodeStatus, change, (status, { at, to, keep }) => {
         const bytes = codecs.watchUpdate.encode(ENVELOPE, told(status));
         bytes[at % bytes.length] = to;
-        codecs.watchUpdate.decode(bytes);
-        codecs.watchUpdate.decode(bytes.subarray(0, keep % bytes.length));
+        expectNoInternalError(codecs.watchUpdate, bytes);
+        expectNoInternalError(codecs.watchUpdate, bytes.subarray(0, keep % bytes.length));
       }),
       { numRuns: 500 },
     );
