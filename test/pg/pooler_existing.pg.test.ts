@@ -91,7 +91,7 @@ describe("a PgBouncer that was in use before the agent", () => {
     expect([await pool.serverOf(client), await pool.shown("shop")]).toMatchObject(["n1", { pool_size: 7 }]);
   });
 
-  test("is held without waiting for roles and databases in session mode", async () => {
+  test("is held without waiting for roles and databases in session mode", async ({ skip }) => {
     const pool = await poolerSetup(() => ({ more: "[users]\njobs = pool_mode=session" }));
     await pool.startAgent("sessions = dbname=postgres pool_mode=session\n");
     const [slow, session] = [await pool.client("postgres"), await pool.client("sessions")];
@@ -109,8 +109,9 @@ describe("a PgBouncer that was in use before the agent", () => {
     await eventually(pool.answer).toMatchObject({ held: true });
     pool.promote();
     expect([await pool.serverOf(slow), await pool.serverOf(await pool.client("sessions"))]).toEqual(["n2", "n2"]);
+    skip(!KILLS_CLIENTS, "the last check requires PgBouncer 1.24");
     // A real leader ends its sessions when it steps down. This one does not, like a frozen one.
-    if (KILLS_CLIENTS) await expect(session.query("select 1")).rejects.toThrow();
+    await expect(session.query("select 1")).rejects.toThrow();
   });
 
   test("neither pauses nor waits for its databases on other servers", async () => {

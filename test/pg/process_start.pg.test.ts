@@ -64,7 +64,7 @@ describe("start of PostgreSQL", () => {
     await instance.start();
   });
 
-  it("reads the control data as pg_controldata and SQL do", async () => {
+  it("reads the control data as SQL does", async () => {
     instance = await Instance.create(binaries);
     const running = await instance.start();
     const session = await instance.session(running);
@@ -95,12 +95,17 @@ describe("start of PostgreSQL", () => {
       dataChecksums: init?.checksums === 1,
       walLevelMinimal: false,
     });
+  });
+
+  it("reads the control data as pg_controldata does", async ({ skip }) => {
     const program = join(binaries.binDir, "pg_controldata");
-    if (existsSync(program)) {
-      const text = execFileSync(program, [instance.dataDir], { encoding: "utf8", env: { LC_ALL: "C" } });
-      expect(text).toContain(`Database system identifier:           ${control.systemIdentifier}`);
-      expect(text).toContain(`Database cluster state:               ${control.state}`);
-    }
+    skip(!existsSync(program), "pg_controldata is not installed");
+    instance = await Instance.create(binaries);
+    await instance.start();
+    const control = await readControlData(instance.dataDir);
+    const text = execFileSync(program, [instance.dataDir], { encoding: "utf8", env: { LC_ALL: "C" } });
+    expect(text).toContain(`Database system identifier:           ${control.systemIdentifier}`);
+    expect(text).toContain(`Database cluster state:               ${control.state}`);
   });
 
   it("refuses a second start on a living Postgres, and starts again after a clean stop", async () => {

@@ -1,4 +1,5 @@
 import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
 import {
   access,
   mkdir,
@@ -104,18 +105,20 @@ describe("clone", () => {
       expect(info.uid, path).toBe(cluster.user.uid);
       expect(info.mode & 0o777, path).toBe(info.isDirectory() ? 0o700 : 0o600);
     }
-    await run(join(cluster.binaries.binDir, "pg_verifybackup"), ["-n", wanted.dir]).catch(
-      (error: NodeJS.ErrnoException) => {
-        // The npm package has no pg_verifybackup. The distribution's one checks every byte.
-        if (error.code !== "ENOENT") throw error;
-      },
-    );
     const follower = await cluster.adopt("n2", wanted.dir);
     await follower.start({ standby: true });
     await follower.follow(leader, 2n);
     const rows = await follower.session.query<{ n: string }>("select count(*)::text as n from public.big");
     expect(rows[0]?.n).toBe("40000");
     await follower.kill();
+  });
+
+  it("makes a copy that pg_verifybackup accepts", async ({ skip }) => {
+    const program = join(cluster.binaries.binDir, "pg_verifybackup");
+    skip(!existsSync(program), "pg_verifybackup is not installed");
+    const wanted = await options();
+    await baseBackup(wanted);
+    await run(program, ["-n", wanted.dir]);
   });
 
   it("gives a clone tablespaces of its own: two nodes must never share one", async () => {

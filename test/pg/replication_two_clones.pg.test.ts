@@ -1,4 +1,5 @@
 import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
 import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -39,7 +40,7 @@ describe("one clone at a time in its place", () => {
   });
   afterAll(() => cluster?.destroy());
 
-  it("a cancelled clone has ended before the next one begins, however often that happens", async () => {
+  it("a cancelled clone has ended before the next one begins, however often that happens", async ({ skip }) => {
     const home = join(cluster.dir, "n2");
     await mkdir(home);
     const reports: PostgresReport[] = [];
@@ -71,13 +72,10 @@ describe("one clone at a time in its place", () => {
     expect(ended.map((report) => ("op" in report ? [report.kind, report.op] : []))).toEqual([["cloned", 6]]);
     expect(await readCloneMarker(join(home, "pgdata.clone"))).toMatchObject({ kind: "complete" });
     expect((await readdir(home)).sort()).toEqual(["pgdata.clone", "pgdata.clone.clone"]);
-    await run(join(cluster.binaries.binDir, "pg_verifybackup"), ["-n", join(home, "pgdata.clone")]).catch(
-      (error: NodeJS.ErrnoException) => {
-        // The npm package has no pg_verifybackup. The distribution's one checks every byte.
-        if (error.code !== "ENOENT") throw error;
-      },
-    );
     await postgres.close();
+    const program = join(cluster.binaries.binDir, "pg_verifybackup");
+    skip(!existsSync(program), "the last check requires pg_verifybackup");
+    await run(program, ["-n", join(home, "pgdata.clone")]);
   });
 
   function localPostgres(home: string, reports: PostgresReport[], clones: CloneLimits): LocalPostgres {
