@@ -45,7 +45,6 @@ describe("what a cluster tells other programs", () => {
   test("/primary and /replica follow a failover, and never name two leaders at once", async () => {
     const cluster = shared();
     const { leader: old } = await cluster.healed();
-    const beganS = Math.floor(Date.now() / 1000);
     const prober = new Prober(new Map(cluster.plan.nodes.map(({ id, httpPort }) => [id, httpPort])));
     const says = (leader: string) => () =>
       prober.saying("/primary").join() === leader && prober.saying("/replica").join() === cluster.others(leader).join();
@@ -79,15 +78,20 @@ describe("what a cluster tells other programs", () => {
       const metrics = await get(cluster, next, "/metrics?compat=patroni");
       expect(metrics).toContain(`quorate_policy_satisfied{cluster="tested",node="${next}"} 1`);
       expect(metrics).toContain(`patroni_primary{scope="tested",name="${next}"} 1`);
+      const afterFailoverS = Math.ceil(Date.now() / 1000);
       for (const id of cluster.ids) {
-        const text = await get(cluster, id, "/metrics?compat=patroni");
+        let text = "";
         const metric = (name: string) => Number(new RegExp(`^patroni_${name}{.*} (\\S+)$`, "m").exec(text)?.[1]);
+        await waitFor(`dcs_last_seen of ${id} to advance`, HEAL_MS, async () => {
+          text = await get(cluster, id, "/metrics?compat=patroni");
+          return metric("dcs_last_seen") >= afterFailoverS;
+        });
         const started = await cluster.askPostgres(id, "select extract(epoch from pg_postmaster_start_time())");
         expect(metric("postmaster_start_time")).toBeCloseTo(Number(started), 3);
         const body = JSON.parse(await get(cluster, id, "/patroni")) as { postmaster_start_time: string };
         expect(Date.parse(body.postmaster_start_time) / 1000).toBeCloseTo(Number(started), 2);
         expect(metric("xlog_replayed_timestamp") > 0).toBe(id !== next);
-        expect(metric("dcs_last_seen")).toBeGreaterThanOrEqual(beganS);
+        expect(metric("dcs_last_seen")).toBeLessThanOrEqual(Date.now() / 1000);
       }
     } finally {
       await prober.stop();
@@ -131,8 +135,10 @@ describe("what a cluster tells other programs", () => {
       delete process.env.NOTIFY_SOCKET;
       delete process.env.WATCHDOG_USEC;
     }
-    await cluster.healed();
-    await socket.until("the loop to be told of twice", () => socket.count("WATCHDOG=1\tSTATUS=") >= 2);
+    const now = await cluster.healed();
+    const namesLeader = new RegExp(`^WATCHDOG=1\tSTATUS=.*\\b${now.leader}\\b.*\\b${now.term}\\b`);
+    const told = () => socket.messages.filter((message) => namesLeader.test(message));
+    await socket.until("two watchdog messages that name the leader and its term", () => told().length >= 2);
     expect(socket.messages[0]).toMatch(/^READY=1\t/);
     const environments = await Promise.all(
       cluster.postgresOf(follower).map(({ pid }) => readFile(`/proc/${pid}/environ`, "latin1").catch(() => "")),

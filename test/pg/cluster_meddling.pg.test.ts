@@ -11,6 +11,8 @@ import { waitFor, waitForValue } from "./cluster/waiting.js";
 const NAMES = "select current_setting('synchronous_standby_names')";
 /** From this version on ALTER SYSTEM is off, and a superuser has to edit the file. */
 const ALTER_SYSTEM_OFF = 170_000;
+/** Commits wait for no follower until the sidecar notices. It takes a few seconds, and longer on a busy machine. */
+const NOTICED_MS = 30_000;
 
 describe("a superuser meddles with a running leader", () => {
   const shared = sharedCluster();
@@ -39,7 +41,7 @@ describe("a superuser meddles with a running leader", () => {
     const { leader, term } = await cluster.healed();
     const told = cluster.marks(leader, "foreign_names").length;
     await setNames(cluster, leader, "");
-    const note = await waitForValue("the emptied names to be noticed", HEAL_MS, () => {
+    const note = await waitForValue("the emptied names to be noticed", NOTICED_MS, () => {
       return cluster.marks(leader, "foreign_names").slice(told)[0] ?? null;
     });
     expect(note.data.shown).toBe("");

@@ -4,8 +4,11 @@ import { settingOf } from "../../src/postgres/session/conninfo.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { mayMount, OwnNames } from "./cluster/own_names.js";
 import { loadOn, ownCluster } from "./cluster/scenarios.js";
-import { waitFor } from "./cluster/waiting.js";
+import { waitFor, within } from "./cluster/waiting.js";
 import { skipAllIf } from "./requirements.js";
+
+/** Shorter than one blocked DNS lookup. */
+const FAILOVER_MS = 60_000;
 
 skipAllIf(!(await mayMount()), "cannot create a mount namespace");
 
@@ -26,13 +29,13 @@ async function upstreamOf(cluster: TestCluster, id: string): Promise<string | nu
 test("the name server is away, and the leader's Postgres dies: another node takes writes", async (context) => {
   const { cluster, names, leader } = await founded(context);
   const load = await loadOn(cluster);
+  const unblockLookups = await names.blockLookups();
   await names.goAway();
   await load.goesOn();
-
   await cluster.killPostmaster(leader);
-  await cluster.untilLed([leader]);
-  await load.goesOn();
-
+  const failover = cluster.untilLed([leader]).then(() => load.goesOn());
+  await within("a failover without a DNS lookup", FAILOVER_MS, failover);
+  unblockLookups();
   // The old leader finds the new one too.
   await cluster.healed();
   await names.comeBack();

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { isRunning, listByDataDir, listChildren } from "../../src/postgres/os/proc_table.js";
 import { fence, sweepOrphans } from "../../src/postgres/server/fence.js";
+import { within } from "./cluster/waiting.js";
 import { binaries, Instance, until } from "./harness/instance.js";
 
 describe("fence of PostgreSQL", () => {
@@ -25,11 +26,11 @@ describe("fence of PostgreSQL", () => {
     process.kill(frozen.backendPid, "SIGSTOP");
     const children = listChildren(running.pid);
     expect(children.map(({ pid }) => pid)).toContain(frozen.backendPid);
-    const report = await fence({ dataDir: instance.dataDir });
+    // A frozen backend is killed after the grace period, and not only at the deadline.
+    const report = await within("the fence", 20_000, fence({ dataDir: instance.dataDir, deadlineMs: 600_000 }));
     expect(children.some(isRunning)).toBe(false);
     expect(listByDataDir(instance.dataDir)).toEqual([]);
     expect(report.killed).toBeGreaterThanOrEqual(1);
-
     expect(await fence({ dataDir: instance.dataDir })).toMatchObject({ ended: 0, killed: 0 });
   });
 

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { appendFile, chmod, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { Trouble } from "../../src/core/messages/postgres_facts.js";
 import { giveTo } from "../../src/postgres/os/os_user.js";
 import { doorOf } from "../../src/postgres/server/door_of.js";
@@ -10,8 +10,11 @@ import { openDoor } from "../../src/postgres/server/doors.js";
 import type { Instance as RunningInstance } from "../../src/postgres/server/instance.js";
 import { AcceptedHba } from "../../src/postgres/trial/accepted_hba.js";
 import { AcceptedSettings } from "../../src/postgres/trial/accepted_settings.js";
+import { dryStart } from "../../src/postgres/trial/dry_start.js";
 import { startAccepted } from "../../src/postgres/trial/start_accepted.js";
 import { binaries, Instance, testUser } from "./harness/instance.js";
+
+vi.mock("../../src/postgres/trial/dry_start.js", { spy: true });
 
 const run = promisify(execFile);
 
@@ -72,11 +75,13 @@ describe("what PostgreSQL would not take", () => {
 
   it("is tried once: a start with the same settings costs no trial, and the answer is remembered", async () => {
     const settings = { max_conections: "200" };
+    const trials = vi.mocked(dryStart).mockClear();
     await sidecar().settle(instance.startOptions({ userSettings: settings }));
+    expect(trials).toHaveBeenCalled();
+    trials.mockClear();
     const again = sidecar();
-
     const { userSettings } = await again.begin(instance.startOptions({ userSettings: settings }));
-
+    expect(trials).not.toHaveBeenCalled();
     expect(userSettings).toEqual({});
   });
 

@@ -4,6 +4,7 @@ import type { AdoptionOptions } from "../../src/postgres/adoption/options.js";
 import { takeOver } from "../../src/postgres/adoption/take_over.js";
 import { readPostmasterPid } from "../../src/postgres/data_directory/postmaster_pid.js";
 import { FOLLOWERS_ROLE, optionsOf } from "./adoption_options.js";
+import { within } from "./cluster/waiting.js";
 import { Cluster } from "./replication_cluster.js";
 import type { Node } from "./replication_node.js";
 
@@ -97,8 +98,8 @@ describe("what the first leader writes is tried before", () => {
     const user = await primary.connect();
     try {
       await user.query(`begin; alter role ${FOLLOWERS_ROLE} connection limit 7`);
-
-      expect((await tried({ replicationPassword: "another" }))?.reason).toContain("lock timeout");
+      const refused = await within("the trial", 30_000, tried({ replicationPassword: "another" }));
+      expect(refused?.reason).toContain("lock timeout");
     } finally {
       await user.close();
     }

@@ -345,7 +345,7 @@ describe("a term", () => {
     let follower = n2;
     for (let term = 3n; term < 9n; term++) {
       // Longer than the deadline of the promotion, which fails if it has to wait for the next retry.
-      await follower.setAutoConf({ wal_retrieve_retry_interval: "1min" });
+      await follower.setAutoConf({ wal_retrieve_retry_interval: "10min" });
       await follower.follow(leader, term - 1n);
       await caughtUp(leader, follower);
       await leader.stop();

@@ -15,7 +15,9 @@ describe("reports on a follower", () => {
     cluster = await Cluster.create();
     leader = await cluster.node("n1");
     follower = await cluster.node("n2");
-    await Promise.all([leader, follower].map((node) => node.start({ standby: true })));
+    // PostgreSQL itself never ends a conflicting query, so only the sidecar can unblock replay.
+    const settings = { max_standby_streaming_delay: "-1", max_standby_archive_delay: "-1" };
+    await Promise.all([leader.start({ standby: true }), follower.start({ standby: true, settings })]);
     await leader.promote(2n, { followers: ["n2"] });
     await follower.follow(leader, 2n);
     await leader.write("create table public.t as select generate_series(1, 1000) as i");
@@ -40,14 +42,11 @@ describe("reports on a follower", () => {
     await until("replay waits", async () => (await follower.session.query(blocked)).length === 1);
   }
 
-  /** The follower comes to its final position, as in an election, and then follows again. The deadlines of both steps
-   * are shorter than the 30 s for which PostgreSQL lets a query block replay. */
+  /** The follower comes to its final position, as in an election, and then follows again. */
   async function standsStillSoon(): Promise<void> {
     const { flushLsn } = await observeLeader(leader.session);
-
     await follower.revoke();
     expect((await follower.position()).lsn).toBeGreaterThanOrEqual(flushLsn);
-
     await follower.follow(leader, 2n);
   }
 

@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { createSocket, type Socket } from "node:dgram";
+import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -9,6 +9,8 @@ import type { TestCluster } from "./cluster.js";
 
 /** A name server that never answers, as if its host were gone. */
 const SILENT = "127.0.0.253";
+/** The default timeout of one DNS query. */
+const QUERY_TIMEOUT_MS = 5_000;
 
 /** Whether this user may give processes a /etc/hosts of their own. */
 export function mayMount(): Promise<boolean> {
@@ -87,8 +89,31 @@ export class OwnNames {
     await writeFile(this.files.hosts, "127.0.0.1 localhost\n");
   }
 
+  /**
+   * From now on a DNS lookup blocks for 150 s, the maximum of glibc.
+   * @returns a function after which pending and later lookups fail within seconds again.
+   */
+  async blockLookups(): Promise<() => void> {
+    const pending: [Buffer, RemoteInfo][] = [];
+    this.server.on("message", (query, from) => pending.push([query, from]));
+    await writeFile(this.files.resolver, `nameserver ${SILENT}\noptions timeout:30 attempts:5\n`);
+    return () => {
+      const timer = setInterval(() => {
+        for (const [query, { port, address }] of pending.splice(0)) this.server.send(nxdomain(query), port, address);
+      }, QUERY_TIMEOUT_MS);
+      this.server.once("close", () => clearInterval(timer));
+    };
+  }
+
   async comeBack(): Promise<void> {
     const lines = [...this.#at].map(([id, address]) => `${address} ${id}.db.example\n`);
     await writeFile(this.files.hosts, `127.0.0.1 localhost\n${lines.join("")}`);
   }
+}
+
+/** The query with the flags of the response "no such name": RFC 1035, section 4.1.1. */
+function nxdomain(query: Buffer): Buffer {
+  const response = Buffer.from(query);
+  response.writeUInt16BE(0x8183, 2);
+  return response;
 }

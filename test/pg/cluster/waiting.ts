@@ -36,3 +36,11 @@ export async function waitForValue<T>(
     await sleep(everyMs ?? Math.min(PAUSE_MAX_MS, Math.max(PAUSE_MIN_MS, PAUSE_PER_PROBE * (nowMs - startedMs))));
   }
 }
+
+/** As `waitFor`, for work that is in progress. The work is not cancelled at the deadline. */
+export function within<T>(what: string, deadlineMs: number, work: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error(`not within ${deadlineMs} ms: ${what}`)), deadlineMs);
+    work.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}

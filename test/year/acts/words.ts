@@ -1,5 +1,9 @@
 import { readFile, writeFile } from "node:fs/promises";
+import { quorate } from "../../pg/cluster/command.js";
 import type { Act } from "../act.js";
+
+/** A mistyped command waits for nothing. At this deadline it is killed, and has no exit code. */
+const REFUSED_MS = 30_000;
 
 /** Commands and files as people type them. */
 export const WORDS: readonly Act[] = [
@@ -15,13 +19,11 @@ export const WORDS: readonly Act[] = [
         ["restart", "m1"],
         ["reload"],
       ]) {
-        const { code, stderr } = await cluster.command(...words);
-
+        const { code, stderr } = await quorate([...words, "-c", cluster.config], REFUSED_MS);
         const typed = `quorate ${words.join(" ")}`;
         // A removal of what is no member succeeds, for scripts that repeat it.
         if (code === null || (code === 0 && words[0] !== "remove"))
           throw new Error(`${typed} ended with ${code}: ${stderr}`);
-
         if (words[0] !== "remove" && /\bremove\b/.test(stderr))
           throw new Error(`${typed} suggests to remove something: ${stderr}`);
       }
