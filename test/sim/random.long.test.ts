@@ -4,8 +4,13 @@ import { LISTED, unhit } from "./checks/sometimes.js";
 import { runBatch } from "./running/batch.js";
 
 const SEEDS = byDepth(200, 9_000);
-/** Fewer than one run in 2,000 reaches these states. `npm run sim` requires them from 20,000 seeds on. */
-const RARE = ["note change_abandoned", "refusal promote stopping", "swap_finished_after_crash"];
+/** About one run in 2,000, or fewer, reaches these states. `npm run sim` requires them from 20,000 seeds on. */
+const RARE = [
+  "note change_abandoned",
+  "refusal promote stopping",
+  "swap_finished_after_crash",
+  "operation_failed_after drain",
+];
 /** How many of the other listed states the seeds may miss. */
 const MISSED_MAX = byDepth(Math.floor(LISTED.length / 10), 0);
 
