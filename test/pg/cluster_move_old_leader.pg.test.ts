@@ -19,7 +19,7 @@ const SIDECAR_CHECK_MS = 2_500;
 
 /** Its initial copy waits for as long as the target has a role `gate`. */
 const SLOW = `
-  create function passes() returns boolean language plpgsql as $$ begin
+  create function passes() returns boolean language plpgsql set search_path = pg_catalog as $$ begin
     while exists (select from pg_roles where rolname = 'gate') loop perform pg_sleep(0.05); end loop; return true; end $$;
   create table slow (n int primary key check (passes())); insert into slow values (1)`;
 
@@ -48,7 +48,7 @@ describe("a migration whose source is a Quorate cluster", () => {
     const run = (...words: readonly string[]) => quorate(["move", ...words, "-c", target.home.config], HEAL_MS);
     const move = async (...words: readonly string[]) => {
       const { code, stdout, stderr } = await run(...words);
-      expect([words, code === 0 ? "" : `${code} ${stdout}${stderr}`]).toEqual([words, ""]);
+      expect(code, `quorate move ${words.join(" ")}: ${stdout}${stderr}`).toBe(0);
     };
     const application = new Application(() => [...portsOf(target), ...portsOf(source)], database);
     onTestFinished(async () => {

@@ -15,6 +15,8 @@ export function quorate(args: readonly string[], deadlineMs: number = DEADLINE_M
   return new Promise((resolve, reject) => {
     const child = spawn(process.execPath, [quorateCommand(), ...args], {
       stdio: ["ignore", "pipe", "pipe"],
+      // Linux shares the CPU between sessions. In the session of vitest, the command would compete with all test files.
+      detached: true,
       timeout: deadlineMs,
       killSignal: "SIGKILL",
     });

@@ -10,19 +10,30 @@ export interface Freeze {
   readonly deadlineMs: number;
 }
 
-/** Polls for the file. It is plain JavaScript, since a worker that runs a string has no TypeScript loader. */
-const LOOK = `
-  const { readFileSync } = require("node:fs");
+/** Plain JavaScript, since a worker that runs a string has no TypeScript loader. */
+const WATCH = `
+  const { readFileSync, watch } = require("node:fs");
   const { setPriority } = require("node:os");
+  const { basename, dirname } = require("node:path");
   const { parentPort, workerData } = require("node:worker_threads");
   const { pid, path, text, deadlineMs } = workerData;
   // Only root may raise its priority. Other users miss the moment more often.
   try { setPriority(0, -20); } catch {}
-  const deadline = performance.now() + deadlineMs;
-  const reached = () => { try { return readFileSync(path, "utf8").includes(text); } catch { return false; } };
-  while (!reached() && performance.now() < deadline);
-  process.kill(pid, "SIGSTOP");
-  parentPort.postMessage(reached());
+  const read = () => { try { return readFileSync(path, "utf8"); } catch { return null; } };
+  const end = () => {
+    process.kill(pid, "SIGSTOP");
+    parentPort.postMessage(read()?.includes(text) === true);
+    process.exit();
+  };
+  watch(dirname(path), (_, name) => {
+    if (name !== basename(path)) return;
+    // The signal comes first: the file may be gone a millisecond later.
+    process.kill(pid, "SIGSTOP");
+    if (text === "" || read()?.includes(text)) end();
+    process.kill(pid, "SIGCONT");
+  });
+  if (read()?.includes(text)) end();
+  setTimeout(end, deadlineMs);
 `;
 
 /**
@@ -30,7 +41,7 @@ const LOOK = `
  * because this process is too busy to catch the moment. False: it came too late.
  */
 export async function freezeAt({ sidecar, path, text, deadlineMs }: Freeze): Promise<boolean> {
-  const worker = new Worker(LOOK, { eval: true, workerData: { pid: sidecar.pid, path, text, deadlineMs } });
+  const worker = new Worker(WATCH, { eval: true, workerData: { pid: sidecar.pid, path, text, deadlineMs } });
   const [reached] = (await once(worker, "message")) as [boolean];
   return reached;
 }
