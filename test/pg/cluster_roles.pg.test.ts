@@ -118,12 +118,12 @@ describe("what the sidecars stand on inside the database", () => {
     const cluster = shared();
     const leader = await cluster.leader();
     await as(cluster, leader, "postgres", ["drop database postgres with (force)"], "template1");
-    await cluster.healed();
     await waitFor("the rules to be back on every node", HEAL_MS, async () => {
       const ask = (id: string) =>
         cluster.askPostgres(id, "select count(*) from quorate.current_ruleset").catch(() => null);
       return (await Promise.all(cluster.ids.map(ask))).every((count) => count === "1");
     });
+    await cluster.healed();
     await failOver(cluster, leader);
     await cluster.healed();
   });

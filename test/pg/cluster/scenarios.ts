@@ -1,4 +1,4 @@
-import { afterAll, afterEach, beforeAll, beforeEach, onTestFinished, type TestContext } from "vitest";
+import { afterAll, beforeAll, beforeEach, onTestFinished, type TestContext } from "vitest";
 import type { ClusterPlan } from "../../../src/demo/plan.js";
 import { type Seated, TestCluster } from "./cluster.js";
 import { Load, type Pace } from "./load.js";
@@ -10,11 +10,7 @@ export async function ownCluster({ task }: Pick<TestContext, "task">, made?: Tes
   onTestFinished(async () => {
     // `onTestFailed` comes after this: the logs are gone by then.
     if (task.result?.state === "fail") report(cluster);
-    try {
-      await expectReplayed(cluster);
-    } finally {
-      await cluster.destroy();
-    }
+    await checkAndDestroy(cluster);
   });
   return cluster;
 }
@@ -28,9 +24,8 @@ export function sharedCluster(more: Partial<ClusterPlan> = {}, seated?: Seated):
   beforeEach(({ onTestFailed }) => {
     onTestFailed(() => report(requireCluster(cluster)));
   });
-  afterEach(() => expectReplayed(requireCluster(cluster)));
   afterAll(async () => {
-    await cluster?.destroy();
+    if (cluster !== null) await checkAndDestroy(cluster);
   });
   return () => requireCluster(cluster);
 }
@@ -40,6 +35,14 @@ export async function loadOn(cluster: TestCluster, pace?: Pace): Promise<Load> {
   const load = await Load.start(cluster, pace);
   onTestFinished(() => load.abandon());
   return load;
+}
+
+async function checkAndDestroy(cluster: TestCluster): Promise<void> {
+  try {
+    await expectReplayed(cluster);
+  } finally {
+    await cluster.destroy();
+  }
 }
 
 function requireCluster(cluster: TestCluster | null): TestCluster {
