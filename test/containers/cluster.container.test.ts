@@ -1,18 +1,21 @@
 import { afterAll, beforeAll, expect, onTestFailed, test } from "vitest";
 import { shutdownCause } from "../../src/sidecar/hand_over.js";
+import { byDepth } from "../depth.js";
 import { FIRST_RELEASED, hasReleased } from "../pg/cluster/released.js";
 import { ContainerCluster } from "./cluster.js";
+import { whyNoDocker } from "./docker.js";
 import { buildImages, RELEASED_IMAGE, TODAY } from "./images.js";
 import { ContainerLoad } from "./load.js";
 
 /* One cluster goes through all of this under load: its start takes longer than most of the tests. */
 
-/** An upgrade needs a second image, and a cluster of that. For each change it is left out. */
-const wanted = process.env.QUORATE_TEST_CONTAINERS !== "short";
+const NO_DOCKER = await whyNoDocker();
+/** The upgrade needs a second image, from which the cluster starts. */
+const wanted = byDepth(false, true);
 const released = wanted && (await hasReleased());
 const NO_UPGRADE = wanted
   ? `the git history lacks commit ${FIRST_RELEASED} (git fetch --unshallow)`
-  : "QUORATE_TEST_CONTAINERS=short";
+  : "runs with QUORATE_TEST_DEPTH=full";
 
 const startedAt = performance.now();
 const say = (what: string) =>
@@ -25,6 +28,7 @@ let cluster: ContainerCluster;
 let load: ContainerLoad;
 
 beforeAll(async () => {
+  if (NO_DOCKER !== null) return;
   await buildImages({ released });
   say("the image is built");
   cluster = await ContainerCluster.create();
@@ -52,7 +56,8 @@ let failed: string | null = null;
 
 /** A test that fails shows what the nodes had to say. Those after it would find a cluster that is not healthy. */
 function story(name: string, act: () => Promise<void>, skipped: string | null = null): void {
-  test(name, async ({ skip }) => {
+  test(name, { tags: ["gate"] }, async ({ skip }) => {
+    skip(NO_DOCKER !== null, NO_DOCKER ?? "");
     skip(skipped !== null, skipped ?? "");
     skip(failed !== null, `the cluster is left as it was after "${failed}"`);
     onTestFailed(async () => {

@@ -59,7 +59,9 @@ function longestPause(load: Load): () => number {
   return () => longest;
 }
 
-test("a primary under load with two standbys is adopted: nothing is lost, and nothing copied", async (context) => {
+test("a primary under load with two standbys is adopted: nothing is lost, and nothing copied", {
+  tags: ["gate"],
+}, async (context) => {
   const cluster = await ownCluster(context);
   await plainWithStandbys(cluster, ["n2", "n3"]);
   const postmasters = cluster.ids.map((id) => cluster.postgresOf(id)[0]?.pid);

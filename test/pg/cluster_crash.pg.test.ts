@@ -18,7 +18,9 @@ describe("a process or a node dies under load", () => {
     await expectHistory(cluster, victim, successor);
   });
 
-  test("the leader's node: another one leads, and it comes back when it is started again", async () => {
+  test("the leader's node: another one leads, and it comes back when it is started again", {
+    tags: ["gate", "gate-newest"],
+  }, async () => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     const victim = await cluster.leader();
@@ -83,9 +85,9 @@ describe("a process or a node dies under load", () => {
     expectFencedAnew(cluster, victim, orphaned);
   });
 
-  test("the leader's node, and its WAL files are empty afterwards: it re-clones, and keeps the old data", async ({
-    expect,
-  }) => {
+  test("the leader's node, and its WAL files are empty afterwards: it re-clones, and keeps the old data", {
+    tags: ["gate"],
+  }, async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     const victim = await cluster.leader();

@@ -159,7 +159,9 @@ describe("quorate/feed", () => {
     await cluster.healed();
   });
 
-  test("goes on after a kill, a freeze and a switchover of the leader, and misses nothing", async ({ skip }) => {
+  test("goes on after a kill, a freeze and a switchover of the leader, and misses nothing", {
+    tags: ["gate-newest"],
+  }, async ({ skip }) => {
     skip(!GOES_ON, "requires PostgreSQL 17");
     const cluster = shared();
     const load = await loadOn(cluster);

@@ -1,3 +1,4 @@
+/** @module-tag gate */
 import { rename } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { giveUpShape } from "../../src/cli/order_schemas.js";

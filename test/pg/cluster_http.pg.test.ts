@@ -42,7 +42,7 @@ async function through(port: number): Promise<{ readonly writes: boolean; readon
 describe("what a cluster tells other programs", () => {
   const shared = sharedCluster();
 
-  test("/primary and /replica follow a failover, and never name two leaders at once", async () => {
+  test("/primary and /replica follow a failover, and never name two leaders at once", { tags: ["gate"] }, async () => {
     const cluster = shared();
     const { leader: old } = await cluster.healed();
     const prober = new Prober(new Map(cluster.plan.nodes.map(({ id, httpPort }) => [id, httpPort])));
@@ -98,7 +98,9 @@ describe("what a cluster tells other programs", () => {
     }
   });
 
-  test("a primary that accepts no new connection reports it, and steps down once another node may lead", async () => {
+  test("a primary that accepts no new connection reports it, and steps down once another node may lead", {
+    tags: ["gate"],
+  }, async () => {
     const cluster = shared();
     const { leader: old } = await cluster.healed();
     const { dataDir, httpPort } = cluster.node(old);
@@ -152,7 +154,7 @@ describe("what a cluster tells other programs", () => {
     await cluster.healed();
   });
 
-  test("a HAProxy with Patroni's configuration routes through a failover", async ({ skip }) => {
+  test("a HAProxy with Patroni's configuration routes through a failover", { tags: ["gate"] }, async ({ skip }) => {
     skip(haproxy === null, "HAProxy is not installed");
     const cluster = shared();
     const { leader: old } = await cluster.healed();

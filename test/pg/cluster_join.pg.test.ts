@@ -34,7 +34,9 @@ describe("nodes come and go while the cluster runs", () => {
     expect(after.ruleset).toMatchObject({ decided: true, cohort: ["n1", "n2", "n3"] });
   });
 
-  test("a node joins that no other configuration names; dead nodes and the leader are removed", async () => {
+  test("a node joins that no other configuration names; dead nodes and the leader are removed", {
+    tags: ["gate"],
+  }, async () => {
     const cluster = shared();
     const { leader } = await cluster.healed();
     const [dead = "", other = ""] = cluster.others(leader);

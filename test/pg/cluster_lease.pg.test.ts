@@ -69,7 +69,9 @@ describe("an old leader serves no read once the next one is established", () => 
     }
   }
 
-  test("cut off together with its clients: sessions of every kind are over before the next leader acknowledges anything", async () => {
+  test("cut off together with its clients: sessions of every kind are over before the next leader acknowledges anything", {
+    tags: ["gate"],
+  }, async () => {
     const old = await cluster.leader();
     const { pgPort } = cluster.node(old);
     const others = cluster.others(old);
@@ -202,7 +204,9 @@ describe("an old leader serves no read once the next one is established", () => 
     await expectAllThere();
   });
 
-  test("its sidecar alone is frozen: its fuse ends Postgres before the next leader acknowledges anything", async () => {
+  test("its sidecar alone is frozen: its fuse ends Postgres before the next leader acknowledges anything", {
+    tags: ["gate"],
+  }, async () => {
     const old = await cluster.leader();
     const { pgPort } = cluster.node(old);
     const sessions = await openSessions(pgPort);

@@ -42,7 +42,9 @@ async function startAsTold(steps: readonly string[]): Promise<void> {
 const OURS = `select (select count(*) from pg_replication_slots) + (select count(*) from pg_namespace where nspname = 'quorate')
   + (select count(*) from pg_roles where rolname like 'quorate%')`;
 
-test("an adopted cluster under load leaves Quorate: a plain primary with all that was acknowledged, and plain standbys", async (context) => {
+test("an adopted cluster under load leaves Quorate: a plain primary with all that was acknowledged, and plain standbys", {
+  tags: ["gate"],
+}, async (context) => {
   const cluster = await ownCluster(context);
   await cluster.configure({ work_mem: "5MB" });
   await plainWithStandbys(cluster, ["n2", "n3"]);

@@ -15,7 +15,9 @@ describe("quorate move", () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   const shared = sharedCluster({ settings: { ...SMALL, wal_level: "logical" } });
 
-  test("does what docs/upgrade-postgres.md promises, while an application writes", async () => {
+  test("does what docs/upgrade-postgres.md promises, while an application writes", {
+    tags: ["gate-newest"],
+  }, async () => {
     const moving = await Moving.begin(shared());
     const commands = commandsOfPage();
     const [last, ...before] = [...commands].reverse();

@@ -1,3 +1,4 @@
+/** @module-tag gate */
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
 import { missing } from "../../bench/patroni.js";

@@ -52,7 +52,9 @@ describe("the clients of a PgBouncer with quorate pooler", () => {
   const shared = sharedCluster();
   const order = (...args: string[]) => quorate([...args, "-c", shared().home.config, "-o", "json"], HEAL_MS);
 
-  test("see no error when the leader hands over, is restarted, or is stopped with its host", async () => {
+  test("see no error when the leader hands over, is restarted, or is stopped with its host", {
+    tags: ["gate"],
+  }, async () => {
     const cluster = shared();
     await cluster.healed();
     const bouncer = await Bouncer.start(cluster);

@@ -1,3 +1,4 @@
+/** @module-tag gate */
 /** The power cuts of the nemesis are real: they drop what was not synced. */
 import { execFileSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";

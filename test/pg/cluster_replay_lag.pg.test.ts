@@ -11,7 +11,9 @@ const HAS_WALRECEIVER = "select exists (select from pg_stat_wal_receiver where s
 describe("a standby that is behind in replay votes and counts toward the quorum", () => {
   const shared = sharedCluster({ walSegment: "1MB" });
 
-  test("commits continue while its replay is stopped, and its walreceiver takes over later", async ({ expect }) => {
+  test("commits continue while its replay is stopped, and its walreceiver takes over later", {
+    tags: ["gate"],
+  }, async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const { victim, current, lagging, startup } = await failOverWithLag(cluster);

@@ -9,7 +9,9 @@ describe("a sidecar is started again, and its Postgres has gone on", () => {
   // A killed sidecar cannot ask for a longer lease first. So it must be back within its lease, on a busy machine too.
   const shared = sharedCluster({ detect: "10s" });
 
-  test("all three, one after the other, by SIGTERM and under load: no term, no error, no Postgres less", async () => {
+  test("all three, one after the other, by SIGTERM and under load: no term, no error, no Postgres less", {
+    tags: ["gate"],
+  }, async () => {
     const cluster = shared();
     const { leader, term } = await cluster.healed();
     const load = await loadOn(cluster);

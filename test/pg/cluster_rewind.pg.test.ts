@@ -40,7 +40,7 @@ describe("a leader that diverged comes back where its data is rewound", () => {
   // Without PostgreSQL no cluster could start.
   const shared = CAN_REWIND ? sharedCluster() : () => expect.unreachable();
 
-  test("in place: it streams, votes again, and has what the others have", async () => {
+  test("in place: it streams, votes again, and has what the others have", { tags: ["gate"] }, async () => {
     const cluster = shared();
     await untilCheckpointed(cluster);
     const load = await loadOn(cluster);

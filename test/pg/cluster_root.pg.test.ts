@@ -1,3 +1,4 @@
+/** @module-tag gate */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { lchown, lstat, readFile, rename, rm, symlink, writeFile } from "node:fs/promises";

@@ -24,7 +24,9 @@ describe("settings are changed in the configuration", () => {
     return { code, json: JSON.parse(stdout) as Restarted, stderr };
   }
 
-  test("what a reload brings is in force, what needs a restart is shown and restarted one by one, under load", async () => {
+  test("what a reload brings is in force, what needs a restart is shown and restarted one by one, under load", {
+    tags: ["gate"],
+  }, async () => {
     const cluster = shared();
     const { leader, term } = await cluster.healed();
     const [first = "", second = ""] = cluster.others(leader);

@@ -38,7 +38,9 @@ describe("replication slots of users", () => {
     return stdout;
   }
 
-  test("physical ones are on every node, move on, survive a switchover, and end everywhere when they are dropped", async () => {
+  test("physical ones are on every node, move on, survive a switchover, and end everywhere when they are dropped", {
+    tags: ["gate"],
+  }, async () => {
     const cluster = shared();
     const { leader } = await cluster.healed();
     await cluster.askPostgres(leader, "select pg_create_physical_replication_slot('barman', true)");
@@ -72,9 +74,9 @@ describe("replication slots of users", () => {
     await untilAll(cluster, cluster.ids, "");
   });
 
-  test("logical ones that are marked for failover go on after a switchover and a failover, with every row once", async ({
-    skip,
-  }) => {
+  test("logical ones that are marked for failover go on after a switchover and a failover, with every row once", {
+    tags: ["gate-newest"],
+  }, async ({ skip }) => {
     skip(!SYNCHRONIZES, "requires PostgreSQL 17");
     const cluster = shared();
     const first = (await cluster.healed()).leader;

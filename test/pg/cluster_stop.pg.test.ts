@@ -10,7 +10,9 @@ import { loadOn, ownCluster, sharedCluster } from "./cluster/scenarios.js";
 describe("a sidecar is stopped", () => {
   const shared = sharedCluster();
 
-  test("SIGTERM of the leader's, with --stop-postgres, and SIGHUP: it hands over first; SIGINT: it fences, and the others elect", async () => {
+  test("SIGTERM of the leader's, with --stop-postgres, and SIGHUP: it hands over first; SIGINT: it fences, and the others elect", {
+    tags: ["gate"],
+  }, async () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const stopped = await cluster.leader();

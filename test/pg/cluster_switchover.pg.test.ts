@@ -19,7 +19,9 @@ describe("an operator orders", () => {
     return { code, json: JSON.parse(stdout) as Handover, stderr };
   }
 
-  test("switchover under load: the roles are swapped, nothing is lost, nobody clones", async ({ expect }) => {
+  test("switchover under load: the roles are swapped, nothing is lost, nobody clones", { tags: ["gate"] }, async ({
+    expect,
+  }) => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const before = await cluster.healed();
@@ -79,7 +81,9 @@ describe("an operator orders", () => {
     expect(cluster.marks(away, "cloning")).toHaveLength(clones);
   });
 
-  test("failover although no node suspects the leader; some orders are refused", async ({ expect }) => {
+  test("failover although no node suspects the leader; some orders are refused", { tags: ["gate"] }, async ({
+    expect,
+  }) => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const { leader, term } = await cluster.healed();
@@ -91,7 +95,9 @@ describe("an operator orders", () => {
     await load.settle();
   });
 
-  test("pause: a dead leader is not replaced, not after a restart either; resume elects", async ({ expect }) => {
+  test("pause: a dead leader is not replaced, not after a restart either; resume elects", { tags: ["gate"] }, async ({
+    expect,
+  }) => {
     const cluster = shared();
     const { leader, term } = await cluster.healed();
     const [kept = ""] = cluster.others(leader);

@@ -26,30 +26,34 @@ async function releasedCluster(version: Released, more: Partial<ClusterPlan> = {
 
 const postmasters = (cluster: TestCluster) => cluster.ids.map((id) => cluster.postgresOf(id)[0]?.pid);
 
-test.for(RELEASED)("a cluster of %s is upgraded node by node: no term, no Postgres less", async (version, context) => {
-  context.skip(!known, "the git history lacks the released commits (git fetch --unshallow)");
-  // A busy machine silences a sidecar for longer than the default. That would be a failover.
-  const cluster = await releasedCluster(version, { detect: "10s" });
-  const { leader, term } = await cluster.healed();
-  const before = postmasters(cluster);
-  const load = await loadOn(cluster);
-  for (const id of [...cluster.others(leader), leader]) {
-    expect(await cluster.stopSidecar(id)).toBe("exit code 0");
-    cluster.programs.delete(id);
-    cluster.start(id);
-    const after = await cluster.healed();
-    expect([after.leader, after.term]).toEqual([leader, term]);
+test.for(RELEASED)(
+  "a cluster of %s is upgraded node by node: no term, no Postgres less",
+  { tags: ["gate"] },
+  async (version, context) => {
+    context.skip(!known, "the git history lacks the released commits (git fetch --unshallow)");
+    // A busy machine silences a sidecar for longer than the default. That would be a failover.
+    const cluster = await releasedCluster(version, { detect: "10s" });
+    const { leader, term } = await cluster.healed();
+    const before = postmasters(cluster);
+    const load = await loadOn(cluster);
+    for (const id of [...cluster.others(leader), leader]) {
+      expect(await cluster.stopSidecar(id)).toBe("exit code 0");
+      cluster.programs.delete(id);
+      cluster.start(id);
+      const after = await cluster.healed();
+      expect([after.leader, after.term]).toEqual([leader, term]);
+      await load.goesOn();
+    }
+    expect(postmasters(cluster)).toEqual(before);
+    // What only old sidecars have written is read by new ones alone.
+    await cluster.killNode(leader);
+    await cluster.untilLed([leader]);
     await load.goesOn();
-  }
-  expect(postmasters(cluster)).toEqual(before);
-  // What only old sidecars have written is read by new ones alone.
-  await cluster.killNode(leader);
-  await cluster.untilLed([leader]);
-  await load.goesOn();
-  cluster.start(leader);
-  await load.settle();
-  await expectOwnRole(cluster, leader);
-});
+    cluster.start(leader);
+    await load.settle();
+    await expectOwnRole(cluster, leader);
+  },
+);
 
 test("two nodes of an earlier version get a witness as soon as both are upgraded, and lose either of them then", async ({
   skip,

@@ -22,7 +22,7 @@ describe("two nodes with data and a witness", () => {
     expect(await cluster.askPostgres(await cluster.leader(), "select lower('MÜLLER')")).toBe("müller");
   });
 
-  test("tell all that a report asks for", async ({ expect }) => {
+  test("tell all that a report asks for", { tags: ["gate"] }, async ({ expect }) => {
     const { home, ids } = shared();
     const logs = ids.flatMap((id) => ["--log", join(home.logs, `${id}.log`)]);
     const archive = ["-o", join(home.dir, "report.tar.gz"), "--json"];
@@ -55,39 +55,38 @@ describe("two nodes with data and a witness", () => {
     expect(await cluster.askPostgres(follower, "select count(*) from pg_largeobject_metadata")).toBe("1");
   });
 
-  test(
-    "the leader's disk is lost while the other node is away: the witness has every acknowledged row",
-    async ({ expect }) => {
-      const cluster = shared();
-      for (let round = 1; round <= ROUNDS; round++) {
-        const load = await loadOn(cluster);
-        const leader = await cluster.leader();
-        const follower = cluster.others(leader).find((id) => id !== WITNESS) ?? "";
-        await cluster.killNode(follower);
+  test("the leader's disk is lost while the other node is away: the witness has every acknowledged row", {
+    tags: ["gate"],
+    timeout: (ROUNDS + 2) * 180_000,
+  }, async ({ expect }) => {
+    const cluster = shared();
+    for (let round = 1; round <= ROUNDS; round++) {
+      const load = await loadOn(cluster);
+      const leader = await cluster.leader();
+      const follower = cluster.others(leader).find((id) => id !== WITNESS) ?? "";
+      await cluster.killNode(follower);
+      await load.goesOn();
+      if (round % 2 === 0) {
+        await cluster.killNode(WITNESS);
+        cluster.start(WITNESS);
         await load.goesOn();
-        if (round % 2 === 0) {
-          await cluster.killNode(WITNESS);
-          cluster.start(WITNESS);
-          await load.goesOn();
-        }
-        await cluster.killNode(leader);
-        await rm(cluster.node(leader).dataDir, { recursive: true });
-        if (round % 3 === 0) {
-          await cluster.killNode(WITNESS);
-          cluster.start(WITNESS);
-        }
-        const before = cluster.marks(follower, "caught_up").length;
-        cluster.start(follower);
-        expect(await cluster.untilLed([leader])).toBe(follower);
-        const taken = cluster.marks(follower, "caught_up")[before];
-        expect(taken?.data).toMatchObject({ source: WITNESS });
-        await load.goesOn();
-        cluster.start(leader);
-        await load.settle();
       }
-    },
-    ROUNDS * 180_000,
-  );
+      await cluster.killNode(leader);
+      await rm(cluster.node(leader).dataDir, { recursive: true });
+      if (round % 3 === 0) {
+        await cluster.killNode(WITNESS);
+        cluster.start(WITNESS);
+      }
+      const before = cluster.marks(follower, "caught_up").length;
+      cluster.start(follower);
+      expect(await cluster.untilLed([leader])).toBe(follower);
+      const taken = cluster.marks(follower, "caught_up")[before];
+      expect(taken?.data).toMatchObject({ source: WITNESS });
+      await load.goesOn();
+      cluster.start(leader);
+      await load.settle();
+    }
+  });
 });
 
 test("control: where the witness is lost as well, the same loss costs acknowledged rows, and the load tells them", async (context) => {
@@ -152,4 +151,4 @@ test("a witness joins two nodes, stands in for either of them, and is removed ag
   await load.settle();
   expect(await order(cluster, "remove", witness)).toMatchObject({ code: 0, ok: true });
   expect((await cluster.healed()).ruleset?.cohort).toEqual(["n1", "n2"]);
-}, 300_000);
+});

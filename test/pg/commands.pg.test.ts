@@ -1,3 +1,4 @@
+/** @module-tag gate */
 import { execFile } from "node:child_process";
 import { appendFile, chmod, mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";

@@ -66,7 +66,9 @@ async function example(name: string, environment: Readonly<Record<string, string
   return started(spawn(process.execPath, ["--input-type=module", "-e", program], { cwd: ROOT, env }));
 }
 
-test("the command goes on where it stopped, in a file whose lines have the documented shape", async () => {
+test("the command goes on where it stopped, in a file whose lines have the documented shape", {
+  tags: ["gate"],
+}, async () => {
   await ask(
     cluster.uri,
     "create table lines (id int primary key)",

@@ -1,3 +1,4 @@
+/** @module-tag gate */
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { addressesOf, connected, hangUp } from "../../src/feed/sessions.js";

@@ -1,3 +1,7 @@
+/**
+ * @module-tag gate
+ * @module-tag gate-newest
+ */
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Insert } from "../../src/feed/api.js";

@@ -42,7 +42,9 @@ test("sessions take only the intended settings from the database and its roles",
 
 describe("a migration", () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
-  test("exposes no password, inherits no timeout and fires no event trigger, in either direction", async () => {
+  test("exposes no password, inherits no timeout and fires no event trigger, in either direction", {
+    tags: ["gate"],
+  }, async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;
     await pair.run(

@@ -50,7 +50,7 @@ const known = await hasReleased();
 describe(`a migration started by ${RELEASE}`, () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   skipAllIf(!known, "the git history lacks the released commits (git fetch --unshallow)");
-  test("is corrected, follows schema changes, cuts over, rolls back and ends", async () => {
+  test("is corrected, follows schema changes, cuts over, rolls back and ends", { tags: ["gate-newest"] }, async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;
     await pair.run(

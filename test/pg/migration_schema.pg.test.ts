@@ -49,7 +49,9 @@ async function expectSameSchema(pair: MigrationPair): Promise<void> {
 
 describe("the schema of a migration", () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
-  test("an owner's expressions are evaluated as that owner, and comments and names stay text", async () => {
+  test("an owner's expressions are evaluated as that owner, and comments and names stay text", {
+    tags: ["gate"],
+  }, async () => {
     const pair = await MigrationPair.begin();
     const asOwner = (sql: string) => pair.source.ask(sql, "shop", "guest");
     await pair.run(`create role ${ROLE}; grant create on schema public to guest`);

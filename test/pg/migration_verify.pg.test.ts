@@ -51,7 +51,9 @@ async function write(server: OldSide): Promise<() => Promise<void>> {
   };
 }
 
-test("verification is exact under writes in both directions, finds single rows, and gates the cutover", async () => {
+test("verification is exact under writes in both directions, finds single rows, and gates the cutover", {
+  tags: ["gate-newest"],
+}, async () => {
   const pair = await MigrationPair.begin();
   await pair.run(`
     create table hot (id int primary key, n int); insert into hot values (1, 0), (2, 0);

@@ -72,7 +72,7 @@ describe("the file that npm pack makes", { timeout: INSTALL_MS }, () => {
     command = await install("file", join(folder, stdout.trim()));
   });
 
-  test("installs a command that runs the demo, the manual page and the library", async () => {
+  test("installs a command that runs the demo, the manual page and the library", { tags: ["gate"] }, async () => {
     expect(existsSync(join(command, "..", "..", "share", "man", "man1", "quorate.1"))).toBe(true);
     await demo(command, {});
     await startsCluster(command);

@@ -1,3 +1,4 @@
+/** @module-tag gate */
 import { readFile, writeFile } from "node:fs/promises";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { HOST } from "../../src/demo/plan.js";

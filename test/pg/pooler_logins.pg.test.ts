@@ -1,3 +1,4 @@
+/** @module-tag gate */
 import { once } from "node:events";
 import { appendFile, chmod, readFile } from "node:fs/promises";
 import { createConnection, createServer, type Socket } from "node:net";

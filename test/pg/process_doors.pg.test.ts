@@ -1,3 +1,7 @@
+/**
+ * @module-tag gate
+ * @module-tag gate-newest
+ */
 import { connect } from "node:net";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { listByDataDir, listChildren } from "../../src/postgres/os/proc_table.js";

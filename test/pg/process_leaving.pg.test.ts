@@ -1,3 +1,4 @@
+/** @module-tag gate */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { cleanDatabase } from "../../src/postgres/leaving/clean_database.js";
 import { Instance as Postgres } from "../../src/postgres/server/instance.js";

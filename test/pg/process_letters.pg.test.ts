@@ -1,3 +1,4 @@
+/** @module-tag gate */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { initdb } from "../../src/postgres/server/initdb.js";
 import { hasLocale, localeArguments, newLocale } from "../../src/postgres/server/letters.js";

@@ -1,3 +1,4 @@
+/** @module-tag gate */
 /** What the health probes report about a real primary. The decisions that follow are in the scripts `health_*`. */
 import { readdir, rename } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,3 +1,4 @@
+/** @module-tag gate */
 /** What a superuser may do to the sessions by which the sidecar looks after its Postgres. */
 import { Client } from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

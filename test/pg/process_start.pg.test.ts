@@ -1,3 +1,7 @@
+/**
+ * @module-tag gate
+ * @module-tag gate-newest
+ */
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";

@@ -1,3 +1,4 @@
+/** @module-tag gate */
 import { execFile } from "node:child_process";
 import { appendFile, chmod, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";

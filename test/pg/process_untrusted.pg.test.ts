@@ -1,3 +1,7 @@
+/**
+ * @module-tag gate
+ * @module-tag gate-newest
+ */
 /** An ordinary role creates an object under a name that Quorate uses. Quorate must not run its code or trust its rows. */
 
 import { appendFile } from "node:fs/promises";

@@ -1,3 +1,7 @@
+/**
+ * @module-tag gate
+ * @module-tag gate-newest
+ */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { contains } from "../../src/core/log/history.js";
 import { observeLeader, observeStandby } from "../../src/postgres/replication/observe.js";

@@ -1,3 +1,4 @@
+/** @module-tag gate */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { tryFirstRecord } from "../../src/postgres/adoption/first_record_trial.js";
 import type { AdoptionOptions } from "../../src/postgres/adoption/options.js";

@@ -1,3 +1,4 @@
+/** @module-tag gate */
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { replicationClient } from "../../src/postgres/replication/connection.js";

@@ -1,3 +1,7 @@
+/**
+ * @module-tag gate
+ * @module-tag gate-newest
+ */
 import { Client } from "pg";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import type { Ruleset } from "../../src/core/ruleset/ruleset.js";

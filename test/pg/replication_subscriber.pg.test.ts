@@ -1,3 +1,4 @@
+/** @module-tag gate */
 /** What a cluster that subscribes to another Postgres has after a failover: docs/postgres.md#subscriptions */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { listProc } from "../../src/demo/proc_files.js";

@@ -1,3 +1,4 @@
+/** @module-tag gate */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdir, readdir } from "node:fs/promises";

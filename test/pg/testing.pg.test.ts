@@ -85,7 +85,9 @@ test("a setting that Postgres refuses ends the start", async () => {
   await expect(startCluster({ settings: { work_mem: "9 apples" } })).rejects.toThrow(/settings: .*work_mem/);
 });
 
-test("a leader is frozen, hands over and is killed: each time another node takes writes at the same address", async () => {
+test("a leader is frozen, hands over and is killed: each time another node takes writes at the same address", {
+  tags: ["gate"],
+}, async () => {
   const postgres = await testingPostgres();
   let dir = "";
   {
