@@ -50,15 +50,17 @@ export async function takeGround(
   const programs = node.witness
     ? null
     : new Programs(options, found ?? (await findFitting(options, majorOfData(dataDir))), troubles);
-  const locale = programs !== null && majorOfData(dataDir) === null ? await localeHere(node, user, programs) : {};
   const { durable, persist, place } = await openState(config, node, stateDir, reserve);
+  // An interrupted bootstrap leaves a data directory, and is repeated.
+  const mayBootstrap = majorOfData(dataDir) === null || durable.founding > 0n || !durable.hadData;
+  const locale = programs !== null && mayBootstrap ? await localeHere(node, user, programs) : {};
   const credentials = await reserve.whileFull(() => CredentialFile.open(stateDir, configuredPasswords(node)));
   const otherName = await otherNameOf(config, node, durable);
   const known = { durable, persist, credentials, otherName, place, locale, sidecarStart: newIdentity() };
   return { reserve, stateDir, dataDir, lock, user, programs, ...known };
 }
 
-/** The locale that a new cluster would have, if this host has it. Only a node without data may help to found one. */
+/** The locale that a new cluster would have, if this host has it. */
 async function localeHere({ postgres }: NodeConfig, user: OsUser, { binaries }: Programs) {
   const locale = postgres.locale ?? USUAL_LOCALE;
   return (await hasLocale(binaries, user, locale)) ? { locale } : {};

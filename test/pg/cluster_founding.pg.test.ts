@@ -53,6 +53,7 @@ describe("the founder's node is killed", () => {
       const load = await loadOn(cluster);
       await load.settle();
       for (const id of cluster.ids) expect(leftovers(cluster, id), `left beside the data of ${id}`).toEqual([]);
+      expect(await cluster.askPostgres(await cluster.untilLed(), "select lower('Ü')")).toBe("ü");
     });
   }
 });
@@ -73,8 +74,13 @@ function hasEntry(cluster: TestCluster, id: string, prefix: string): boolean {
   return entries(cluster, id).some((name) => name.startsWith(prefix));
 }
 
+/** A node that dies between initdb and recording it cannot prove that the directory is its own, and keeps it. */
 function leftovers(cluster: TestCluster, id: string): readonly string[] {
-  return entries(cluster, id).filter((name) => name !== "pgdata" && name !== "state");
+  const isExpected = (name: string) =>
+    name === "pgdata" ||
+    name === "state" ||
+    (name.startsWith("pgdata.kept-") && !hasFile(cluster, id, `../${name}/pg_wal/00000002.history`));
+  return entries(cluster, id).filter((name) => !isExpected(name));
 }
 
 function entries(cluster: TestCluster, id: string): readonly string[] {
