@@ -175,7 +175,9 @@ describe("what a log has behind its last whole record", () => {
     await Promise.all([n2, n3].map(standsStill));
     await n2.promote(3n, { followers: ["n3"] });
     await n3.dial(n2, 3n);
-    await until("n3 asks in vain", async () => (await n3.log()).includes("ahead of the WAL flush position"));
+    // PostgreSQL 15.18 fails with the first text. 18.6 waits, and logs the second.
+    const ahead = /ahead of the (WAL|upstream server's) flush position/;
+    await until("n3 asks in vain", async () => ahead.test(await n3.log()));
   });
 
   it("a part is told from a whole record, wherever it ends", async () => {
