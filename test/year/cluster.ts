@@ -1,9 +1,11 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
 import { registerStatus } from "../../src/cli/commands/status.js";
 import { settingLines, troubleLines } from "../../src/cli/pending_settings.js";
 import type { StatusJson } from "../../src/cli/schemas.js";
+import { DETECT_DEFAULT_MS } from "../../src/config/derive.js";
 import { CONNECT_PATIENTLY_MS, connect, hangUp, type Login } from "../../src/demo/client.js";
 import { HOST } from "../../src/demo/plan.js";
 import { logTail } from "../../src/demo/sidecars.js";
@@ -131,6 +133,8 @@ export class YearCluster {
     const { leader } = await this.status();
     const last = leader ?? this.tested.ids[0] ?? "";
     for (const id of [...this.tested.others(last), last]) await this.restartSidecar(id);
+    // The followers granted a lease of six times `detect` for the leader's restart. A failover would wait for it, and no status shows it.
+    await delay(6 * DETECT_DEFAULT_MS);
   }
 
   /** Waits until all nodes serve, whatever `quorate status` thinks of the rest. */
