@@ -51,7 +51,7 @@ const PROJECTS: readonly Options[] = [
   },
   // These tests wait for timeouts much of the time.
   { ...withPostgres, name: "pg", include: ["test/**/*.pg.test.ts"], maxWorkers: CPUS + 1 },
-  // These compare failover times within one run, or limit the CPU, so nothing else may run beside them.
+  // These compare failover times within one run, so nothing else may run beside them.
   { ...withPostgres, name: "alone", include: ["test/**/*.alone.test.ts"], maxWorkers: 1 },
   {
     ...withPostgres,

@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { parseLsn } from "../../src/core/log/lsn.js";
 import { connect, hangUp } from "../../src/demo/client.js";
 import { HOST, lastIsWitness } from "../../src/demo/plan.js";
+import { byDepth } from "../depth.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { order } from "./cluster/cohort_order.js";
 import { quorate } from "./cluster/command.js";
@@ -13,7 +14,7 @@ import { mayMountDisks, SmallDisk } from "./cluster/small_disk.js";
 
 const WITNESS = "n3";
 const KEEP_WAL_MB = 256;
-const KILLS = Number(process.env.QUORATE_TEST_ROUNDS ?? 8);
+const KILLS = Number(process.env.QUORATE_TEST_ROUNDS ?? byDepth(8, 20));
 
 const followerOf = (cluster: TestCluster, leader: string) => cluster.others(leader).find((id) => id !== WITNESS) ?? "";
 const untilTrouble = (cluster: TestCluster, code: string) =>

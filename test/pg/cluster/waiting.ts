@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 const PAUSE_MIN_MS = 20;
 const PAUSE_MAX_MS = 500;
-/** A probe may start a process or open a connection. It should leave most of the CPU to what it waits for. */
+/** A probe may start a process or open a connection. The pause leaves most of the CPU to what it waits for. */
 const PAUSE_PER_PROBE = 4;
 
 /** Waits for a condition, never for a fixed time. At the deadline it reports what did not happen. */

@@ -20,7 +20,7 @@ export async function copyOfInitdb(options: Options, lineage = 0): Promise<void>
   await copyDirectory(template, options.dataDir);
 }
 
-/** Keeps owners and times. `fs.cp` takes ten times as long for the thousand files of a data directory. */
+/** Keeps the owners of the files, which `fs.cp` does not. */
 export async function copyDirectory(from: string, to: string): Promise<void> {
   await promisify(execFile)("cp", ["-a", `${from}/.`, to]);
 }
