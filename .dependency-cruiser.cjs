@@ -5,22 +5,21 @@
  */
 const MAY_IMPORT = {
   core: [],
-  agent: ["core"],
+  runtime: ["core"],
   // What both the configuration and Postgres' command line hold a user's settings against.
   settings: ["core/look_up"],
-  postgres: ["core", "agent/ports", "settings", "no_debugger"],
-  // What stays root when a process becomes another user.
-  root: [],
+  postgres: ["core", "runtime/ports", "platform", "settings", "no_debugger"],
+  // The operating system: processes, users, files, systemd.
+  platform: [],
   // Certificates: who holds them, reading, making. What both the configuration and the transport need.
-  tls: ["root"],
-  transport: ["core", "agent/ports", "tls"],
-  store: ["core", "agent/ports"],
-  telemetry: ["core", "agent/ports"],
+  tls: ["platform"],
+  transport: ["core", "runtime/ports", "tls"],
+  store: ["core", "runtime/ports"],
+  telemetry: ["core", "runtime/ports"],
   config: ["core", "settings", "tls"],
   // Pure: data in, SVG out. What the page of a sidecar and a report draw alike.
   drawing: ["core"],
-  http: ["core", "drawing", "telemetry", "agent/snapshot"],
-  systemd: [],
+  http: ["core", "drawing", "telemetry", "runtime/snapshot"],
   callbacks: [],
   cli: [
     "core",
@@ -28,7 +27,7 @@ const MAY_IMPORT = {
     "drawing",
     "feed/(api|login|running_feed)",
     "migration/api",
-    "root",
+    "platform",
     "telemetry",
     "tls",
     "transport/((admin|order|change)_)?client",
@@ -42,13 +41,13 @@ const MAY_IMPORT = {
     "postgres/sql/(authentication|move_notes)",
   ],
   // The agent beside a PgBouncer.
-  pooler: ["core", "config", "postgres/os/proc_table", "systemd", "telemetry/log", "tls", "transport/route_client"],
+  pooler: ["core", "config", "platform", "telemetry/log", "tls", "transport/route_client"],
   // The port of a node that keeps the end of the log, and no Postgres.
   witness: [
     "core",
-    "agent/ports",
+    "runtime/ports",
     "postgres/data_directory",
-    "postgres/os",
+    "platform",
     "postgres/replication/(connection|slots)",
     "postgres/rulesets/wal_message",
     "postgres/server/timeouts",
@@ -59,42 +58,44 @@ const MAY_IMPORT = {
   // The composition root of one node: it alone names all adapters.
   sidecar: [
     "core",
-    "agent",
+    "runtime",
     "callbacks",
     "config",
     "http",
     "no_debugger",
     "postgres",
     "store",
-    "systemd",
+    "platform",
     "telemetry",
     "tls",
     "transport",
     "witness",
   ],
-  demo: [
+  demo: ["local_cluster", "core/ruleset/policy", "cli/(context|exit_codes|render|schemas)"],
+  // A cluster on one machine, for the demo, the tests and the benchmarks.
+  local_cluster: [
     "config",
     "core/ruleset/(read_)?policy",
     "core/status/cluster_state",
     "transport/(admin_)?client",
-    "cli/(context|exit_codes|render|schemas)",
+    "cli/schemas",
   ],
   // `quorate/feed`: a client of Postgres. It needs no sidecar and no configuration.
   feed: ["core/log/lsn", "postgres/session/(scram_client|database_of_uri)"],
   // `quorate/testing`: the clusters of the demo, for the tests of applications.
   testing: [
-    "demo",
+    "local_cluster",
     "no_debugger",
     "pooler/agent",
     "config/(duration|load)",
     "core/(messages/operators|ruleset/policy)",
-    "postgres/os/os_user",
+    "platform/os_user",
     "postgres/programs/binaries",
     "transport/order_client",
   ],
 };
 
-/** A module of a folder may be one file or a folder of its own: agent/ports.ts or agent/ports/. */
+/** A module of a folder may be one file or a folder of its own: runtime/ports.ts or runtime/ports/. */
 const target = (module) => `^src/${module}(/|[.]ts$)`;
 
 /** Rooms of the core, the ground first. A room may import rooms below it; rooms on one floor do not know one another. */
@@ -118,7 +119,6 @@ const CORE_FLOORS = [
 
 /** Rooms of the local Postgres, the ground first. The same holds for them. */
 const POSTGRES_FLOORS = [
-  ["os"],
   ["data_directory", "sql"],
   ["programs", "session"],
   ["server"],
@@ -165,11 +165,11 @@ module.exports = {
       to: { pathNot: "^src/core/" },
     },
     {
-      name: "sim-sees-core-and-agent",
+      name: "sim-sees-core-and-runtime",
       severity: "error",
       comment: "the simulator is another shell around the same core and loop: no adapter may creep in",
       from: { path: "^test/sim/" },
-      to: { path: "^src/", pathNot: ["core", "agent"].map(target) },
+      to: { path: "^src/", pathNot: ["core", "runtime"].map(target) },
     },
     {
       name: "unlisted-folder",

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import pg from "pg";
-import { HOST } from "../src/demo/plan.js";
-import { wallMs } from "../src/demo/waiting.js";
+import { HOST } from "../src/local_cluster/plan.js";
+import { wallMs } from "../src/local_cluster/waiting.js";
 
 /** What one client of an application has seen of one fault. */
 export interface SeenByClient {

@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
-import type { NodePlan } from "../src/demo/plan.js";
+import type { NodePlan } from "../src/local_cluster/plan.js";
 import type { Beside } from "./bare_peer.js";
 
 const PROGRAM = fileURLToPath(new URL("./bare_peer.ts", import.meta.url));

@@ -1,11 +1,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type * as z from "zod";
-import { connect, hangUp } from "../src/demo/client.js";
-import type { LocalCluster } from "../src/demo/cluster.js";
-import { leaderOf } from "../src/demo/failover.js";
-import { strike } from "../src/demo/fault.js";
-import { HOST } from "../src/demo/plan.js";
-import { until, wallMs } from "../src/demo/waiting.js";
+import { connect, hangUp } from "../src/local_cluster/client.js";
+import type { LocalCluster } from "../src/local_cluster/cluster.js";
+import { leaderOf } from "../src/local_cluster/failover.js";
+import { strike } from "../src/local_cluster/fault.js";
+import { HOST } from "../src/local_cluster/plan.js";
+import { until, wallMs } from "../src/local_cluster/waiting.js";
 import { giveOrder, ORDERS } from "../src/transport/order_client.js";
 import { Application, type SeenByClient } from "./application.js";
 import { type Bench, describeMachine, formCluster, runBench } from "./bench.js";

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import type * as z from "zod";
-import { quorateCommand } from "../src/demo/sidecars.js";
+import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { type Bench, describeMachine, formCluster, runBench } from "./bench.js";
 import type { benchCommandsShape } from "./json_shapes.js";
 import { flag, wholeNumber } from "./options.js";

@@ -1,8 +1,8 @@
 import type * as z from "zod";
-import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/demo/client.js";
-import type { LocalCluster } from "../src/demo/cluster.js";
-import { leaderOf } from "../src/demo/failover.js";
-import { HOST, parsePolicy } from "../src/demo/plan.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/local_cluster/client.js";
+import type { LocalCluster } from "../src/local_cluster/cluster.js";
+import { leaderOf } from "../src/local_cluster/failover.js";
+import { HOST, parsePolicy } from "../src/local_cluster/plan.js";
 import { type Bench, describeMachine, formCluster, runBench } from "./bench.js";
 import type { benchCommitShape } from "./json_shapes.js";
 import { measureCommits, prepareLoad } from "./load.js";

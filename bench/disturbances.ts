@@ -3,11 +3,11 @@ import { rm } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { connect, hangUp } from "../src/demo/client.js";
-import type { LocalCluster } from "../src/demo/cluster.js";
-import { askCluster } from "../src/demo/cluster_status.js";
-import { HOST } from "../src/demo/plan.js";
-import { pause } from "../src/demo/waiting.js";
+import { connect, hangUp } from "../src/local_cluster/client.js";
+import type { LocalCluster } from "../src/local_cluster/cluster.js";
+import { askCluster } from "../src/local_cluster/cluster_status.js";
+import { HOST } from "../src/local_cluster/plan.js";
+import { pause } from "../src/local_cluster/waiting.js";
 import type { Bench } from "./bench.js";
 import type { StallingDisks } from "./stalling_disk.js";
 

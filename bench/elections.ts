@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
-import type { LocalCluster } from "../src/demo/cluster.js";
-import { logFile } from "../src/demo/sidecars.js";
+import type { LocalCluster } from "../src/local_cluster/cluster.js";
+import { logFile } from "../src/local_cluster/sidecars.js";
 
 /** A line of a sidecar's log that tells of an election, or why there was one. */
 export interface Told {

@@ -3,7 +3,7 @@ import { once, setMaxListeners } from "node:events";
 import { connect } from "node:net";
 import { fileURLToPath } from "node:url";
 import type * as z from "zod";
-import { pause } from "../src/demo/waiting.js";
+import { pause } from "../src/local_cluster/waiting.js";
 import { type Bench, describeMachine, runBench } from "./bench.js";
 import type { Loaded, ServerKind } from "./http_server.js";
 import type { benchHttpShape } from "./json_shapes.js";

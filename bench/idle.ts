@@ -1,5 +1,5 @@
 import type * as z from "zod";
-import { pause } from "../src/demo/waiting.js";
+import { pause } from "../src/local_cluster/waiting.js";
 import { startBarePeers } from "./bare_peers.js";
 import { type Bench, describeMachine, formCluster, runBench } from "./bench.js";
 import { compareIdle, renderPairs } from "./idle_pairs.js";

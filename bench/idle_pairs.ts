@@ -1,10 +1,10 @@
 import { join, resolve } from "node:path";
 import type * as z from "zod";
-import type { LocalCluster } from "../src/demo/cluster.js";
-import { endDemo } from "../src/demo/ending.js";
-import { leaderOf } from "../src/demo/failover.js";
-import { makeHome } from "../src/demo/home.js";
-import { pause } from "../src/demo/waiting.js";
+import type { LocalCluster } from "../src/local_cluster/cluster.js";
+import { endDemo } from "../src/local_cluster/ending.js";
+import { leaderOf } from "../src/local_cluster/failover.js";
+import { makeHome } from "../src/local_cluster/home.js";
+import { pause } from "../src/local_cluster/waiting.js";
 import { type Bench, describeMachine, formCluster } from "./bench.js";
 import type { benchIdlePairsShape } from "./json_shapes.js";
 import { cpuSeconds } from "./process_cost.js";

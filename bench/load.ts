@@ -1,4 +1,4 @@
-import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/demo/client.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/local_cluster/client.js";
 
 const STATEMENT = {
   name: "commit",

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type * as z from "zod";
-import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/demo/client.js";
-import type { LocalCluster } from "../src/demo/cluster.js";
-import { HOST } from "../src/demo/plan.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/local_cluster/client.js";
+import type { LocalCluster } from "../src/local_cluster/cluster.js";
+import { HOST } from "../src/local_cluster/plan.js";
 import { type Bench, describeMachine, formCluster, runBench } from "./bench.js";
 import type { benchMoveShape } from "./json_shapes.js";
 import { DATABASE, HEAL_MS, move, SETTINGS, singlePostgres, Writers } from "./migration.js";

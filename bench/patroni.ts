@@ -4,12 +4,12 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { stringify } from "yaml";
-import { freePorts } from "../src/demo/free_ports.js";
-import type { DemoHome } from "../src/demo/home.js";
-import { HOST, type NodePlan } from "../src/demo/plan.js";
-import { HOME_VARIABLE } from "../src/demo/processes.js";
-import { until } from "../src/demo/waiting.js";
-import { giveTo, type OsUser, spawnIdentity } from "../src/postgres/os/os_user.js";
+import { freePorts } from "../src/local_cluster/free_ports.js";
+import type { DemoHome } from "../src/local_cluster/home.js";
+import { HOST, type NodePlan } from "../src/local_cluster/plan.js";
+import { HOME_VARIABLE } from "../src/local_cluster/processes.js";
+import { until } from "../src/local_cluster/waiting.js";
+import { giveTo, type OsUser, spawnIdentity } from "../src/platform/os_user.js";
 
 /** Patroni and etcd as Debian packages them, on loopback. `endDemo` of their home ends them. */
 

@@ -1,15 +1,15 @@
 import { join } from "node:path";
-import { connect, hangUp } from "../src/demo/client.js";
-import type { LocalCluster } from "../src/demo/cluster.js";
-import type { DemoStatusNode } from "../src/demo/cluster_status.js";
-import { leaderOf } from "../src/demo/failover.js";
-import { type Fault, kill, type Strike, strike } from "../src/demo/fault.js";
-import { freePorts } from "../src/demo/free_ports.js";
-import { HOST, type NodePlan, planNodes, portsNeeded, SMALL } from "../src/demo/plan.js";
-import { readEntry } from "../src/demo/proc_files.js";
-import { DemoFailed, until } from "../src/demo/waiting.js";
+import { connect, hangUp } from "../src/local_cluster/client.js";
+import type { LocalCluster } from "../src/local_cluster/cluster.js";
+import type { DemoStatusNode } from "../src/local_cluster/cluster_status.js";
+import { leaderOf } from "../src/local_cluster/failover.js";
+import { type Fault, kill, type Strike, strike } from "../src/local_cluster/fault.js";
+import { freePorts } from "../src/local_cluster/free_ports.js";
+import { HOST, type NodePlan, planNodes, portsNeeded, SMALL } from "../src/local_cluster/plan.js";
+import { readEntry } from "../src/local_cluster/proc_files.js";
+import { DemoFailed, until } from "../src/local_cluster/waiting.js";
+import { chooseOsUser } from "../src/platform/os_user.js";
 import { readPostmasterPid } from "../src/postgres/data_directory/postmaster_pid.js";
-import { chooseOsUser } from "../src/postgres/os/os_user.js";
 import { type Bench, formCluster } from "./bench.js";
 import { PatroniCluster } from "./patroni.js";
 

@@ -4,10 +4,10 @@ import { chown, cp, mkdir, open, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type pg from "pg";
-import { connect, hangUp, type Place } from "../src/demo/client.js";
-import { freePorts } from "../src/demo/free_ports.js";
-import { until } from "../src/demo/waiting.js";
-import { chooseOsUser, giveTo, type OsUser, spawnIdentity } from "../src/postgres/os/os_user.js";
+import { connect, hangUp, type Place } from "../src/local_cluster/client.js";
+import { freePorts } from "../src/local_cluster/free_ports.js";
+import { until } from "../src/local_cluster/waiting.js";
+import { chooseOsUser, giveTo, type OsUser, spawnIdentity } from "../src/platform/os_user.js";
 import type { Bench } from "./bench.js";
 
 /**

@@ -1,5 +1,4 @@
 import { parseArgs } from "node:util";
-import { spareFollowers, survivable } from "../src/agent/enough.js";
 import type { Lsn } from "../src/core/log/lsn.js";
 import { enforcementFor } from "../src/core/quorum/enforcement.js";
 import { quorumLsn } from "../src/core/quorum/quorum_lsn.js";
@@ -8,6 +7,7 @@ import type { InForce } from "../src/core/ruleset/in_force.js";
 import type { Policy } from "../src/core/ruleset/policy.js";
 import type { Member, NodeId, Ruleset } from "../src/core/ruleset/ruleset.js";
 import { heldUntilMs } from "../src/core/term/lease_held.js";
+import { spareFollowers, survivable } from "../src/runtime/enough.js";
 import { quantile } from "./statistics.js";
 
 /** Measures the maths of policies: what a leader asks with every look at its followers, and what `status` asks now and then. */

@@ -1,6 +1,6 @@
 import { join, resolve } from "node:path";
 import { parseKilobytes } from "../src/config/size.js";
-import { quorateCommand } from "../src/demo/sidecars.js";
+import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { type Bench, describeMachine, runBench } from "./bench.js";
 import { type Flags, flag, UsageError, wholeNumber } from "./options.js";
 import { measureCell } from "./rto/cell.js";

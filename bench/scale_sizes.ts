@@ -1,5 +1,5 @@
 import type pg from "pg";
-import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/demo/client.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/local_cluster/client.js";
 
 /** What makes a cluster large, one thing at a time. */
 

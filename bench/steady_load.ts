@@ -1,4 +1,4 @@
-import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/demo/client.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/local_cluster/client.js";
 import { longestPause } from "./statistics.js";
 
 /** Clients that insert rows one after the other at a leader that does not change, and remember when each was acknowledged. */

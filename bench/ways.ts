@@ -2,9 +2,9 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import type { LocalCluster } from "../src/demo/cluster.js";
-import { freePorts } from "../src/demo/free_ports.js";
-import { HealthQuestion } from "../src/demo/health_question.js";
+import type { LocalCluster } from "../src/local_cluster/cluster.js";
+import { freePorts } from "../src/local_cluster/free_ports.js";
+import { HealthQuestion } from "../src/local_cluster/health_question.js";
 import {
   type BouncerPlace,
   endChild,
@@ -13,9 +13,9 @@ import {
   programNamed,
   runBouncer,
   runPooler,
-} from "../src/demo/pgbouncer.js";
-import { HOST } from "../src/demo/plan.js";
-import { chooseOsUser } from "../src/postgres/os/os_user.js";
+} from "../src/local_cluster/pgbouncer.js";
+import { HOST } from "../src/local_cluster/plan.js";
+import { chooseOsUser } from "../src/platform/os_user.js";
 import { UsageError } from "./options.js";
 
 /** How an application finds the leader. */

@@ -1,7 +1,7 @@
-import { leaderOf } from "../src/demo/failover.js";
-import { HOST, lastIsWitness } from "../src/demo/plan.js";
-import { readEntry, sendSignal } from "../src/demo/proc_files.js";
-import { listPostgres } from "../src/demo/processes.js";
+import { leaderOf } from "../src/local_cluster/failover.js";
+import { HOST, lastIsWitness } from "../src/local_cluster/plan.js";
+import { readEntry, sendSignal } from "../src/local_cluster/proc_files.js";
+import { listPostgres } from "../src/local_cluster/processes.js";
 import { type Bench, describeMachine, formCluster, runBench } from "./bench.js";
 import { measureCommits, prepareLoad } from "./load.js";
 import { wholeNumber } from "./options.js";

@@ -7,7 +7,7 @@ import { runCli } from "./cli/main.js";
 import { part } from "./cli/parts.js";
 import { processTerminal } from "./cli/terminal.js";
 import type { NodeConfig } from "./config/cluster_config.js";
-import { forgetClientSettings } from "./postgres/os/program_environment.js";
+import { forgetClientSettings } from "./platform/program_environment.js";
 
 /** How long the process may take to end by itself once its command is done. */
 const EXIT_GRACE_MS = 5000;

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import type { ClockPort } from "../src/agent/ports.js";
 import { Turns } from "../src/http/turns.js";
 import { observedMaxMs } from "../src/http/view.js";
+import type { ClockPort } from "../src/runtime/ports.js";
 import { LoopSource } from "../src/sidecar/status_source.js";
-import { Scripted } from "./agent/scripted_ports.js";
+import { Scripted } from "./runtime/scripted_ports.js";
 
 /** The scripted clock stands still until a test turns it; waiting turns it here. */
 function sourceOf(scripted: Scripted, observedMs = () => scripted.nowMs): LoopSource {

@@ -1,5 +1,5 @@
 import type pg from "pg";
-import { until } from "../../src/demo/waiting.js";
+import { until } from "../../src/local_cluster/waiting.js";
 import { ReconnectingClient, ROLE } from "./clients.js";
 import { lsnOf, type Node } from "./cluster.js";
 

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import type pg from "pg";
-import { type ProcEntry, readEntry, sendSignal } from "../../src/demo/proc_files.js";
-import { pause, until } from "../../src/demo/waiting.js";
+import { type ProcEntry, readEntry, sendSignal } from "../../src/local_cluster/proc_files.js";
+import { pause, until } from "../../src/local_cluster/waiting.js";
 import { historyFileName, parseHistoryFile } from "../../src/postgres/data_directory/history_file.js";
 import type { Bench } from "../bench.js";
 import { longestPause, rounded } from "../statistics.js";

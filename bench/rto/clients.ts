@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
-import { connect, hangUp, voidsAcknowledgement } from "../../src/demo/client.js";
+import { connect, hangUp, voidsAcknowledgement } from "../../src/local_cluster/client.js";
 import { type Node, PG_PORT } from "./cluster.js";
 
 /** Not a superuser, so that abandoned sessions cannot take the reserved connection slots. */

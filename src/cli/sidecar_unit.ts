@@ -2,7 +2,7 @@
  * The systemd unit that runs the sidecar of this host. The commands that use it become Postgres' user before they touch the
  * data, and a small `sh` stays root for them: it knows the name of the unit, and takes four words.
  */
-import { RootShell } from "../root/shell.js";
+import { RootShell } from "../platform/root_shell.js";
 
 /** By `stop` alone, Postgres would run on until its fuse stops it. */
 const SCRIPT = `

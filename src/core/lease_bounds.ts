@@ -16,7 +16,7 @@ export const CLOCK_RATIO_MAX = 1.001;
 /**
  * How far a clock may lag after the machine was suspended, in ms. A suspension below 200 ms is not noticed, a longer
  * one is noticed up to 100 ms late, and the system tells the time since boot in hundredths of a second, at both ends
- * (`agent/clock.ts`).
+ * (`runtime/clock.ts`).
  */
 export const CLOCK_LAG_MAX_MS = 320;
 

@@ -4,12 +4,12 @@ import { CommandFailed } from "../cli/context.js";
 import { EXIT } from "../cli/exit_codes.js";
 import { writeJson, writeLines } from "../cli/render.js";
 import type { Policy } from "../core/ruleset/policy.js";
-import { endDemo } from "./ending.js";
-import { FAULTS } from "./fault.js";
-import { findHome } from "./home.js";
-import { hasZones, parsePolicy } from "./plan.js";
+import { endDemo } from "../local_cluster/ending.js";
+import { FAULTS } from "../local_cluster/fault.js";
+import { findHome } from "../local_cluster/home.js";
+import { hasZones, parsePolicy } from "../local_cluster/plan.js";
+import { DemoFailed } from "../local_cluster/waiting.js";
 import { type DemoOptions, runDemo } from "./run_demo.js";
-import { DemoFailed } from "./waiting.js";
 
 const NODES_MIN = 3;
 const NODES_MAX = 7;

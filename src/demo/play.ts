@@ -1,18 +1,18 @@
 import type * as z from "zod";
 import type { demoShape } from "../cli/schemas.js";
-import { LocalCluster } from "./cluster.js";
-import type { DemoStatus, DemoStatusNode } from "./cluster_status.js";
-import { type Failover, failOver, healAfter, leaderOf } from "./failover.js";
-import type { AnyFault } from "./fault.js";
-import type { DemoHome } from "./home.js";
-import { Ledger } from "./ledger.js";
-import { type ClusterPlan, HOST, startingText, withData } from "./plan.js";
+import { LocalCluster } from "../local_cluster/cluster.js";
+import type { DemoStatus, DemoStatusNode } from "../local_cluster/cluster_status.js";
+import { type Failover, failOver, healAfter, leaderOf } from "../local_cluster/failover.js";
+import type { AnyFault } from "../local_cluster/fault.js";
+import type { DemoHome } from "../local_cluster/home.js";
+import { Ledger } from "../local_cluster/ledger.js";
+import { type ClusterPlan, HOST, startingText, withData } from "../local_cluster/plan.js";
+import { postgresFound } from "../local_cluster/sidecars.js";
+import { isClean, judge } from "../local_cluster/verdict.js";
+import { createTable, readAllNodes } from "../local_cluster/verify.js";
+import { DemoFailed, pause } from "../local_cluster/waiting.js";
+import { CLIENTS, Writer } from "../local_cluster/writer.js";
 import { count, type Progress, shortMs } from "./progress.js";
-import { postgresFound } from "./sidecars.js";
-import { isClean, judge } from "./verdict.js";
-import { createTable, readAllNodes } from "./verify.js";
-import { DemoFailed, pause } from "./waiting.js";
-import { CLIENTS, Writer } from "./writer.js";
 
 export type DemoReport = z.output<typeof demoShape>;
 

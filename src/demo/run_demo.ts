@@ -4,13 +4,20 @@ import { type CliContext, CommandFailed, codeOf, ownCommand } from "../cli/conte
 import { EXIT } from "../cli/exit_codes.js";
 import { writeJson } from "../cli/render.js";
 import type { Policy } from "../core/ruleset/policy.js";
-import { ConfigRefused } from "./cluster.js";
-import { endDemo } from "./ending.js";
-import type { AnyFault } from "./fault.js";
-import { freePorts } from "./free_ports.js";
-import { type DemoHome, makeHome } from "./home.js";
+import { ConfigRefused } from "../local_cluster/cluster.js";
+import { endDemo } from "../local_cluster/ending.js";
+import type { AnyFault } from "../local_cluster/fault.js";
+import { freePorts } from "../local_cluster/free_ports.js";
+import { type DemoHome, makeHome } from "../local_cluster/home.js";
+import {
+  type ClusterPlan,
+  lastIsWitness,
+  PASSWORD_FILE,
+  planNodes,
+  portsNeeded,
+  SMALL,
+} from "../local_cluster/plan.js";
 import { catchInterruption, type Interruption } from "./interrupt.js";
-import { type ClusterPlan, lastIsWitness, PASSWORD_FILE, planNodes, portsNeeded, SMALL } from "./plan.js";
 import { blankReport, type DemoReport, play, type Stage } from "./play.js";
 import { count, Progress, shortMs } from "./progress.js";
 

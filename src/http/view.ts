@@ -2,7 +2,7 @@
  * The view from which the HTTP endpoints answer: a plain value, made from the core's state through the loop. Nothing in the
  * protocol depends on it.
  */
-import type { Snapshot } from "../agent/snapshot.js";
+
 import type { History } from "../core/log/history.js";
 import type { NodeStatus } from "../core/messages/nodes.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
@@ -12,6 +12,7 @@ import { mustFenceWithinMs } from "../core/term/lease_limits.js";
 import { refusesConnections } from "../core/view/health.js";
 import { knownLeader } from "../core/view/leaders.js";
 import { isHandingOver } from "../core/view/office.js";
+import type { Snapshot } from "../runtime/snapshot.js";
 
 /** This node, with facts that its status to the others does not contain. */
 export interface Own {

@@ -3,7 +3,7 @@
  * than clients may be held.
  */
 import { type ChildProcess, spawn } from "node:child_process";
-import type { ProcessId } from "../postgres/os/proc_table.js";
+import type { ProcessId } from "../platform/proc_table.js";
 
 /**
  * Each line is `hold SECONDS`, `database NAME` or `free`. SIGUSR2 is PgBouncer's RESUME for all but single databases. A later process may have the number of a PgBouncer that

@@ -1,5 +1,5 @@
 import { readdir, readFile, readlink } from "node:fs/promises";
-import { identify, type ProcessId } from "../postgres/os/proc_table.js";
+import { identify, type ProcessId } from "../platform/proc_table.js";
 
 /**
  * The process that listens on a Unix socket, of those that this user may see; null if none is found. It needs no pid file: that of

@@ -1,7 +1,7 @@
 /** The agent as a service of systemd, which ends and restarts one that hangs. */
-import { isJournal } from "../systemd/journal.js";
-import { ServiceManager } from "../systemd/notify.js";
-import { Watchdog } from "../systemd/watchdog.js";
+import { isJournal } from "../platform/systemd/journal.js";
+import { ServiceManager } from "../platform/systemd/notify.js";
+import { Watchdog } from "../platform/systemd/watchdog.js";
 import { createLog } from "../telemetry/log.js";
 import { Agent, type AgentOptions } from "./agent.js";
 

@@ -1,4 +1,3 @@
-import type { MadeCredentials } from "../agent/ports.js";
 import type { MoveNotes } from "../core/messages/move_notes.js";
 import type { FoundPostgres, KeeperReport, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
 import type { BootData, Trouble } from "../core/messages/postgres_facts.js";
@@ -6,6 +5,7 @@ import type { ProbeReport } from "../core/messages/probes.js";
 import type { Incarnation, NodeId } from "../core/ruleset/ruleset.js";
 import type { KeptSlot } from "../core/status/kept_slots.js";
 import type { TermEvidence } from "../core/status/term_evidence.js";
+import type { MadeCredentials } from "../runtime/ports.js";
 import type { CloneLimits } from "./clone/clone_job.js";
 import type { Passwords } from "./roles/roles_keeper.js";
 import type { LocaleWanted } from "./server/letters.js";

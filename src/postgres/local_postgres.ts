@@ -6,11 +6,14 @@
  */
 import { existsSync } from "node:fs";
 import { setTimeout as delay, setImmediate as immediate } from "node:timers/promises";
-import type { PostgresPort } from "../agent/ports.js";
 import type { OpId, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
 import type { NodeIdentity } from "../core/ruleset/members.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import type { LeadershipLog } from "../core/status/leaderships.js";
+import { explain } from "../platform/explain.js";
+import { OneAtATime } from "../platform/one_at_a_time.js";
+import { removeSocketDir } from "../platform/socket_dir.js";
+import type { PostgresPort } from "../runtime/ports.js";
 import { finishSwap } from "./clone/rejoin.js";
 import { holdsData, holdsDataOrNothing } from "./data_directory/data_dir.js";
 import { isRewindIncomplete } from "./data_directory/rewind_marker.js";
@@ -25,9 +28,6 @@ import { Permits } from "./operations/permits.js";
 import { Rejoining } from "./operations/rejoining.js";
 import { ReplayBacklog } from "./operations/replay_backlog.js";
 import { UpstreamWatch } from "./operations/upstream_watch.js";
-import { explain } from "./os/explain.js";
-import { OneAtATime } from "./os/one_at_a_time.js";
-import { removeSocketDir } from "./os/socket_dir.js";
 import { LeadershipKeeper } from "./rulesets/leadership_keeper.js";
 import { fence } from "./server/fence.js";
 import { STOP_DEADLINE_MS } from "./server/instance.js";

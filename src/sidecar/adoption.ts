@@ -1,11 +1,12 @@
 /** Sets up what stands between the core and a Postgres that ran before Quorate. Part of the composition root (sidecar.ts). */
-import type { PostgresPort } from "../agent/ports.js";
+
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { initialRuleset } from "../config/initial_ruleset.js";
 import { firstRules } from "../core/proposal/first_rules.js";
 import { AdoptedPostgres } from "../postgres/adoption/adopted_postgres.js";
 import { runsForeign } from "../postgres/adoption/take_over.js";
 import type { FoundOnDisk } from "../postgres/local_options.js";
+import type { PostgresPort } from "../runtime/ports.js";
 import type { Log } from "../telemetry/log.js";
 import type { DataGround } from "./ground.js";
 import type { Link } from "./postgres.js";

@@ -1,12 +1,12 @@
 /** Sets up the commands that an administrator wants to be told by. Part of the composition root (sidecar.ts). */
 import { join } from "node:path";
-import type { Loop } from "../agent/loop.js";
-import type { ClockPort } from "../agent/ports.js";
-import { snapshot } from "../agent/snapshot.js";
 import { Callback, type Role } from "../callbacks/callback.js";
 import { roleNews, startNews } from "../callbacks/news.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { viewOf } from "../http/view.js";
+import type { Loop } from "../runtime/loop.js";
+import type { ClockPort } from "../runtime/ports.js";
+import { snapshot } from "../runtime/snapshot.js";
 import type { Logger } from "../telemetry/log.js";
 import { snapshotOptions } from "./snapshot_options.js";
 

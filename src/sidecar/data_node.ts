@@ -1,9 +1,10 @@
 /** A node with a Postgres: its adapter, what stands before a Postgres that ran earlier, and the fuse. */
-import type { Loop } from "../agent/loop.js";
+
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { fuseWord } from "../core/sidecar_restart/restart_record.js";
 import type { State } from "../core/state/state.js";
 import { Fuse } from "../postgres/fuse/fuse.js";
+import type { Loop } from "../runtime/loop.js";
 import type { Log } from "../telemetry/log.js";
 import { adoptedPostgres, leftAlone } from "./adoption.js";
 import type { DataGround } from "./ground.js";

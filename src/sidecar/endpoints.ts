@@ -1,9 +1,6 @@
 /** What a sidecar shows to monitoring, load balancers and systemd. The core does not depend on any of it. */
 import { performance } from "node:perf_hooks";
 import { setTimeout as delay } from "node:timers/promises";
-import type { Loop } from "../agent/loop.js";
-import type { ClockPort, StorePort } from "../agent/ports.js";
-import { snapshot } from "../agent/snapshot.js";
 import type { Callback } from "../callbacks/callback.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
@@ -16,8 +13,11 @@ import { answer, type RouteOptions } from "../http/routes.js";
 import { HttpServer } from "../http/server.js";
 import { Turns } from "../http/turns.js";
 import type { Look, View } from "../http/view.js";
-import { ServiceManager } from "../systemd/notify.js";
-import { Watchdog } from "../systemd/watchdog.js";
+import { ServiceManager } from "../platform/systemd/notify.js";
+import { Watchdog } from "../platform/systemd/watchdog.js";
+import type { Loop } from "../runtime/loop.js";
+import type { ClockPort, StorePort } from "../runtime/ports.js";
+import { snapshot } from "../runtime/snapshot.js";
 import type { Logger } from "../telemetry/log.js";
 import type { EventMetrics } from "../telemetry/prometheus.js";
 import { callbacksOf } from "./callbacks.js";

@@ -1,12 +1,12 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { Credentials } from "../agent/ports.js";
-import type { TroubleBoard } from "../agent/trouble_board.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { tellSignalBy } from "../no_debugger.js";
-import { chooseOsUser, type OsUser } from "../postgres/os/os_user.js";
+import { chooseOsUser, type OsUser } from "../platform/os_user.js";
 import { type Fitting, findFitting, majorOfData, Programs } from "../postgres/programs/fitting.js";
 import { hasLocale, USUAL_LOCALE } from "../postgres/server/letters.js";
+import type { Credentials } from "../runtime/ports.js";
+import type { TroubleBoard } from "../runtime/trouble_board.js";
 import { CredentialFile } from "../store/credential_file.js";
 import { lockData, lockDirectory } from "../store/lock.js";
 import type { Log } from "../telemetry/log.js";

@@ -1,9 +1,9 @@
 /** A leader that is stopped for good, with its Postgres, hands over first: so no commit has an unknown outcome. */
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
-import type { SystemClock } from "../agent/clock.js";
-import type { Loop } from "../agent/loop.js";
 import { hasSuccessor } from "../core/view/successor.js";
+import type { SystemClock } from "../runtime/clock.js";
+import type { Loop } from "../runtime/loop.js";
 
 /** How long the target may take to get the whole log. After that Postgres is fenced, and the others elect. */
 const CAUGHT_UP_WITHIN_MS = 5_000;

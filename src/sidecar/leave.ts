@@ -3,15 +3,15 @@
  * (docs/protocol.md#sidecar-restarts).
  */
 import { setTimeout as delay } from "node:timers/promises";
-import type { SystemClock } from "../agent/clock.js";
-import type { Loop } from "../agent/loop.js";
 import { LEAVE_WITHIN_MS } from "../core/lease_bounds.js";
 import { leaveStageOf } from "../core/sidecar_restart/leave.js";
 import { restartRecordOf } from "../core/sidecar_restart/restart_record.js";
 import { mustFenceWithinMs } from "../core/term/lease_limits.js";
+import type { OsUser } from "../platform/os_user.js";
 import type { Fuse } from "../postgres/fuse/fuse.js";
 import { writeRestartRecord } from "../postgres/fuse/restart_record.js";
-import type { OsUser } from "../postgres/os/os_user.js";
+import type { SystemClock } from "../runtime/clock.js";
+import type { Loop } from "../runtime/loop.js";
 
 /** How often this looks whether the core lets the sidecar leave. */
 const LEAVE_LOOK_MS = 5;

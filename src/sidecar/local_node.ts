@@ -1,9 +1,10 @@
 /** What a sidecar looks after: a Postgres, or the log of a witness. Part of the composition root (sidecar.ts). */
-import type { Loop } from "../agent/loop.js";
-import type { PostgresPort } from "../agent/ports.js";
+
 import type { LeadershipLog } from "../core/status/leaderships.js";
 import type { PostgresTimes } from "../http/patroni_metrics.js";
 import type { FoundOnDisk } from "../postgres/local_options.js";
+import type { Loop } from "../runtime/loop.js";
+import type { PostgresPort } from "../runtime/ports.js";
 import type { Ending } from "./running.js";
 
 export interface LocalNode {

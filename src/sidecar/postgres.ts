@@ -3,9 +3,6 @@
  * (sidecar.ts).
  */
 
-import type { SystemClock } from "../agent/clock.js";
-import type { Loop } from "../agent/loop.js";
-import type { TroubleBoard } from "../agent/trouble_board.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { REWIND_FROM_BYTES } from "../core/limits.js";
 import { lookUp } from "../core/look_up.js";
@@ -15,12 +12,15 @@ import { keptSlots } from "../core/status/kept_slots.js";
 import { termEvidence } from "../core/status/term_evidence.js";
 import { probedAs } from "../core/view/health.js";
 import { runningMembers } from "../core/view/membership.js";
+import type { OsUser } from "../platform/os_user.js";
 import type { Fuse } from "../postgres/fuse/fuse.js";
 import { LocalPostgres } from "../postgres/local_postgres.js";
-import type { OsUser } from "../postgres/os/os_user.js";
 import type { Programs } from "../postgres/programs/fitting.js";
 import { type LocaleWanted, USUAL_LOCALE } from "../postgres/server/letters.js";
 import type { Place } from "../postgres/session/place.js";
+import type { SystemClock } from "../runtime/clock.js";
+import type { Loop } from "../runtime/loop.js";
+import type { TroubleBoard } from "../runtime/trouble_board.js";
 import type { CredentialFile } from "../store/credential_file.js";
 import type { Reserve } from "../store/reserve.js";
 import type { Log } from "../telemetry/log.js";

@@ -2,13 +2,6 @@
  * One sidecar: configuration → adapters → loop. With main.ts, the only place that names all adapters.
  */
 import type { FileHandle } from "node:fs/promises";
-import { SystemClock } from "../agent/clock.js";
-import { historyAnswer } from "../agent/history_answer.js";
-import { Loop } from "../agent/loop.js";
-import type { Ports } from "../agent/ports.js";
-import { RecordFile } from "../agent/record_file.js";
-import { snapshot } from "../agent/snapshot.js";
-import { TroubleBoard } from "../agent/trouble_board.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { coreTimings } from "../config/derive.js";
 import { initialRuleset } from "../config/initial_ruleset.js";
@@ -17,7 +10,14 @@ import type { State } from "../core/state/state.js";
 import { initialState } from "../core/state/state.js";
 import { standingOf } from "../core/status/lately.js";
 import type { LeadershipLog } from "../core/status/leaderships.js";
-import { isJournal } from "../systemd/journal.js";
+import { isJournal } from "../platform/systemd/journal.js";
+import { SystemClock } from "../runtime/clock.js";
+import { historyAnswer } from "../runtime/history_answer.js";
+import { Loop } from "../runtime/loop.js";
+import type { Ports } from "../runtime/ports.js";
+import { RecordFile } from "../runtime/record_file.js";
+import { snapshot } from "../runtime/snapshot.js";
+import { TroubleBoard } from "../runtime/trouble_board.js";
 import { createLog, type Log } from "../telemetry/log.js";
 import { EventMetrics } from "../telemetry/prometheus.js";
 import { RecentLines } from "../telemetry/recent_lines.js";

@@ -1,5 +1,5 @@
-import type { ClockPort, Ports, StorePort } from "../agent/ports.js";
 import type { Trouble } from "../core/messages/postgres_facts.js";
+import type { ClockPort, Ports, StorePort } from "../runtime/ports.js";
 
 /** What happened longer ago no longer counts. */
 const FORGET_MS = 600_000;

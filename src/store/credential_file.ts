@@ -1,8 +1,8 @@
 import { randomBytes, scryptSync, timingSafeEqual } from "node:crypto";
 import { open, readFile, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type { Credentials, MadeCredentials } from "../agent/ports.js";
 import { PASSWORD_NOT_KNOWN } from "../core/messages/unadopted.js";
+import type { Credentials, MadeCredentials } from "../runtime/ports.js";
 import { syncDirectory } from "./state_file.js";
 
 const FILE_NAME = "credentials.json";

@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { parseDuration } from "../config/duration.js";
 import type { Policy } from "../core/ruleset/policy.js";
-import type { DemoHome } from "../demo/home.js";
-import { type ClusterPlan, parsePolicy, planNodes, SMALL } from "../demo/plan.js";
-import { chooseOsUser } from "../postgres/os/os_user.js";
+import type { DemoHome } from "../local_cluster/home.js";
+import { type ClusterPlan, parsePolicy, planNodes, SMALL } from "../local_cluster/plan.js";
+import { chooseOsUser } from "../platform/os_user.js";
 import { type FindBinariesOptions, findBinaries, MAJOR_MAX, MAJOR_MIN } from "../postgres/programs/binaries.js";
 import type { ClusterOptions } from "./api.js";
 import { findBouncer } from "./front_door.js";

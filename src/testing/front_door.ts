@@ -3,11 +3,11 @@ import { spawn } from "node:child_process";
 import { closeSync, constants, openSync } from "node:fs";
 import { mkdir, open } from "node:fs/promises";
 import { join } from "node:path";
-import type { DemoHome } from "../demo/home.js";
-import { programNamed } from "../demo/pgbouncer.js";
-import { HOME_VARIABLE } from "../demo/processes.js";
-import { logFile } from "../demo/sidecars.js";
-import { chooseOsUser } from "../postgres/os/os_user.js";
+import type { DemoHome } from "../local_cluster/home.js";
+import { programNamed } from "../local_cluster/pgbouncer.js";
+import { HOME_VARIABLE } from "../local_cluster/processes.js";
+import { logFile } from "../local_cluster/sidecars.js";
+import { chooseOsUser } from "../platform/os_user.js";
 import { builtProgram } from "./built_program.js";
 
 /** As the log of both is called. */

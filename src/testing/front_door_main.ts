@@ -7,8 +7,8 @@ import { spawn } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { loadConfig } from "../config/load.js";
-import { bouncerConfig, hostsFile } from "../demo/pgbouncer.js";
-import { PASSWORD_FILE } from "../demo/plan.js";
+import { bouncerConfig, hostsFile } from "../local_cluster/pgbouncer.js";
+import { PASSWORD_FILE } from "../local_cluster/plan.js";
 import { Agent } from "../pooler/agent.js";
 import { type FrontDoorTask, POOLER } from "./front_door.js";
 

@@ -1,8 +1,8 @@
-import type { DemoStatusNode } from "../demo/cluster_status.js";
-import type { DemoHome } from "../demo/home.js";
-import { sendSignal } from "../demo/proc_files.js";
-import { type DemoProcess, listDemoProcesses } from "../demo/processes.js";
-import { until } from "../demo/waiting.js";
+import type { DemoStatusNode } from "../local_cluster/cluster_status.js";
+import type { DemoHome } from "../local_cluster/home.js";
+import { sendSignal } from "../local_cluster/proc_files.js";
+import { type DemoProcess, listDemoProcesses } from "../local_cluster/processes.js";
+import { until } from "../local_cluster/waiting.js";
 
 const FROZEN_MS = 5_000;
 

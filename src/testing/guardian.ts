@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { createInterface } from "node:readline";
-import { endDemo } from "../demo/ending.js";
-import type { DemoHome } from "../demo/home.js";
+import { endDemo } from "../local_cluster/ending.js";
+import type { DemoHome } from "../local_cluster/home.js";
 import { builtProgram } from "./built_program.js";
 import type { Backend } from "./leader_address.js";
 

@@ -3,8 +3,8 @@
  * closes it, or is gone, by whatever death. It prints a line when the address is open, and at the end what it could not remove.
  */
 import "../no_debugger.js";
-import { endDemo } from "../demo/ending.js";
-import { homeAt } from "../demo/home.js";
+import { endDemo } from "../local_cluster/ending.js";
+import { homeAt } from "../local_cluster/home.js";
 import type { GuardianTask } from "./guardian.js";
 import { LeaderAddress } from "./leader_address.js";
 

@@ -1,6 +1,6 @@
-import { freePorts } from "../demo/free_ports.js";
-import { makeHome, removeHome } from "../demo/home.js";
-import { portsNeeded } from "../demo/plan.js";
+import { freePorts } from "../local_cluster/free_ports.js";
+import { makeHome, removeHome } from "../local_cluster/home.js";
+import { portsNeeded } from "../local_cluster/plan.js";
 import type { ClusterOptions, TestCluster } from "./api.js";
 import { awake } from "./awake.js";
 import { checkOptions, planOf } from "./cluster_options.js";

@@ -1,6 +1,6 @@
 import { request } from "node:http";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { HOST } from "../demo/plan.js";
+import { HOST } from "../local_cluster/plan.js";
 
 export interface Backend {
   readonly pgPort: number;

@@ -2,7 +2,7 @@
  * Reads the three files through a small process that stays root, for a sidecar that is root no longer: a key that only
  * root may read can then be renewed without a restart. The process knows these paths and prints nothing else.
  */
-import { RootShell } from "../root/shell.js";
+import { RootShell } from "../platform/root_shell.js";
 import { DISK, type TlsFile, type TlsFiles } from "./files.js";
 import type { TlsPaths } from "./material.js";
 

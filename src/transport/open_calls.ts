@@ -1,6 +1,6 @@
 import type { ServerUnaryCall, sendUnaryData } from "@grpc/grpc-js";
 import { status } from "@grpc/grpc-js";
-import type { CallId } from "../agent/ports.js";
+import type { CallId } from "../runtime/ports.js";
 import { EDGE_LIMITS } from "./wire/edge_limits.js";
 
 type Answer = sendUnaryData<Buffer>;

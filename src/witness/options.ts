@@ -2,7 +2,7 @@ import type { Lsn } from "../core/log/lsn.js";
 import type { PostgresReport } from "../core/messages/postgres.js";
 import type { Trouble } from "../core/messages/postgres_facts.js";
 import type { Incarnation, NodeId } from "../core/ruleset/ruleset.js";
-import type { OsUser } from "../postgres/os/os_user.js";
+import type { OsUser } from "../platform/os_user.js";
 import type { Place } from "../postgres/session/place.js";
 
 export interface WitnessOptions {

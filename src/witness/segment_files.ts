@@ -4,8 +4,8 @@ import { type FileHandle, open, readdir, rename, rm, statfs } from "node:fs/prom
 import { join } from "node:path";
 import type { Lsn } from "../core/log/lsn.js";
 import type { Term } from "../core/log/position.js";
+import { syncDirectory } from "../platform/durable_files.js";
 import { type Segment, segmentName, segmentOf } from "../postgres/data_directory/segment_name.js";
-import { syncDirectory } from "../postgres/os/durable_files.js";
 import { QuickWrites } from "./quick_writes.js";
 
 const SPARE = "spare";

@@ -5,13 +5,13 @@ import * as z from "zod";
 import type { History } from "../core/log/history.js";
 import { formatLsn, type Lsn } from "../core/log/lsn.js";
 import type { Position, Term } from "../core/log/position.js";
+import { writeFileDurably } from "../platform/durable_files.js";
+import { CodedError } from "../platform/error_code.js";
+import { explain } from "../platform/explain.js";
+import type { OsUser } from "../platform/os_user.js";
 import { historyAt } from "../postgres/data_directory/history_file.js";
 import type { Segment } from "../postgres/data_directory/segment_name.js";
 import { continuedBytes, PAGE_HEADER_LONG_BYTES, WalWalk } from "../postgres/data_directory/wal_walk.js";
-import { writeFileDurably } from "../postgres/os/durable_files.js";
-import { CodedError } from "../postgres/os/error_code.js";
-import { explain } from "../postgres/os/explain.js";
-import type { OsUser } from "../postgres/os/os_user.js";
 import { hearing, NO_RULES, type RulesKept } from "./rules_heard.js";
 import { SegmentFiles } from "./segment_files.js";
 

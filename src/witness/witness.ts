@@ -5,13 +5,13 @@
 import { existsSync } from "node:fs";
 import { rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
-import type { PostgresPort } from "../agent/ports.js";
 import type { OpId, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
 import type { BootData } from "../core/messages/postgres_facts.js";
 import type { RulesetRecord } from "../core/ruleset/ruleset.js";
-import { syncDirectory } from "../postgres/os/durable_files.js";
-import { explain } from "../postgres/os/explain.js";
-import { OneAtATime } from "../postgres/os/one_at_a_time.js";
+import { syncDirectory } from "../platform/durable_files.js";
+import { explain } from "../platform/explain.js";
+import { OneAtATime } from "../platform/one_at_a_time.js";
+import type { PostgresPort } from "../runtime/ports.js";
 import { newLog } from "./new_log.js";
 import type { WitnessOptions } from "./options.js";
 import { Receiver } from "./receiver.js";

@@ -12,7 +12,7 @@ import { cancelShape } from "../../src/cli/order_schemas.js";
 import type { Person } from "../../src/cli/rules_order.js";
 import type { StatusJson } from "../../src/cli/schemas.js";
 import type { ChangeResult, CohortOrder } from "../../src/core/messages/operators.js";
-import { freePorts } from "../../src/demo/free_ports.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { tempDir } from "../temp_dir.js";
 import { closeAll, party } from "../transport/cluster_of_transports.js";
 import { cli, errorCode } from "./cli_run.js";

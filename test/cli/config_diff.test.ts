@@ -4,7 +4,7 @@ import { afterEach, expect, test } from "vitest";
 import { registerConfigCheck } from "../../src/cli/commands/config_check.js";
 import { configDiffShape } from "../../src/cli/insight_schemas.js";
 import { loadConfig } from "../../src/config/load.js";
-import { freePorts } from "../../src/demo/free_ports.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { configurationText } from "../../src/sidecar/configuration_answer.js";
 import { tempDir } from "../temp_dir.js";
 import { closeAll, party } from "../transport/cluster_of_transports.js";

@@ -7,7 +7,7 @@ import type { RegisterCommand } from "../../src/cli/context.js";
 import { planGiveUp, planText } from "../../src/cli/give_up_plan.js";
 import { giveUpShape } from "../../src/cli/order_schemas.js";
 import type { HandoverRequest, HandoverResult } from "../../src/core/messages/operators.js";
-import { freePorts } from "../../src/demo/free_ports.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { tempDir } from "../temp_dir.js";
 import { closeAll, party } from "../transport/cluster_of_transports.js";
 import { cli, errorCode } from "./cli_run.js";

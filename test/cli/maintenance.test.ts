@@ -6,7 +6,7 @@ import { maintenanceShape } from "../../src/cli/cohort_schema.js";
 import { registerMaintenance } from "../../src/cli/commands/maintenance.js";
 import type { RegisterCommand } from "../../src/cli/context.js";
 import type { HandoverResult, RulesOrder } from "../../src/core/messages/operators.js";
-import { freePorts } from "../../src/demo/free_ports.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { tempDir } from "../temp_dir.js";
 import { closeAll, party } from "../transport/cluster_of_transports.js";
 import { cli, errorCode } from "./cli_run.js";

@@ -6,7 +6,7 @@ import { registerPause, registerResume } from "../../src/cli/commands/pause.js";
 import { registerStatus } from "../../src/cli/commands/status.js";
 import { handoverShape, pauseShape } from "../../src/cli/order_schemas.js";
 import type { HandoverResult } from "../../src/core/messages/operators.js";
-import { freePorts } from "../../src/demo/free_ports.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { tempDir } from "../temp_dir.js";
 import { closeAll, type Party, party } from "../transport/cluster_of_transports.js";
 import { cli, errorCode } from "./cli_run.js";

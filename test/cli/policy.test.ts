@@ -7,7 +7,7 @@ import type { RegisterCommand } from "../../src/cli/context.js";
 import { policyShape } from "../../src/cli/policy_schema.js";
 import type { ChangeResult, OrderRefusal, RulesOrder } from "../../src/core/messages/operators.js";
 import type { Ruleset } from "../../src/core/ruleset/ruleset.js";
-import { freePorts } from "../../src/demo/free_ports.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { tempDir } from "../temp_dir.js";
 import { closeAll, party } from "../transport/cluster_of_transports.js";
 import { cli, errorCode } from "./cli_run.js";

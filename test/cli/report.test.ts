@@ -5,7 +5,7 @@ import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { registerReport } from "../../src/cli/commands/report.js";
 import { reportShape } from "../../src/cli/report/shapes.js";
 import { loadConfig } from "../../src/config/load.js";
-import { freePorts } from "../../src/demo/free_ports.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { configurationText } from "../../src/sidecar/configuration_answer.js";
 import { Lately } from "../../src/sidecar/lately.js";
 import { nodeReport } from "../../src/sidecar/node_report.js";

@@ -10,7 +10,7 @@ import { restartNext } from "../../src/cli/pending_settings.js";
 import { statusShape } from "../../src/cli/schemas.js";
 import { NO_REASON } from "../../src/cli/who_asks.js";
 import type { RestartRequest, RestartResult } from "../../src/core/messages/operators.js";
-import { freePorts } from "../../src/demo/free_ports.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { tempDir } from "../temp_dir.js";
 import { closeAll, party } from "../transport/cluster_of_transports.js";
 import { cli } from "./cli_run.js";

@@ -1,7 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import { freePorts } from "../../src/demo/free_ports.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { tempDir } from "../temp_dir.js";
 import { closeAll, type PartyOptions, party } from "../transport/cluster_of_transports.js";
 

@@ -7,7 +7,7 @@ import { type StatusJson, statusShape } from "../../src/cli/schemas.js";
 import { render } from "../../src/cli/status_text.js";
 import { shownOf } from "../../src/cli/warnings.js";
 import type { ClusterConfig } from "../../src/config/cluster_config.js";
-import { freePorts } from "../../src/demo/free_ports.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { tempDir } from "../temp_dir.js";
 import { ADMIN, authority, material, node, source } from "../transport/certificates.js";
 import { closeAll, party } from "../transport/cluster_of_transports.js";

@@ -16,7 +16,7 @@ import { registerReload } from "../../src/cli/commands/reload.js";
 import { registerRestart } from "../../src/cli/commands/restart.js";
 import { registerStatus } from "../../src/cli/commands/status.js";
 import { registerUri } from "../../src/cli/commands/uri.js";
-import { freePorts } from "../../src/demo/free_ports.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { migration } from "../../src/migration/index.js";
 import { tempDir } from "../temp_dir.js";
 import { cli, errorCode } from "./cli_run.js";

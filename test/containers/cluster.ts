@@ -9,8 +9,8 @@ import { type ContainerRuntimeClient, DockerComposeEnvironment, getContainerRunt
 import type * as z from "zod";
 import { historyShape } from "../../src/cli/insight_schemas.js";
 import { statusShape } from "../../src/cli/schemas.js";
-import { freePorts } from "../../src/demo/free_ports.js";
-import type { NodePlan } from "../../src/demo/plan.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
+import type { NodePlan } from "../../src/local_cluster/plan.js";
 import { ROOT, TODAY } from "./images.js";
 
 type Status = z.output<typeof statusShape>;

@@ -1,13 +1,13 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { connect, hangUp } from "../../src/demo/client.js";
-import { Ledger, type Outcome } from "../../src/demo/ledger.js";
-import { HOST } from "../../src/demo/plan.js";
-import { judge, type Verdict } from "../../src/demo/verdict.js";
-import { readAllNodes } from "../../src/demo/verify.js";
-import { wallMs } from "../../src/demo/waiting.js";
-import { Writer } from "../../src/demo/writer.js";
+import { connect, hangUp } from "../../src/local_cluster/client.js";
+import { Ledger, type Outcome } from "../../src/local_cluster/ledger.js";
+import { HOST } from "../../src/local_cluster/plan.js";
+import { judge, type Verdict } from "../../src/local_cluster/verdict.js";
+import { readAllNodes } from "../../src/local_cluster/verify.js";
+import { wallMs } from "../../src/local_cluster/waiting.js";
+import { Writer } from "../../src/local_cluster/writer.js";
 import type { ContainerCluster } from "./cluster.js";
 
 const CLIENTS = 3;

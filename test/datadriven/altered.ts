@@ -1,5 +1,5 @@
 import type { NodeId } from "../../src/core/ruleset/ruleset.js";
-import type { CallKind } from "../agent/call_kinds.js";
+import type { CallKind } from "../runtime/call_kinds.js";
 import type { Machine } from "./machine.js";
 import type { Request } from "./message_text.js";
 import { actionText } from "./message_text.js";

@@ -1,4 +1,3 @@
-import type { Loop } from "../../src/agent/loop.js";
 import type { Lsn } from "../../src/core/log/lsn.js";
 import type { Term } from "../../src/core/log/position.js";
 import type { Event } from "../../src/core/messages/events.js";
@@ -6,7 +5,8 @@ import type { PostgresAction, PostgresReport } from "../../src/core/messages/pos
 import type { RestartRecord } from "../../src/core/messages/postgres_facts.js";
 import type { InitialRuleset, NodeId } from "../../src/core/ruleset/ruleset.js";
 import type { Durable } from "../../src/core/state/durable.js";
-import type { CallKind } from "../agent/call_kinds.js";
+import type { Loop } from "../../src/runtime/loop.js";
+import type { CallKind } from "../runtime/call_kinds.js";
 import type { PostgresTable } from "./postgres_table.js";
 
 export interface Message {

@@ -1,5 +1,3 @@
-import { Loop } from "../../src/agent/loop.js";
-import type { Recorder } from "../../src/agent/record.js";
 import type { Lsn } from "../../src/core/log/lsn.js";
 import type { Event } from "../../src/core/messages/events.js";
 import type { PostgresAction } from "../../src/core/messages/postgres.js";
@@ -9,7 +7,9 @@ import { freshDurable } from "../../src/core/state/durable.js";
 import type { State } from "../../src/core/state/state.js";
 import { initialState } from "../../src/core/state/state.js";
 import { statusOf } from "../../src/core/status/status.js";
-import type { CallKind } from "../agent/call_kinds.js";
+import { Loop } from "../../src/runtime/loop.js";
+import type { Recorder } from "../../src/runtime/record.js";
+import type { CallKind } from "../runtime/call_kinds.js";
 import type { Call } from "./altered.js";
 import { altered } from "./altered.js";
 import { releaseCommits } from "./clients.js";

@@ -11,12 +11,12 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlin
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { connect, hangUp } from "../../src/demo/client.js";
-import { Ledger } from "../../src/demo/ledger.js";
-import type { Verdict } from "../../src/demo/verdict.js";
-import { isClean, judge } from "../../src/demo/verdict.js";
-import { until } from "../../src/demo/waiting.js";
-import { CLIENTS, Writer } from "../../src/demo/writer.js";
+import { connect, hangUp } from "../../src/local_cluster/client.js";
+import { Ledger } from "../../src/local_cluster/ledger.js";
+import type { Verdict } from "../../src/local_cluster/verdict.js";
+import { isClean, judge } from "../../src/local_cluster/verdict.js";
+import { until } from "../../src/local_cluster/waiting.js";
+import { CLIENTS, Writer } from "../../src/local_cluster/writer.js";
 import { HostCluster, PORT } from "./cluster.js";
 import { docker, Engine } from "./engine.js";
 import { SCENES } from "./scenes.js";

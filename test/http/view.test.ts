@@ -5,7 +5,7 @@ import type { LeaderTransfer } from "../../src/core/state/orders.js";
 import type { Peer, State, Volatile } from "../../src/core/state/state.js";
 import { servesReads, servesWrites } from "../../src/http/health.js";
 import { viewOf } from "../../src/http/view.js";
-import { freshState } from "../agent/scripted_ports.js";
+import { freshState } from "../runtime/scripted_ports.js";
 import { CLUSTER, STATUS } from "./fake_view.js";
 
 function stateOf(change: Partial<Volatile>, postgres: Partial<Volatile["postgres"]> = {}): State {

@@ -1,9 +1,9 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
-import { isHealthy } from "../../src/demo/cluster_status.js";
-import { freePorts } from "../../src/demo/free_ports.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
+import { isHealthy } from "../../src/local_cluster/cluster_status.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { Backrest, findBackrest } from "./cluster/backrest.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";

@@ -1,8 +1,8 @@
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { giveTo } from "../../src/platform/os_user.js";
 import { readPostmasterPid } from "../../src/postgres/data_directory/postmaster_pid.js";
-import { giveTo } from "../../src/postgres/os/os_user.js";
 import { initdb } from "../../src/postgres/server/initdb.js";
 import { spawnPostgres } from "../../src/postgres/server/process.js";
 import { clusterBinaries } from "./cluster/binaries.js";

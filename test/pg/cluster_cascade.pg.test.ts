@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { sendSignal } from "../../src/demo/proc_files.js";
-import { wallMs } from "../../src/demo/waiting.js";
+import { sendSignal } from "../../src/local_cluster/proc_files.js";
+import { wallMs } from "../../src/local_cluster/waiting.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import type { Load } from "./cluster/load.js";

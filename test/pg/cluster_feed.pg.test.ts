@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { connect, hangUp } from "../../src/demo/client.js";
-import { HOST, SMALL } from "../../src/demo/plan.js";
-import { sendSignal } from "../../src/demo/proc_files.js";
+import { connect, hangUp } from "../../src/local_cluster/client.js";
+import { HOST, SMALL } from "../../src/local_cluster/plan.js";
+import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";

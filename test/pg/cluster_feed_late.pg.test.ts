@@ -1,6 +1,6 @@
 import { appendFile } from "node:fs/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { SMALL } from "../../src/demo/plan.js";
+import { SMALL } from "../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { Mirror } from "./cluster/mirror.js";
 import { ownCluster } from "./cluster/scenarios.js";

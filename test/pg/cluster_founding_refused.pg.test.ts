@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { PASSWORD_FILE } from "../../src/demo/plan.js";
+import { PASSWORD_FILE } from "../../src/local_cluster/plan.js";
 import { TestCluster } from "./cluster/cluster.js";
 import { ownCluster } from "./cluster/scenarios.js";
 

@@ -1,6 +1,6 @@
 import { describe, test } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
-import { HOST } from "../../src/demo/plan.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
+import { HOST } from "../../src/local_cluster/plan.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";

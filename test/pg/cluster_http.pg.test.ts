@@ -1,10 +1,10 @@
 import { readFile, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { connect, hangUp } from "../../src/demo/client.js";
-import { HOST } from "../../src/demo/plan.js";
-import { hasCode } from "../../src/postgres/os/error_code.js";
-import { NotifySocket } from "../systemd/notify_socket.js";
+import { connect, hangUp } from "../../src/local_cluster/client.js";
+import { HOST } from "../../src/local_cluster/plan.js";
+import { hasCode } from "../../src/platform/error_code.js";
+import { NotifySocket } from "../platform/systemd/notify_socket.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { findHaproxy, startHaproxy } from "./cluster/haproxy.js";

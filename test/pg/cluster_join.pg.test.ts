@@ -2,7 +2,7 @@ import { rm } from "node:fs/promises";
 import { describe, expect, test } from "vitest";
 import { statusShape } from "../../src/cli/schemas.js";
 import { FOUNDED_ADVICE } from "../../src/cli/warnings.js";
-import type { DemoStatusNode } from "../../src/demo/cluster_status.js";
+import type { DemoStatusNode } from "../../src/local_cluster/cluster_status.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { order } from "./cluster/cohort_order.js";
 import { quorate } from "./cluster/command.js";

@@ -1,8 +1,8 @@
 import { randomUUID } from "node:crypto";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
-import { HOST } from "../../src/demo/plan.js";
-import { sendSignal } from "../../src/demo/proc_files.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
+import { HOST } from "../../src/local_cluster/plan.js";
+import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { Cables } from "./cluster/cables.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { expectReplayed } from "./cluster/records.js";

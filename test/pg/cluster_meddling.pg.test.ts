@@ -1,9 +1,9 @@
 import { appendFile, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
-import { HOST } from "../../src/demo/plan.js";
-import { sendSignal } from "../../src/demo/proc_files.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
+import { HOST } from "../../src/local_cluster/plan.js";
+import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";

@@ -1,9 +1,9 @@
 import { spawn } from "node:child_process";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { EXIT } from "../../src/cli/exit_codes.js";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
-import { HOST, SMALL } from "../../src/demo/plan.js";
-import { quorateCommand } from "../../src/demo/sidecars.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
+import { HOST, SMALL } from "../../src/local_cluster/plan.js";
+import { quorateCommand } from "../../src/local_cluster/sidecars.js";
 import { errorCode } from "../cli/cli_run.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { commandsOfPage, HAS_DUMP, Moving, missing, untilProblem } from "./cluster/moving.js";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { SMALL } from "../../src/demo/plan.js";
+import { SMALL } from "../../src/local_cluster/plan.js";
 import { errorCode } from "../cli/cli_run.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { switchUntil } from "./cluster/held_switch.js";

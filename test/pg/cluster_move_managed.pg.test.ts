@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
-import { HOST, SMALL } from "../../src/demo/plan.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
+import { HOST, SMALL } from "../../src/local_cluster/plan.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { Application, HAS_DUMP } from "./cluster/moving.js";

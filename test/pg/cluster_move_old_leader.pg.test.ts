@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, onTestFinished, type TestContext, test } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
-import { HOST, SMALL } from "../../src/demo/plan.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
+import { HOST, SMALL } from "../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { switchUntil } from "./cluster/held_switch.js";

@@ -1,7 +1,7 @@
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFailed, onTestFinished, test } from "vitest";
-import { configText } from "../../src/demo/plan.js";
+import { configText } from "../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { order } from "./cluster/cohort_order.js";
 import { quorate } from "./cluster/command.js";

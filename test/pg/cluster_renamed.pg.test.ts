@@ -1,7 +1,7 @@
 import { chmod, mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { configText } from "../../src/demo/plan.js";
+import { configText } from "../../src/local_cluster/plan.js";
 import { TestCluster } from "./cluster/cluster.js";
 import { ownCluster } from "./cluster/scenarios.js";
 

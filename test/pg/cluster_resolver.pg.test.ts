@@ -1,5 +1,5 @@
 import { expect, onTestFinished, type TestContext, test } from "vitest";
-import { sendSignal } from "../../src/demo/proc_files.js";
+import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { settingOf } from "../../src/postgres/session/conninfo.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { mayMount, OwnNames } from "./cluster/own_names.js";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { sendSignal } from "../../src/demo/proc_files.js";
+import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { order } from "./cluster/cohort_order.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";

@@ -2,8 +2,8 @@
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { chooseOsUser, giveTo } from "../../src/platform/os_user.js";
 import { historyFileName } from "../../src/postgres/data_directory/history_file.js";
-import { chooseOsUser, giveTo } from "../../src/postgres/os/os_user.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";

@@ -1,7 +1,7 @@
 /** Administrators change the roles, passwords and the database that the sidecars stand on. */
 import { afterAll, describe, expect, test } from "vitest";
-import { connect, hangUp } from "../../src/demo/client.js";
-import { HOST } from "../../src/demo/plan.js";
+import { connect, hangUp } from "../../src/local_cluster/client.js";
+import { HOST } from "../../src/local_cluster/plan.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { replicationLogsIn } from "./cluster/replication_login.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";

@@ -2,7 +2,7 @@ import { mkdtemp, realpath, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { lastIsWitness } from "../../src/demo/plan.js";
+import { lastIsWitness } from "../../src/local_cluster/plan.js";
 import { stateReserve } from "../../src/sidecar/reserves.js";
 import { openState } from "../../src/sidecar/state.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { sendSignal } from "../../src/demo/proc_files.js";
+import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { namesOf, writePolicy, zonesOf } from "./cluster/labelled.js";

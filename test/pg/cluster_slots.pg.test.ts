@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { HOST, SMALL } from "../../src/demo/plan.js";
+import { HOST, SMALL } from "../../src/local_cluster/plan.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { StallingDisks } from "../../bench/stalling_disk.js";
-import type { DemoStatus } from "../../src/demo/cluster_status.js";
+import type { DemoStatus } from "../../src/local_cluster/cluster_status.js";
 import { TestCluster } from "./cluster/cluster.js";
 import { canRation, PartOfACore } from "./cluster/part_of_a_core.js";
 import { loadOn, ownCluster } from "./cluster/scenarios.js";

@@ -2,7 +2,7 @@ import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { DATA_DIRECTORY_LOST } from "../../src/core/status/status.js";
-import type { DemoStatus, DemoStatusNode } from "../../src/demo/cluster_status.js";
+import type { DemoStatus, DemoStatusNode } from "../../src/local_cluster/cluster_status.js";
 import { readControlData } from "../../src/postgres/data_directory/control_data.js";
 import type { TestCluster } from "./cluster/cluster.js";
 import { loadOn, ownCluster, sharedCluster } from "./cluster/scenarios.js";

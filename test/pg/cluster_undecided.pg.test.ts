@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { type ProcEntry, readEntry, sendSignal } from "../../src/demo/proc_files.js";
+import { type ProcEntry, readEntry, sendSignal } from "../../src/local_cluster/proc_files.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import type { Load } from "./cluster/load.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";

@@ -1,6 +1,6 @@
 import { expect, onTestFailed, onTestFinished, test } from "vitest";
-import { connect, hangUp } from "../../src/demo/client.js";
-import { type ClusterPlan, HOST } from "../../src/demo/plan.js";
+import { connect, hangUp } from "../../src/local_cluster/client.js";
+import { type ClusterPlan, HOST } from "../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { order } from "./cluster/cohort_order.js";
 import { hasReleased, RELEASED, type Released, releasedPrograms } from "./cluster/released.js";

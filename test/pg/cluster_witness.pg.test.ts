@@ -2,7 +2,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, test } from "vitest";
 import { reportShape } from "../../src/cli/report/shapes.js";
-import { lastIsWitness } from "../../src/demo/plan.js";
+import { lastIsWitness } from "../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { order } from "./cluster/cohort_order.js";
 import { quorate } from "./cluster/command.js";

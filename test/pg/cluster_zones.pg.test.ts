@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
-import type { DemoStatus } from "../../src/demo/cluster_status.js";
-import { HOST } from "../../src/demo/plan.js";
-import { sendSignal } from "../../src/demo/proc_files.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
+import type { DemoStatus } from "../../src/local_cluster/cluster_status.js";
+import { HOST } from "../../src/local_cluster/plan.js";
+import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { namesOf, writePolicy, zonesOf } from "./cluster/labelled.js";
 import { loadOn, ownCluster } from "./cluster/scenarios.js";

@@ -1,14 +1,14 @@
 import { stat } from "node:fs/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { demoShape } from "../../src/cli/schemas.js";
-import { endDemo } from "../../src/demo/ending.js";
-import { FAULTS } from "../../src/demo/fault.js";
-import { freePorts } from "../../src/demo/free_ports.js";
-import { makeHome } from "../../src/demo/home.js";
-import { planNodes, portsNeeded, SMALL } from "../../src/demo/plan.js";
 import { blankReport, play } from "../../src/demo/play.js";
-import { listDemoProcesses } from "../../src/demo/processes.js";
 import { Progress } from "../../src/demo/progress.js";
+import { endDemo } from "../../src/local_cluster/ending.js";
+import { FAULTS } from "../../src/local_cluster/fault.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
+import { makeHome } from "../../src/local_cluster/home.js";
+import { planNodes, portsNeeded, SMALL } from "../../src/local_cluster/plan.js";
+import { listDemoProcesses } from "../../src/local_cluster/processes.js";
 import { binaries } from "./harness/instance.js";
 
 const CASES = [

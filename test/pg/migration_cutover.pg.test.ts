@@ -1,8 +1,8 @@
 import { Client } from "pg";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
-import { freePorts } from "../../src/demo/free_ports.js";
-import { HOST } from "../../src/demo/plan.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
+import { HOST } from "../../src/local_cluster/plan.js";
 import type { PossibleLoss, SourceLostRequest } from "../../src/migration/api.js";
 import { copyLargeObjects } from "../../src/migration/cutover/large_objects.js";
 import { nextValues } from "../../src/migration/cutover/unreplicated.js";

@@ -1,7 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { describe, expect, test } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
-import { HOST } from "../../src/demo/plan.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
+import { HOST } from "../../src/local_cluster/plan.js";
 import type { CheckRequest } from "../../src/migration/api.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/demo/client.js";
-import { HOST } from "../../src/demo/plan.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
+import { HOST } from "../../src/local_cluster/plan.js";
 import { finish } from "../../src/migration/finish.js";
 import { creatingText } from "../../src/migration/schema/synchronize.js";
 import { HEAL_MS } from "./cluster/cluster.js";

@@ -1,6 +1,6 @@
 import { describe, expect, type TestContext, test } from "vitest";
 import { EXIT } from "../../src/cli/exit_codes.js";
-import { HOST, SMALL } from "../../src/demo/plan.js";
+import { HOST, SMALL } from "../../src/local_cluster/plan.js";
 import { SOURCE, TARGET } from "../../src/migration/api.js";
 import { migration } from "../../src/migration/index.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";

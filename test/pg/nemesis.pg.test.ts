@@ -4,7 +4,7 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
-import { sendSignal } from "../../src/demo/proc_files.js";
+import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { Rng } from "../sim/world/prng.js";
 import type { TestCluster } from "./cluster/cluster.js";
 import { controlFilesAfterCut, whyNoPowerCuts, withTemporaryDisk } from "./cluster/loop_disk.js";

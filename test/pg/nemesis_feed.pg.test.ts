@@ -3,9 +3,9 @@
  * also prints the errors of a consumer that uses plain logical decoding in the same run.
  */
 import { expect, onTestFinished, test } from "vitest";
-import { SMALL } from "../../src/demo/plan.js";
-import { sendSignal } from "../../src/demo/proc_files.js";
-import { readAllNodes } from "../../src/demo/verify.js";
+import { SMALL } from "../../src/local_cluster/plan.js";
+import { sendSignal } from "../../src/local_cluster/proc_files.js";
+import { readAllNodes } from "../../src/local_cluster/verify.js";
 import { Rng } from "../sim/world/prng.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { Cables } from "./cluster/cables.js";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { demoShape } from "../../src/cli/schemas.js";
-import { chooseOsUser } from "../../src/postgres/os/os_user.js";
+import { chooseOsUser } from "../../src/platform/os_user.js";
 
 /**
  * Installs the package as people do, into a folder of its own, and runs the installed command away from the repository. Packs the

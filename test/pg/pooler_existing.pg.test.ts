@@ -1,7 +1,7 @@
 /** @module-tag gate */
 import { readFile, writeFile } from "node:fs/promises";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { HOST } from "../../src/demo/plan.js";
+import { HOST } from "../../src/local_cluster/plan.js";
 import { socketOf } from "../../src/pooler/console.js";
 import { Guard } from "../../src/pooler/guard.js";
 import { MARKER } from "../../src/pooler/hosts_file.js";

@@ -4,7 +4,7 @@
  */
 import { connect } from "node:net";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { listByDataDir, listChildren } from "../../src/postgres/os/proc_table.js";
+import { listByDataDir, listChildren } from "../../src/platform/proc_table.js";
 import { openIdentifier } from "../../src/postgres/replication/connection.js";
 import type { ShutOptions } from "../../src/postgres/server/doors.js";
 import { openDoor, shutDoor } from "../../src/postgres/server/doors.js";

@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "v
 import { POSITION_EMPTY } from "../../src/core/log/position.js";
 import type { PostgresReport } from "../../src/core/messages/postgres.js";
 import type { RulesetRecord } from "../../src/core/ruleset/ruleset.js";
+import { listByDataDir } from "../../src/platform/proc_table.js";
 import { LocalPostgres } from "../../src/postgres/local_postgres.js";
-import { listByDataDir } from "../../src/postgres/os/proc_table.js";
 import { fixedPasswords } from "./harness/passwords.js";
 import { Cluster } from "./replication_cluster.js";
 import { until } from "./replication_node.js";

@@ -3,10 +3,10 @@ import { existsSync } from "node:fs";
 import { cp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { giveTo } from "../../src/platform/os_user.js";
 import { readControlData } from "../../src/postgres/data_directory/control_data.js";
 import { normalize } from "../../src/postgres/data_directory/normalize.js";
 import { readPostmasterPid } from "../../src/postgres/data_directory/postmaster_pid.js";
-import { giveTo } from "../../src/postgres/os/os_user.js";
 import { fence, stopFast } from "../../src/postgres/server/fence.js";
 import { binaries, Instance, testUser, until } from "./harness/instance.js";
 

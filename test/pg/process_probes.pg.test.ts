@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parseLsn } from "../../src/core/log/lsn.js";
 import type { ProbeResult } from "../../src/core/messages/probes.js";
-import { socketFile } from "../../src/postgres/os/socket_dir.js";
+import { socketFile } from "../../src/platform/socket_dir.js";
 import { Instance as Postgres } from "../../src/postgres/server/instance.js";
 import { Session } from "../../src/postgres/session/session.js";
 import { readWalDemand } from "../../src/postgres/watch/flush_probe.js";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { Trouble } from "../../src/core/messages/postgres_facts.js";
-import { giveTo } from "../../src/postgres/os/os_user.js";
+import { giveTo } from "../../src/platform/os_user.js";
 import { doorOf } from "../../src/postgres/server/door_of.js";
 import { openDoor } from "../../src/postgres/server/doors.js";
 import type { Instance as RunningInstance } from "../../src/postgres/server/instance.js";

@@ -2,8 +2,8 @@
 import { access, cp, mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { giveTo } from "../../src/platform/os_user.js";
 import { historyFileName } from "../../src/postgres/data_directory/history_file.js";
-import { giveTo } from "../../src/postgres/os/os_user.js";
 import { observeLeader, observeStandby } from "../../src/postgres/replication/observe.js";
 import type { Promoted } from "../../src/postgres/replication/promote.js";
 import type { SafeStartOptions } from "../../src/postgres/server/start_options.js";

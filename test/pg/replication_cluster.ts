@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { chmod, mkdir, mkdtemp, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { chooseOsUser, giveTo, type OsUser } from "../../src/postgres/os/os_user.js";
+import { chooseOsUser, giveTo, type OsUser } from "../../src/platform/os_user.js";
 import type { Binaries } from "../../src/postgres/programs/binaries.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { copyDirectory, copyOfInitdb } from "./harness/initdb_template.js";

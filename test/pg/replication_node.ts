@@ -4,7 +4,7 @@ import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Position, Term } from "../../src/core/log/position.js";
 import type { NodeIdentity } from "../../src/core/ruleset/members.js";
-import { giveTo, type OsUser, spawnIdentity } from "../../src/postgres/os/os_user.js";
+import { giveTo, type OsUser, spawnIdentity } from "../../src/platform/os_user.js";
 import type { Binaries } from "../../src/postgres/programs/binaries.js";
 import { identifySystem, type ReplicationTarget, shownNames } from "../../src/postgres/replication/connection.js";
 import { type Promoted, promote } from "../../src/postgres/replication/promote.js";

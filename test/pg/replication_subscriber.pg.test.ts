@@ -1,7 +1,7 @@
 /** @module-tag gate */
 /** What a cluster that subscribes to another Postgres has after a failover: docs/postgres.md#subscriptions */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { listProc } from "../../src/demo/proc_files.js";
+import { listProc } from "../../src/local_cluster/proc_files.js";
 import { releaseSharedMemory } from "../../src/postgres/server/fence.js";
 import { killAll } from "./cluster/processes.js";
 import { Cluster } from "./replication_cluster.js";

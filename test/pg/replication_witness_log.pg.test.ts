@@ -5,9 +5,9 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import type { Lsn } from "../../src/core/log/lsn.js";
 import { parseLsn } from "../../src/core/log/lsn.js";
 import type { Ruleset } from "../../src/core/ruleset/ruleset.js";
+import { OneAtATime } from "../../src/platform/one_at_a_time.js";
+import type { OsUser } from "../../src/platform/os_user.js";
 import { type Told, WalWalk } from "../../src/postgres/data_directory/wal_walk.js";
-import { OneAtATime } from "../../src/postgres/os/one_at_a_time.js";
-import type { OsUser } from "../../src/postgres/os/os_user.js";
 import type { LeaderView } from "../../src/postgres/replication/observe.js";
 import { foundCluster, type RulesetRow, writeRuleset } from "../../src/postgres/rulesets/ruleset_table.js";
 import { tellRules } from "../../src/postgres/rulesets/wal_message.js";

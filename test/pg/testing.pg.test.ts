@@ -7,8 +7,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import pg from "pg";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { homeAt } from "../../src/demo/home.js";
-import { listDemoProcesses } from "../../src/demo/processes.js";
+import { homeAt } from "../../src/local_cluster/home.js";
+import { listDemoProcesses } from "../../src/local_cluster/processes.js";
 import { startCluster } from "../../src/testing/index.js";
 import { testingPostgres } from "./cluster/binaries.js";
 

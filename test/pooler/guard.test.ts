@@ -2,8 +2,8 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { expect, onTestFinished, test } from "vitest";
+import { identify } from "../../src/platform/proc_table.js";
 import { Guard } from "../../src/pooler/guard.js";
-import { identify } from "../../src/postgres/os/proc_table.js";
 
 /** A process that says when it gets the signal which is PgBouncer's RESUME. */
 async function standIn() {

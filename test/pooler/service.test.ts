@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { ClusterConfig } from "../../src/config/cluster_config.js";
 import { startAgent } from "../../src/pooler/service.js";
-import { NotifySocket } from "../systemd/notify_socket.js";
+import { NotifySocket } from "../platform/systemd/notify_socket.js";
 import { FakeConsole } from "./fake_console.js";
 import { sidecar } from "./sidecar.js";
 

@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, rmSync } from "node:fs";
-import { hasVariable, listProc, sendSignal } from "../../src/demo/proc_files.js";
+import { hasVariable, listProc, sendSignal } from "../../src/local_cluster/proc_files.js";
 
 const SHUTDOWN_MS = 1_000;
 

@@ -1,8 +1,8 @@
 import { expect, test, vi } from "vitest";
-import { SystemClock } from "../../src/agent/clock.js";
-import type { Loop } from "../../src/agent/loop.js";
 import type { Event } from "../../src/core/messages/events.js";
 import { hasSuccessor } from "../../src/core/view/successor.js";
+import { SystemClock } from "../../src/runtime/clock.js";
+import type { Loop } from "../../src/runtime/loop.js";
 import { handOverFirst } from "../../src/sidecar/hand_over.js";
 
 vi.mock("../../src/core/view/successor.js");

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { expect, test } from "vitest";
-import type { Recorder } from "../../src/agent/record.js";
 import { CallsAtRest } from "../../src/core/state/calls_at_rest.js";
 import type { State } from "../../src/core/state/state.js";
 import { stepWith } from "../../src/core/step.js";
+import type { Recorder } from "../../src/runtime/record.js";
 import { byDepth } from "../depth.js";
 import { runSeed } from "./running/run_seed.js";
 

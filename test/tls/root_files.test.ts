@@ -1,7 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { listProc } from "../../src/demo/proc_files.js";
+import { listProc } from "../../src/local_cluster/proc_files.js";
 import { RootFiles } from "../../src/tls/root_files.js";
 import { NEEDS_LINUX } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";

@@ -1,5 +1,4 @@
 import fc from "fast-check";
-import type { Credentials } from "../../src/agent/ports.js";
 import type { History } from "../../src/core/log/history.js";
 import { POSITION_EMPTY, TERM_MAX } from "../../src/core/log/position.js";
 import { type Findings, NOTHING_FOUND } from "../../src/core/messages/findings.js";
@@ -34,6 +33,7 @@ import type {
 import type { Unadopted } from "../../src/core/messages/unadopted.js";
 import type { Policy } from "../../src/core/ruleset/policy.js";
 import type { Member, Ruleset, RulesetRecord } from "../../src/core/ruleset/ruleset.js";
+import type { Credentials } from "../../src/runtime/ports.js";
 import type { Envelope } from "../../src/transport/envelope.js";
 import type { WatchingNode } from "../../src/transport/wire/nodes.js";
 

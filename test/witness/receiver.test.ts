@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { OsUser } from "../../src/postgres/os/os_user.js";
+import type { OsUser } from "../../src/platform/os_user.js";
 import { Frames, failure, frame, table } from "../../src/witness/frames.js";
 import { Receiver } from "../../src/witness/receiver.js";
 import { WalLog } from "../../src/witness/wal_log.js";

@@ -2,7 +2,7 @@ import { readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import type { Lsn } from "../../src/core/log/lsn.js";
-import type { OsUser } from "../../src/postgres/os/os_user.js";
+import type { OsUser } from "../../src/platform/os_user.js";
 import { Retention, type RetentionOptions } from "../../src/witness/retention.js";
 import { WalLog } from "../../src/witness/wal_log.js";
 import { tempDir } from "../temp_dir.js";

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { freePorts } from "../../src/demo/free_ports.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { CONNECTIONS_MAX, LOGIN_MS, Walsender } from "../../src/witness/walsender.js";
 import { NEEDS_LINUX } from "../setup/skip.js";
 

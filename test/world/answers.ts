@@ -1,4 +1,4 @@
-import { connect, hangUp, type Place } from "../../src/demo/client.js";
+import { connect, hangUp, type Place } from "../../src/local_cluster/client.js";
 import { isRaised } from "../../src/postgres/server/settings.js";
 import { refuseSetting } from "../../src/settings/managed_settings.js";
 import type { Part } from "./part.js";

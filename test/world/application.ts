@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
-import { hangUp, outcomeOfError, type Place, voidsAcknowledgement } from "../../src/demo/client.js";
-import { LeaderFinder } from "../../src/demo/leader_finder.js";
+import { hangUp, outcomeOfError, type Place, voidsAcknowledgement } from "../../src/local_cluster/client.js";
+import { LeaderFinder } from "../../src/local_cluster/leader_finder.js";
 import { waitFor } from "../pg/cluster/waiting.js";
 
 const CLIENTS = 2;

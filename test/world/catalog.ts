@@ -1,10 +1,10 @@
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { connect, hangUp } from "../../src/demo/client.js";
-import { freePorts } from "../../src/demo/free_ports.js";
-import { HOST } from "../../src/demo/plan.js";
-import { giveTo } from "../../src/postgres/os/os_user.js";
+import { connect, hangUp } from "../../src/local_cluster/client.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
+import { HOST } from "../../src/local_cluster/plan.js";
+import { giveTo } from "../../src/platform/os_user.js";
 import { testUser } from "../pg/harness/instance.js";
 import { PlainPostgres } from "./plain.js";
 import { standing } from "./standing.js";

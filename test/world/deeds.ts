@@ -1,7 +1,7 @@
 import { exec } from "node:child_process";
 import { promisify } from "node:util";
 import { leaveShape } from "../../src/cli/order_schemas.js";
-import { spawnIdentity } from "../../src/postgres/os/os_user.js";
+import { spawnIdentity } from "../../src/platform/os_user.js";
 import { testUser } from "../pg/harness/instance.js";
 import type { Application } from "./application.js";
 import { SETTLED_MS, type WorldCluster } from "./cluster.js";

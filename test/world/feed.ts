@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import { quorateCommand } from "../../src/demo/sidecars.js";
+import { quorateCommand } from "../../src/local_cluster/sidecars.js";
 import { waitFor } from "../pg/cluster/waiting.js";
 import { SETTLED_MS } from "./cluster.js";
 import type { Scene } from "./deeds.js";

@@ -1,6 +1,6 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { HOST } from "../../src/demo/plan.js";
+import { HOST } from "../../src/local_cluster/plan.js";
 import { clusterBinaries } from "../pg/cluster/binaries.js";
 import { askRestored, backUp } from "../pg/cluster/restored.js";
 import { waitFor } from "../pg/cluster/waiting.js";

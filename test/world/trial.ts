@@ -1,9 +1,9 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePorts } from "../../src/demo/free_ports.js";
-import { HOST } from "../../src/demo/plan.js";
-import { giveTo } from "../../src/postgres/os/os_user.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
+import { HOST } from "../../src/local_cluster/plan.js";
+import { giveTo } from "../../src/platform/os_user.js";
 import { testUser } from "../pg/harness/instance.js";
 import { type Answers, answersOf } from "./answers.js";
 import { founding, type Part, tableOf, type World } from "./part.js";

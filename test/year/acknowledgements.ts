@@ -1,4 +1,4 @@
-import { Ledger, type Outcome } from "../../src/demo/ledger.js";
+import { Ledger, type Outcome } from "../../src/local_cluster/ledger.js";
 
 /** A ledger that also knows for how long no client got an acknowledgement. */
 export class Acknowledgements extends Ledger {

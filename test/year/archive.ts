@@ -1,6 +1,6 @@
 import { chmod, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { chooseOsUser, giveTo } from "../../src/postgres/os/os_user.js";
+import { chooseOsUser, giveTo } from "../../src/platform/os_user.js";
 import { waitForValue } from "../pg/cluster/waiting.js";
 import type { YearCluster } from "./cluster.js";
 import { segmentsBetween } from "./segments.js";

@@ -1,4 +1,4 @@
-import { wallMs } from "../../src/demo/waiting.js";
+import { wallMs } from "../../src/local_cluster/waiting.js";
 import type { Rng } from "../sim/world/prng.js";
 import type { YearCluster } from "./cluster.js";
 import type { YearLoad } from "./load.js";

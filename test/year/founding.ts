@@ -1,5 +1,5 @@
 import { writeFile } from "node:fs/promises";
-import { PASSWORD_FILE, SMALL } from "../../src/demo/plan.js";
+import { PASSWORD_FILE, SMALL } from "../../src/local_cluster/plan.js";
 import { clusterBinaries } from "../pg/cluster/binaries.js";
 import { TestCluster } from "../pg/cluster/cluster.js";
 import { ADMINISTRATOR, DATABASE, YearCluster } from "./cluster.js";

@@ -1,11 +1,11 @@
 import { join } from "node:path";
-import type { Place } from "../../src/demo/client.js";
-import type { Outcome } from "../../src/demo/ledger.js";
-import { HOST, type NodePlan } from "../../src/demo/plan.js";
-import { judge } from "../../src/demo/verdict.js";
-import { readAllNodes } from "../../src/demo/verify.js";
-import { wallMs } from "../../src/demo/waiting.js";
-import { Writer } from "../../src/demo/writer.js";
+import type { Place } from "../../src/local_cluster/client.js";
+import type { Outcome } from "../../src/local_cluster/ledger.js";
+import { HOST, type NodePlan } from "../../src/local_cluster/plan.js";
+import { judge } from "../../src/local_cluster/verdict.js";
+import { readAllNodes } from "../../src/local_cluster/verify.js";
+import { wallMs } from "../../src/local_cluster/waiting.js";
+import { Writer } from "../../src/local_cluster/writer.js";
 import { Acknowledgements } from "./acknowledgements.js";
 import { ADMINISTRATOR, troubleIn, type YearCluster } from "./cluster.js";
 

@@ -2,11 +2,12 @@
  * Stands before the Postgres adapter of a node whose Postgres another program started. Until the core asks for its first
  * standstill, nothing reaches that Postgres: the adapter would fence it.
  */
-import type { PostgresPort } from "../../agent/ports.js";
+
 import type { OpId, PostgresAction, PostgresReport } from "../../core/messages/postgres.js";
 import type { Unadopted } from "../../core/messages/unadopted.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
-import { explain } from "../os/explain.js";
+import { explain } from "../../platform/explain.js";
+import type { PostgresPort } from "../../runtime/ports.js";
 import { UnadoptedLook } from "./look.js";
 import type { AdoptionOptions } from "./options.js";
 import { runsForeign, takeOver } from "./take_over.js";

@@ -3,9 +3,9 @@
  * of a user may refuse that, and once Postgres is stopped it would be too late.
  */
 import { randomBytes } from "node:crypto";
-import type { MadeCredentials } from "../../agent/ports.js";
 import type { Objection } from "../../core/messages/unadopted.js";
 import { PASSWORD_NOT_KNOWN } from "../../core/messages/unadopted.js";
+import type { MadeCredentials } from "../../runtime/ports.js";
 import type { PostmasterPid } from "../data_directory/postmaster_pid.js";
 import { FEED_ROLE } from "../roles/feed_role.js";
 import { RENAME_ROLE, repairFeedRole, repairReplicationRole, repairSidecarRole } from "../roles/repairs.js";

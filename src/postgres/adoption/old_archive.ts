@@ -4,9 +4,9 @@
  */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
+import { hasCode } from "../../platform/error_code.js";
 import { readAutoConf } from "../data_directory/auto_conf.js";
 import type { ControlData } from "../data_directory/control_data.js";
-import { hasCode } from "../os/error_code.js";
 import { partsOf, settingValue } from "../trial/parts.js";
 import { lastCommandLine } from "./last_command_line.js";
 import { usualConfig } from "./usual_config.js";

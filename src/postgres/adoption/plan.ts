@@ -1,10 +1,10 @@
 /** Reads out of a Postgres what a configuration of Quorate must carry, so that nothing changes for its clients. */
 import pg from "pg";
+import { hasCode } from "../../platform/error_code.js";
+import { explain } from "../../platform/explain.js";
+import { passwordFileOf } from "../../platform/password_file.js";
 import { refuseSetting } from "../../settings/managed_settings.js";
 import { findPostmaster, readPostmasterPid } from "../data_directory/postmaster_pid.js";
-import { hasCode } from "../os/error_code.js";
-import { explain } from "../os/explain.js";
-import { passwordFileOf } from "../os/password_file.js";
 import { isRaised } from "../server/settings.js";
 import { nameDatabase } from "../session/database_of_uri.js";
 import { DATABASE_REFUSED, SPARE_DATABASE } from "../session/entrance.js";

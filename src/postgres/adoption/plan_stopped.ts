@@ -2,10 +2,10 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { hasCode } from "../../platform/error_code.js";
+import { chooseOsUser } from "../../platform/os_user.js";
 import { readAutoConf } from "../data_directory/auto_conf.js";
 import { holdsData } from "../data_directory/data_dir.js";
-import { hasCode } from "../os/error_code.js";
-import { chooseOsUser } from "../os/os_user.js";
 import { findFitting, majorOfData } from "../programs/fitting.js";
 import { type ConfigOf, shownSetting } from "../programs/shown_setting.js";
 import type { PlanFactsRow } from "../sql/plan_facts.js";

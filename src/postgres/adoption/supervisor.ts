@@ -3,7 +3,7 @@
  * in a script. Each of them is the parent of the postmaster. Only parents that are known to let it rest pass.
  */
 import { readFileSync } from "node:fs";
-import { HAS_PROC, type Process, processOf } from "../os/proc_table.js";
+import { HAS_PROC, type Process, processOf } from "../../platform/proc_table.js";
 
 /** They run what a person types, and a unit of systemd has a check of its own. */
 const LETS_IT_REST: ReadonlySet<string> = new Set(["systemd", "tmux: server", "screen"]);

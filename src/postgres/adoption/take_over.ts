@@ -6,13 +6,13 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
+import { writeFileDurably } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/error_code.js";
+import { exists } from "../../platform/exists.js";
+import { explain } from "../../platform/explain.js";
+import { listByDataDir, signal, title } from "../../platform/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { findPostmaster, readPostmasterPid } from "../data_directory/postmaster_pid.js";
-import { writeFileDurably } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
-import { exists } from "../os/exists.js";
-import { explain } from "../os/explain.js";
-import { listByDataDir, signal, title } from "../os/proc_table.js";
 import { ensureSlots } from "../replication/slots.js";
 import { stopFast } from "../server/fence.js";
 import { wasStartedHere } from "../server/postmaster_record.js";

@@ -8,9 +8,9 @@ import { join } from "node:path";
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Position, Term } from "../../core/log/position.js";
 import type { Compared, WalSample } from "../../core/messages/unadopted.js";
+import { hasCode } from "../../platform/error_code.js";
+import { exists } from "../../platform/exists.js";
 import { segmentName } from "../data_directory/segment_name.js";
-import { hasCode } from "../os/error_code.js";
-import { exists } from "../os/exists.js";
 
 /** A log that has left the primary's differs from there on: its last part shows that. */
 const SAMPLE_BYTES = 16n << 20n;

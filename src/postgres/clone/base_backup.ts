@@ -5,13 +5,13 @@ import { access, mkdir, rm } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { dirname, extname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { KEEP_FREE_BYTES } from "../../platform/disk_room.js";
+import { syncDirectory } from "../../platform/durable_files.js";
+import { exists } from "../../platform/exists.js";
+import { giveTo, type OsUser } from "../../platform/os_user.js";
+import { programEnvironment } from "../../platform/program_environment.js";
 import { isMountPoint } from "../data_directory/data_dir.js";
 import { outsideParts } from "../data_directory/outside_parts.js";
-import { KEEP_FREE_BYTES } from "../os/disk_room.js";
-import { syncDirectory } from "../os/durable_files.js";
-import { exists } from "../os/exists.js";
-import { giveTo, type OsUser } from "../os/os_user.js";
-import { programEnvironment } from "../os/program_environment.js";
 import { MEND_NAMES } from "../session/place.js";
 import type { BackupProgress, BackupSource, FromChild, StartBackup } from "./base_backup_protocol.js";
 import {

@@ -1,7 +1,7 @@
 import type { OpId, PostgresReport } from "../../core/messages/postgres.js";
+import type { OsUser } from "../../platform/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { holdsData } from "../data_directory/data_dir.js";
-import type { OsUser } from "../os/os_user.js";
 import type { Source } from "../session/sources.js";
 import { baseBackup, CloneFailed, discardClone } from "./base_backup.js";
 import { CopyPace } from "./copy_pace.js";

@@ -6,9 +6,9 @@ import * as z from "zod";
 import type { Lsn } from "../../core/log/lsn.js";
 import { formatLsn, parseLsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
-import { syncDirectory, writeFileDurably } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
-import type { OsUser } from "../os/os_user.js";
+import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/error_code.js";
+import type { OsUser } from "../../platform/os_user.js";
 
 /** The start and the end of a base backup. The data is consistent from the end on. */
 export interface BackupEnds {

@@ -1,9 +1,9 @@
 import { closeSync, mkdirSync, openSync, writeSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { NoRoom } from "../../platform/disk_room.js";
+import { hasCode } from "../../platform/error_code.js";
 import { WAL_LINK } from "../data_directory/outside_parts.js";
-import { NoRoom } from "../os/disk_room.js";
-import { hasCode } from "../os/error_code.js";
 import { TarDamaged, type TarSink } from "./tar.js";
 
 const DIRECTORY_MODE = 0o700;

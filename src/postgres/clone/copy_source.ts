@@ -1,8 +1,8 @@
 import { dirname } from "node:path";
 import type { Client } from "pg";
+import { checkRoom } from "../../platform/disk_room.js";
+import { hasCode } from "../../platform/error_code.js";
 import { WAL_LINK } from "../data_directory/outside_parts.js";
-import { checkRoom } from "../os/disk_room.js";
-import { hasCode } from "../os/error_code.js";
 import { replicationClient } from "../replication/connection.js";
 import { backupOptions } from "../server/timeouts.js";
 import { reach } from "../session/reach.js";

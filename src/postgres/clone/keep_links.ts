@@ -1,7 +1,7 @@
 import { rename, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
+import { syncDirectory } from "../../platform/durable_files.js";
 import { otherLinks } from "../data_directory/outside_parts.js";
-import { syncDirectory } from "../os/durable_files.js";
 import { isData } from "./backup_notices.js";
 
 /** Files that Postgres or the sidecar replaces as a whole. */

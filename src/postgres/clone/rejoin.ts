@@ -7,11 +7,11 @@ import { readdir, readFile, rename, rm } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import * as z from "zod";
 import { shellWord } from "../../core/shell_word.js";
+import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/error_code.js";
+import { exists } from "../../platform/exists.js";
+import type { OsUser } from "../../platform/os_user.js";
 import { clearRewindMarker } from "../data_directory/rewind_marker.js";
-import { syncDirectory, writeFileDurably } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
-import { exists } from "../os/exists.js";
-import type { OsUser } from "../os/os_user.js";
 import { readCloneMarker, removeCloneMarker } from "./clone_marker.js";
 import { discardOldParts, exchange, OLD_PART, refuseStrangers, stagedName, stagedParts } from "./part_exchange.js";
 

@@ -3,9 +3,9 @@ import { access, lstat, readdir, statfs } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Position } from "../../core/log/position.js";
 import type { RejoinOptions } from "../../core/messages/postgres_facts.js";
+import { KEEP_FREE_BYTES, obstacleTo } from "../../platform/disk_room.js";
+import { hasCode } from "../../platform/error_code.js";
 import { readControlData } from "../data_directory/control_data.js";
-import { KEEP_FREE_BYTES, obstacleTo } from "../os/disk_room.js";
-import { hasCode } from "../os/error_code.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 
 /** Folders of a disk that is mounted as pg_wal, and of a clone that took the place of older data there. */

@@ -1,8 +1,8 @@
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { writeFileDurably } from "../os/durable_files.js";
-import { CodedError, hasCode } from "../os/error_code.js";
-import type { OsUser } from "../os/os_user.js";
+import { writeFileDurably } from "../../platform/durable_files.js";
+import { CodedError, hasCode } from "../../platform/error_code.js";
+import type { OsUser } from "../../platform/os_user.js";
 
 /** A setting of postgresql.auto.conf; null removes it. */
 export type AutoConfChanges = Readonly<Record<string, string | null>>;

@@ -3,9 +3,9 @@ import { link, open, rm, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
-import { syncDirectory } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
-import type { OsUser } from "../os/os_user.js";
+import { syncDirectory } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/error_code.js";
+import type { OsUser } from "../../platform/os_user.js";
 import { readControlData } from "./control_data.js";
 import { segmentName } from "./segment_name.js";
 

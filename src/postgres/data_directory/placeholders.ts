@@ -2,9 +2,9 @@ import { link, open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { assert } from "../../core/assert.js";
 import type { Term } from "../../core/log/position.js";
-import { syncDirectory } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
-import type { OsUser } from "../os/os_user.js";
+import { syncDirectory } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/error_code.js";
+import type { OsUser } from "../../platform/os_user.js";
 import { historyFileName } from "./history_file.js";
 
 export interface PlaceholderOptions {

@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCode } from "../os/error_code.js";
-import type { ProcessId } from "../os/proc_table.js";
-import { listByDataDir } from "../os/proc_table.js";
+import { hasCode } from "../../platform/error_code.js";
+import type { ProcessId } from "../../platform/proc_table.js";
+import { listByDataDir } from "../../platform/proc_table.js";
 
 /** The content of postmaster.pid, from one read: Postgres rewrites the file line by line. */
 export interface PostmasterPid {

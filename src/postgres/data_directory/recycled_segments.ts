@@ -2,8 +2,8 @@ import { access, readdir, rename } from "node:fs/promises";
 import { join } from "node:path";
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
-import { syncDirectory } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
+import { syncDirectory } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/error_code.js";
 import { type Segment, segmentName, segmentOf } from "./segment_name.js";
 
 export interface RecycledOptions {

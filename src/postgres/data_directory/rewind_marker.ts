@@ -1,8 +1,8 @@
 import { access, rm } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
-import { syncDirectory, writeFileDurably } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
-import type { OsUser } from "../os/os_user.js";
+import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/error_code.js";
+import type { OsUser } from "../../platform/os_user.js";
 
 /**
  * The marker of a rewind that has begun. While it exists the directory is no log, and Postgres is started on it only to

@@ -6,7 +6,7 @@
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { formatLsn, type Lsn } from "../../core/log/lsn.js";
-import { exists } from "../os/exists.js";
+import { exists } from "../../platform/exists.js";
 import { readControlData } from "./control_data.js";
 import { WAL_LINK } from "./outside_parts.js";
 import { segmentOf } from "./segment_name.js";

@@ -8,8 +8,8 @@ import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { RestartRecord } from "../../core/messages/postgres_facts.js";
-import { writeFileDurably } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
+import { writeFileDurably } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/error_code.js";
 import { bootId } from "../server/postmaster_record.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 

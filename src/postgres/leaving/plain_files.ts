@@ -14,12 +14,12 @@ import {
   writeFile,
 } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { syncDirectory, syncFile } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/error_code.js";
+import { explain } from "../../platform/explain.js";
+import type { OsUser } from "../../platform/os_user.js";
 import { type UsualConfig, usualConfig } from "../adoption/usual_config.js";
 import { OURS, readAutoConf, writeAutoConf } from "../data_directory/auto_conf.js";
-import { syncDirectory, syncFile } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
-import { explain } from "../os/explain.js";
-import type { OsUser } from "../os/os_user.js";
 import type { Binaries } from "../programs/binaries.js";
 import { shownSetting } from "../programs/shown_setting.js";
 import { partsOf } from "../trial/parts.js";

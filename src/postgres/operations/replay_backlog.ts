@@ -4,9 +4,9 @@
  */
 import { type Lsn, maxLsn } from "../../core/log/lsn.js";
 import type { Observation } from "../../core/messages/postgres.js";
+import { explain } from "../../platform/explain.js";
+import { deadlineAfter } from "../../platform/polling.js";
 import type { LocalPostgresOptions } from "../local_options.js";
-import { explain } from "../os/explain.js";
-import { deadlineAfter } from "../os/polling.js";
 import { replayUntil } from "../replication/revoke.js";
 import type { Instance } from "../server/instance.js";
 import type { SqlRunner } from "../session/runner.js";

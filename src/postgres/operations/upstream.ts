@@ -1,6 +1,6 @@
-import type { Credentials } from "../../agent/ports.js";
 import type { Term } from "../../core/log/position.js";
 import { followerName } from "../../core/quorum/sync_standby_names.js";
+import type { Credentials } from "../../runtime/ports.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { slotName } from "../replication/slots.js";
 import { walsenderOptions } from "../server/timeouts.js";

@@ -1,7 +1,7 @@
 import { lookup } from "node:dns/promises";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
+import { explain } from "../../platform/explain.js";
 import type { LocalPostgresOptions } from "../local_options.js";
-import { explain } from "../os/explain.js";
 import { byName, isName, MEND_NAMES, type Place } from "../session/place.js";
 
 /** A follower without a stream for so long is told another way. The core lets it clone after 15 s, or later. */

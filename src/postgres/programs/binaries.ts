@@ -4,9 +4,9 @@ import { constants } from "node:fs";
 import { access, readdir, realpath } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import { CodedError } from "../os/error_code.js";
-import type { OsUser } from "../os/os_user.js";
-import { closedDirectory, spawnIdentity } from "../os/os_user.js";
+import { CodedError } from "../../platform/error_code.js";
+import type { OsUser } from "../../platform/os_user.js";
+import { closedDirectory, spawnIdentity } from "../../platform/os_user.js";
 import { locateNpmBinaries } from "./npm_binaries.js";
 
 const run = promisify(execFile);

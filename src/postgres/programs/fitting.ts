@@ -5,9 +5,9 @@
 import { closeSync, constants, openSync, readlinkSync, readSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
+import { hasCode } from "../../platform/error_code.js";
+import { explain } from "../../platform/explain.js";
 import { findPostmaster } from "../data_directory/postmaster_pid.js";
-import { hasCode } from "../os/error_code.js";
-import { explain } from "../os/explain.js";
 import { type Binaries, type FindBinariesOptions, findBinaries, isExecutable, versionOf } from "./binaries.js";
 
 export interface Fitting {

@@ -5,10 +5,10 @@ import { createRequire } from "node:module";
 import { homedir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
-import { syncDirectory } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
-import type { OsUser } from "../os/os_user.js";
-import { closedDirectory } from "../os/os_user.js";
+import { syncDirectory } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/error_code.js";
+import type { OsUser } from "../../platform/os_user.js";
+import { closedDirectory } from "../../platform/os_user.js";
 
 const SHARED_CACHE_DIR = "/var/cache/quorate";
 const SYNCS_AT_ONCE = 16;

@@ -1,8 +1,8 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { type OsUser, spawnIdentity } from "../os/os_user.js";
-import { programEnvironment } from "../os/program_environment.js";
+import { type OsUser, spawnIdentity } from "../../platform/os_user.js";
+import { programEnvironment } from "../../platform/program_environment.js";
 import type { Binaries } from "./binaries.js";
 
 const run = promisify(execFile);

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Credentials } from "../../agent/ports.js";
 import type { Lsn } from "../../core/log/lsn.js";
 import { maxLsn } from "../../core/log/lsn.js";
 import type { Position } from "../../core/log/position.js";
 import { formatPosition } from "../../core/log/position.js";
-import { deadlineAfter } from "../os/polling.js";
+import { deadlineAfter } from "../../platform/polling.js";
+import type { Credentials } from "../../runtime/ports.js";
 import type { Instance } from "../server/instance.js";
 import { walsenderOptions } from "../server/timeouts.js";
 import { conninfo } from "../session/conninfo.js";

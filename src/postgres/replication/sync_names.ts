@@ -3,7 +3,7 @@
  * that the new value is in force: docs/postgres.md#changing-the-names
  */
 import { randomBytes } from "node:crypto";
-import { type Deadline, deadlineAfter, poll } from "../os/polling.js";
+import { type Deadline, deadlineAfter, poll } from "../../platform/polling.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { SYNC_NAMES, type SyncNamesRow } from "../sql/sync_names.js";
 import { TERMINATE_BACKENDS } from "../sql/terminate_backends.js";

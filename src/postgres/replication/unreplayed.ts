@@ -1,10 +1,10 @@
 /** The final position of a revoked standby that is behind in replay: docs/postgres.md#replay-lag */
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Position } from "../../core/log/position.js";
+import { deadlineAfter } from "../../platform/polling.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { endOfLog } from "../data_directory/log_end.js";
 import { PAGE_BYTES } from "../data_directory/wal_records.js";
-import { deadlineAfter } from "../os/polling.js";
 import { oneRow } from "../session/runner.js";
 import { observeStandby } from "./observe.js";
 import { despiteReplay, type PositionOptions, replayUntil } from "./revoke.js";

@@ -3,7 +3,7 @@
  * superuser's rights would be those of everybody whose tables a feed reads.
  */
 import { createHmac } from "node:crypto";
-import type { Credentials } from "../../agent/ports.js";
+import type { Credentials } from "../../runtime/ports.js";
 
 export const FEED_ROLE = "quorate_feed";
 

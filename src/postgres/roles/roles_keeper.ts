@@ -3,9 +3,10 @@
  * and the database with their tables. A standby cannot change any of them, so the leader puts them right before the next
  * failover needs them: docs/administration.md#roles-and-passwords
  */
-import type { Credentials } from "../../agent/ports.js";
+
 import type { Trouble } from "../../core/messages/postgres_facts.js";
-import { explain } from "../os/explain.js";
+import { explain } from "../../platform/explain.js";
+import type { Credentials } from "../../runtime/ports.js";
 import { localTransaction } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
 import { SIDECAR_ROLE } from "../session/entrance.js";

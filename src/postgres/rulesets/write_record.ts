@@ -1,7 +1,7 @@
-import type { MadeCredentials } from "../../agent/ports.js";
 import type { Lsn } from "../../core/log/lsn.js";
 import type { PostgresAction } from "../../core/messages/postgres.js";
 import { PASSWORD_NOT_KNOWN } from "../../core/messages/unadopted.js";
+import type { MadeCredentials } from "../../runtime/ports.js";
 import type { SqlRunner } from "../session/runner.js";
 import { type FoundingOptions, foundCluster, writeRuleset } from "./ruleset_table.js";
 

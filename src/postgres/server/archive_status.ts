@@ -3,10 +3,10 @@ import { readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { History } from "../../core/log/history.js";
 import type { Lsn } from "../../core/log/lsn.js";
+import { syncDirectory } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/error_code.js";
+import { giveTo, type OsUser } from "../../platform/os_user.js";
 import { segmentOf } from "../data_directory/segment_name.js";
-import { syncDirectory } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
-import { giveTo, type OsUser } from "../os/os_user.js";
 
 type Mark = "ready" | "done";
 

@@ -6,9 +6,9 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { History } from "../../core/log/history.js";
+import type { OsUser } from "../../platform/os_user.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
 import { readControlData } from "../data_directory/control_data.js";
-import type { OsUser } from "../os/os_user.js";
 import type { SqlRunner } from "../session/runner.js";
 import { filesMarked, holdsAnEnd, isPast, markAgain, markDone } from "./archive_status.js";
 

@@ -2,8 +2,8 @@
  * Finds the sessions of clients in the process table. A connection that has not sent its startup packet yet is in no
  * view of Postgres, and would be let in later: docs/postgres.md#trap-20
  */
-import type { ProcessId } from "../os/proc_table.js";
-import { HAS_PROC, listChildren, title } from "../os/proc_table.js";
+import type { ProcessId } from "../../platform/proc_table.js";
+import { HAS_PROC, listChildren, title } from "../../platform/proc_table.js";
 import type { Session } from "../session/session.js";
 
 /**

@@ -5,11 +5,11 @@
  */
 import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
-import { writeFileDurably } from "../os/durable_files.js";
-import { CodedError } from "../os/error_code.js";
-import type { OsUser } from "../os/os_user.js";
-import type { ProcessId } from "../os/proc_table.js";
-import { identify, isRunning, signal } from "../os/proc_table.js";
+import { writeFileDurably } from "../../platform/durable_files.js";
+import { CodedError } from "../../platform/error_code.js";
+import type { OsUser } from "../../platform/os_user.js";
+import type { ProcessId } from "../../platform/proc_table.js";
+import { identify, isRunning, signal } from "../../platform/proc_table.js";
 import { SIDECAR_ROLE } from "../session/entrance.js";
 import type { Session } from "../session/session.js";
 import type { ProbeAnswer, ProbeTarget } from "../session/startup_probe.js";

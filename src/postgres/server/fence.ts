@@ -7,11 +7,11 @@ import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
+import { CodedError } from "../../platform/error_code.js";
+import { knownPostmaster } from "../../platform/known_postmaster.js";
+import type { DataDirProcess, ProcessId } from "../../platform/proc_table.js";
+import { isRunning, listByDataDir, listChildren, signal } from "../../platform/proc_table.js";
 import { findPostmaster, PID_FILE, readPostmasterPid } from "../data_directory/postmaster_pid.js";
-import { CodedError } from "../os/error_code.js";
-import { knownPostmaster } from "../os/known_postmaster.js";
-import type { DataDirProcess, ProcessId } from "../os/proc_table.js";
-import { isRunning, listByDataDir, listChildren, signal } from "../os/proc_table.js";
 
 const run = promisify(execFile);
 

@@ -7,9 +7,9 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { lookUp } from "../../core/look_up.js";
 import { AS_HIGH_AS_THE_PRIMARY } from "../../core/messages/postgres_facts.js";
+import { type OsUser, spawnIdentity } from "../../platform/os_user.js";
+import { programEnvironment } from "../../platform/program_environment.js";
 import { readControlData } from "../data_directory/control_data.js";
-import { type OsUser, spawnIdentity } from "../os/os_user.js";
-import { programEnvironment } from "../os/program_environment.js";
 import type { Binaries } from "../programs/binaries.js";
 
 const TIMEOUT_MS = 60_000;

@@ -1,10 +1,10 @@
 import { mkdir, readFile, rename, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { writeFileDurably } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/error_code.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { holdsData } from "../data_directory/data_dir.js";
 import { outsideParts } from "../data_directory/outside_parts.js";
-import { writeFileDurably } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
 import { releaseSharedMemory } from "./fence.js";
 import { type InitdbOptions, initdb } from "./initdb.js";
 import { placesOf } from "./places.js";

@@ -1,12 +1,12 @@
 import { EventEmitter } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
+import { hasCode } from "../../platform/error_code.js";
+import { explain } from "../../platform/explain.js";
+import type { OsUser } from "../../platform/os_user.js";
+import { isDying, isRunning, type ProcessId } from "../../platform/proc_table.js";
+import { checkSocketDir, holdSocket } from "../../platform/socket_dir.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
-import { hasCode } from "../os/error_code.js";
-import { explain } from "../os/explain.js";
-import type { OsUser } from "../os/os_user.js";
-import { isDying, isRunning, type ProcessId } from "../os/proc_table.js";
-import { checkSocketDir, holdSocket } from "../os/socket_dir.js";
 import { Entrance, HOME_DATABASE } from "../session/entrance.js";
 import type { Session } from "../session/session.js";
 import { fence, stopFast } from "./fence.js";

@@ -3,8 +3,8 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
-import { type OsUser, spawnIdentity } from "../os/os_user.js";
-import { programEnvironment } from "../os/program_environment.js";
+import { type OsUser, spawnIdentity } from "../../platform/os_user.js";
+import { programEnvironment } from "../../platform/program_environment.js";
 import type { Binaries } from "../programs/binaries.js";
 
 /** All letters, in the order of their bytes: an upgrade of a host's libraries changes no index on a column. */

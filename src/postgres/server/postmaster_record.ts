@@ -5,11 +5,11 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { writeFileDurably } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/error_code.js";
+import { rememberPostmaster } from "../../platform/known_postmaster.js";
+import { listByDataDir, type ProcessId } from "../../platform/proc_table.js";
 import { findPostmaster, readPostmasterPid } from "../data_directory/postmaster_pid.js";
-import { writeFileDurably } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
-import { rememberPostmaster } from "../os/known_postmaster.js";
-import { listByDataDir, type ProcessId } from "../os/proc_table.js";
 import { archiveCommandOf } from "./archiving.js";
 import type { SafeStartOptions } from "./start_options.js";
 

@@ -3,9 +3,9 @@ import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
-import type { OsUser } from "../os/os_user.js";
-import { giveTo, spawnIdentity } from "../os/os_user.js";
-import { postgresEnvironment } from "../os/program_environment.js";
+import type { OsUser } from "../../platform/os_user.js";
+import { giveTo, spawnIdentity } from "../../platform/os_user.js";
+import { postgresEnvironment } from "../../platform/program_environment.js";
 import type { Binaries } from "../programs/binaries.js";
 
 export interface SpawnPostgresOptions {

@@ -1,4 +1,4 @@
-import { listChildren, title } from "../os/proc_table.js";
+import { listChildren, title } from "../../platform/proc_table.js";
 
 const CHECK_MS = 1_000;
 /** The title of the startup process names the segment that it reads, in every language. */

@@ -1,4 +1,4 @@
-import type { OsUser } from "../os/os_user.js";
+import type { OsUser } from "../../platform/os_user.js";
 import type { Binaries } from "../programs/binaries.js";
 import type { HbaOptions } from "./doors.js";
 

@@ -6,8 +6,8 @@
  * sidecar started or founded knows the configured superuser alone, so each of the two stands in for the other.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { hasCode } from "../os/error_code.js";
-import { explain } from "../os/explain.js";
+import { hasCode } from "../../platform/error_code.js";
+import { explain } from "../../platform/explain.js";
 import { makeRoom } from "./make_room.js";
 import { Session, type SessionOptions } from "./session.js";
 import { type ProbeAnswer, probe } from "./startup_probe.js";

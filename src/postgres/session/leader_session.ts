@@ -1,4 +1,4 @@
-import type { Credentials } from "../../agent/ports.js";
+import type { Credentials } from "../../runtime/ports.js";
 import { type Place, samePlace } from "./place.js";
 import { reach } from "./reach.js";
 import { ScramClient } from "./scram_client.js";

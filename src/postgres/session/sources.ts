@@ -1,6 +1,6 @@
-import type { Credentials } from "../../agent/ports.js";
 import type { Term } from "../../core/log/position.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
+import type { Credentials } from "../../runtime/ports.js";
 import type { Place } from "./place.js";
 
 /** Another node's Postgres, as the source of a clone or a rewind. */

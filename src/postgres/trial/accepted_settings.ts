@@ -1,8 +1,8 @@
 import { join, resolve } from "node:path";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 import { sameItems } from "../../core/same_items.js";
+import { explain } from "../../platform/explain.js";
 import { setRefusedLines } from "../data_directory/auto_conf.js";
-import { explain } from "../os/explain.js";
 import { makeFolder } from "../server/places.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { digestOf, filesNamed, looksOf } from "./digest.js";

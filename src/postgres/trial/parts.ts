@@ -4,8 +4,8 @@
  */
 import { readdir, readFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
+import { hasCode } from "../../platform/error_code.js";
 import { readForeignLines } from "../data_directory/auto_conf.js";
-import { hasCode } from "../os/error_code.js";
 
 export interface Part {
   readonly from: "own" | "settings" | "altered";

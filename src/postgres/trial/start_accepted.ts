@@ -1,5 +1,5 @@
+import { explain } from "../../platform/explain.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
-import { explain } from "../os/explain.js";
 import { Instance } from "../server/instance.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import type { AcceptedSettings } from "./accepted_settings.js";

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
-import { writeFileDurably } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
-import type { OsUser } from "../os/os_user.js";
+import { writeFileDurably } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/error_code.js";
+import type { OsUser } from "../../platform/os_user.js";
 import type { Refused } from "./find_refused.js";
 import type { Part } from "./parts.js";
 

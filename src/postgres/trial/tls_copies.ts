@@ -4,9 +4,9 @@
  */
 import { mkdir, readdir, readFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { writeFileDurably } from "../os/durable_files.js";
-import { hasCode } from "../os/error_code.js";
-import { giveTo } from "../os/os_user.js";
+import { writeFileDurably } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/error_code.js";
+import { giveTo } from "../../platform/os_user.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { familyOf } from "./find_refused.js";
 import { type Part, settingValue } from "./parts.js";

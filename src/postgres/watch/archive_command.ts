@@ -1,9 +1,9 @@
 import { spawn } from "node:child_process";
 import { basename, relative } from "node:path";
 import { lookUp } from "../../core/look_up.js";
-import type { OsUser } from "../os/os_user.js";
-import { spawnIdentity } from "../os/os_user.js";
-import { postgresEnvironment } from "../os/program_environment.js";
+import type { OsUser } from "../../platform/os_user.js";
+import { spawnIdentity } from "../../platform/os_user.js";
+import { postgresEnvironment } from "../../platform/program_environment.js";
 
 export interface ArchiveOptions {
   /** The operator's `archive_command`. */

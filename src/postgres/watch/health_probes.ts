@@ -12,8 +12,8 @@ import {
   type ProbeKind,
   type ProbeResult,
 } from "../../core/messages/probes.js";
+import { explain } from "../../platform/explain.js";
 import type { LocalPostgresOptions } from "../local_options.js";
-import { explain } from "../os/explain.js";
 import type { Instance } from "../server/instance.js";
 import type { Session } from "../session/session.js";
 import { WAL_MARK } from "../sql/wal_mark.js";

@@ -1,10 +1,10 @@
 /** Looks at what the host may have taken from a running Postgres: it goes on, and the next start or promotion would fail. */
 import { access } from "node:fs/promises";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
+import { hasCode } from "../../platform/error_code.js";
+import { explain } from "../../platform/explain.js";
+import { holdSocket, makeSocketDir, socketFile } from "../../platform/socket_dir.js";
 import type { LocalPostgresOptions } from "../local_options.js";
-import { hasCode } from "../os/error_code.js";
-import { explain } from "../os/explain.js";
-import { holdSocket, makeSocketDir, socketFile } from "../os/socket_dir.js";
 import { majorOfData } from "../programs/fitting.js";
 import type { Instance } from "../server/instance.js";
 import type { SafeStartOptions } from "../server/start_options.js";

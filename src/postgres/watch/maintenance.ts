@@ -1,7 +1,7 @@
 import type { History } from "../../core/log/history.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
+import { explain } from "../../platform/explain.js";
 import type { LocalPostgresOptions } from "../local_options.js";
-import { explain } from "../os/explain.js";
 import { maintainSlots, serveOnly } from "../replication/slots.js";
 import type { LeadershipKeeper } from "../rulesets/leadership_keeper.js";
 import { readNewest } from "../rulesets/ruleset_table.js";

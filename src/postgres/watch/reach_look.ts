@@ -4,8 +4,8 @@
  */
 import { DatabaseError } from "pg";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
+import { explain } from "../../platform/explain.js";
 import type { LocalPostgresOptions } from "../local_options.js";
-import { explain } from "../os/explain.js";
 import { replicationClient } from "../replication/connection.js";
 import { reach } from "../session/reach.js";
 import type { Sources } from "../session/sources.js";

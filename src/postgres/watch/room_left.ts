@@ -1,8 +1,8 @@
 /** From the free bytes of each disk to what the others and people are told. */
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 import type { Room } from "../../core/messages/room.js";
-import { hasCode } from "../os/error_code.js";
-import { explain } from "../os/explain.js";
+import { hasCode } from "../../platform/error_code.js";
+import { explain } from "../../platform/explain.js";
 
 const MB = 2 ** 20;
 

@@ -2,10 +2,10 @@
 import { statfs } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import type { PostgresAction } from "../../core/messages/postgres.js";
+import { hasCode } from "../../platform/error_code.js";
+import { explain } from "../../platform/explain.js";
 import { outsideParts, WAL_LINK } from "../data_directory/outside_parts.js";
 import type { LocalPostgresOptions } from "../local_options.js";
-import { hasCode } from "../os/error_code.js";
-import { explain } from "../os/explain.js";
 import { type Disk, type RoomLeft, roomLeft, whyNoSpace } from "./room_left.js";
 
 const LOOK_EVERY_MS = 3_000;

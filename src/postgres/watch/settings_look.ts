@@ -1,9 +1,9 @@
 import type { SettingsSeen } from "../../core/messages/postgres_facts.js";
+import { hasCode } from "../../platform/error_code.js";
+import { explain } from "../../platform/explain.js";
+import { signal } from "../../platform/proc_table.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
 import type { LocalPostgresOptions } from "../local_options.js";
-import { hasCode } from "../os/error_code.js";
-import { explain } from "../os/explain.js";
-import { signal } from "../os/proc_table.js";
 import type { Instance } from "../server/instance.js";
 import { inFile } from "../server/settings.js";
 import { commandLineIn, startedWith, writeSettingsFile } from "../server/settings_file.js";

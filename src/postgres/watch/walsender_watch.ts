@@ -1,4 +1,4 @@
-import { answersSignalZero } from "../os/proc_table.js";
+import { answersSignalZero } from "../../platform/proc_table.js";
 
 /** Looking at a process costs a microsecond, and asking Postgres a hundred times that. */
 const EVERY_MS = 5;

@@ -5,8 +5,8 @@
 import { closeSync, constants, openSync, readFileSync } from "node:fs";
 import { lstat, readFile } from "node:fs/promises";
 import type { NodeConfig } from "../../config/cluster_config.js";
-import { asUser, becomeForGood } from "../../postgres/os/become_user.js";
-import { chooseOsUser, type OsUser } from "../../postgres/os/os_user.js";
+import { asUser, becomeForGood } from "../../platform/become_user.js";
+import { chooseOsUser, type OsUser } from "../../platform/os_user.js";
 import type { Binaries } from "../../postgres/programs/binaries.js";
 import type { Fitting } from "../../postgres/programs/fitting.js";
 import { programsOf, userOf } from "./node_user.js";

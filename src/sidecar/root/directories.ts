@@ -15,9 +15,9 @@ import {
   readSync,
 } from "node:fs";
 import { join } from "node:path";
-import { asUser } from "../../postgres/os/become_user.js";
-import { hasCode } from "../../postgres/os/error_code.js";
-import type { OsUser } from "../../postgres/os/os_user.js";
+import { asUser } from "../../platform/become_user.js";
+import { hasCode } from "../../platform/error_code.js";
+import type { OsUser } from "../../platform/os_user.js";
 import { STATE_FILE_NAME } from "../../store/state_file.js";
 import { isOutOfReach, type Unprivileged } from "./out_of_reach.js";
 

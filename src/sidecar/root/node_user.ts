@@ -2,9 +2,9 @@
 import { closeSync, lstatSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { type NodeConfig, postgresDirOf } from "../../config/cluster_config.js";
-import { asUser } from "../../postgres/os/become_user.js";
-import { hasCode } from "../../postgres/os/error_code.js";
-import { chooseOsUser, type OsUser } from "../../postgres/os/os_user.js";
+import { asUser } from "../../platform/become_user.js";
+import { hasCode } from "../../platform/error_code.js";
+import { chooseOsUser, type OsUser } from "../../platform/os_user.js";
 import { type Fitting, findFitting, majorOfData } from "../../postgres/programs/fitting.js";
 
 /** The data may be a link, which this user could bend to the folder of another user. The state tells who ran the sidecar. */

@@ -5,7 +5,7 @@
 import { constants, existsSync } from "node:fs";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 import { shellWord } from "../../core/shell_word.js";
-import { closedDirectory, type OsUser } from "../../postgres/os/os_user.js";
+import { closedDirectory, type OsUser } from "../../platform/os_user.js";
 import type { TlsPaths } from "../../tls/material.js";
 import { mayOpen } from "./node_user.js";
 import { bentAt } from "./out_of_reach.js";

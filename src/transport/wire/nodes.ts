@@ -1,5 +1,5 @@
 /** What sidecars say to one another, and the questions of a command line. */
-import type { Credentials } from "../../agent/ports.js";
+
 import type {
   Attempt,
   CatchUpRequest,
@@ -15,6 +15,7 @@ import type {
   Refusal,
 } from "../../core/messages/nodes.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
+import type { Credentials } from "../../runtime/ports.js";
 import * as admin from "../gen/quorate/v1/admin.js";
 import type * as cluster from "../gen/quorate/v1/cluster.js";
 import * as pb from "../gen/quorate/v1/consensus.js";

@@ -4,8 +4,8 @@ import type { NodeStatus } from "../../../src/core/messages/nodes.js";
 import { freshDurable, withoutUnrealPromise } from "../../../src/core/state/durable.js";
 import type { State } from "../../../src/core/state/state.js";
 import { step } from "../../../src/core/step.js";
-import { freshState } from "../../agent/scripted_ports.js";
 import { STATUS } from "../../http/fake_view.js";
+import { freshState } from "../../runtime/scripted_ports.js";
 
 const UNREAL = (1n << 31n) - 1n;
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { currentPosition } from "../../../src/core/view/postgres.js";
-import { freshState } from "../../agent/scripted_ports.js";
+import { freshState } from "../../runtime/scripted_ports.js";
 
 it("WAL that came between two looks is of the leader from which it came, although its stream has ended", () => {
   const state = freshState();

@@ -1,7 +1,7 @@
 import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { chooseOsUser } from "../../../src/postgres/os/os_user.js";
+import { chooseOsUser } from "../../../src/platform/os_user.js";
 import { type Binaries, findBinaries } from "../../../src/postgres/programs/binaries.js";
 
 /** The root of the repository, from which npm's PostgreSQL is resolved. */

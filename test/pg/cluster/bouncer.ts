@@ -2,7 +2,7 @@ import { type ChildProcess, execFileSync } from "node:child_process";
 import { join } from "node:path";
 import pg from "pg";
 import { onTestFinished } from "vitest";
-import { freePorts } from "../../../src/demo/free_ports.js";
+import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import {
   type BouncerPlace,
   endChild,
@@ -10,10 +10,10 @@ import {
   programNamed,
   runBouncer,
   runPooler,
-} from "../../../src/demo/pgbouncer.js";
-import { HOST } from "../../../src/demo/plan.js";
+} from "../../../src/local_cluster/pgbouncer.js";
+import { HOST } from "../../../src/local_cluster/plan.js";
+import { chooseOsUser } from "../../../src/platform/os_user.js";
 import { answers } from "../../../src/pooler/try_postgres.js";
-import { chooseOsUser } from "../../../src/postgres/os/os_user.js";
 import type { TestCluster } from "./cluster.js";
 import { waitFor } from "./waiting.js";
 

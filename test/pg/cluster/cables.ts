@@ -1,7 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
-import { configText, HOST } from "../../../src/demo/plan.js";
+import { configText, HOST } from "../../../src/local_cluster/plan.js";
 import type { TestCluster } from "./cluster.js";
 
 interface Pair {

@@ -2,11 +2,11 @@ import { existsSync } from "node:fs";
 import { cp, readdir, stat, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { expect } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/demo/client.js";
-import { askCluster, type DemoStatus, isHealthy, trouble } from "../../../src/demo/cluster_status.js";
-import { endDemo } from "../../../src/demo/ending.js";
-import { freePorts } from "../../../src/demo/free_ports.js";
-import { type DemoHome, makeHome } from "../../../src/demo/home.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/local_cluster/client.js";
+import { askCluster, type DemoStatus, isHealthy, trouble } from "../../../src/local_cluster/cluster_status.js";
+import { endDemo } from "../../../src/local_cluster/ending.js";
+import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import { type DemoHome, makeHome } from "../../../src/local_cluster/home.js";
 import {
   type ClusterPlan,
   configText,
@@ -15,9 +15,9 @@ import {
   planNodes,
   portsNeeded,
   SMALL,
-} from "../../../src/demo/plan.js";
-import { type ProcEntry, readEntry, sendSignal } from "../../../src/demo/proc_files.js";
-import { logFile, quorateCommand, type Sidecar, startSidecar } from "../../../src/demo/sidecars.js";
+} from "../../../src/local_cluster/plan.js";
+import { type ProcEntry, readEntry, sendSignal } from "../../../src/local_cluster/proc_files.js";
+import { logFile, quorateCommand, type Sidecar, startSidecar } from "../../../src/local_cluster/sidecars.js";
 import { releaseSharedMemory } from "../../../src/postgres/server/fence.js";
 import { clusterBinaries } from "./binaries.js";
 import { type CommandResult, quorate } from "./command.js";

@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { quorateCommand } from "../../../src/demo/sidecars.js";
+import { quorateCommand } from "../../../src/local_cluster/sidecars.js";
 
 export interface CommandResult {
   /** Null if a signal ended it. */

@@ -1,5 +1,5 @@
 import { expect } from "vitest";
-import { type ProcEntry, stillRuns } from "../../../src/demo/proc_files.js";
+import { type ProcEntry, stillRuns } from "../../../src/local_cluster/proc_files.js";
 import type { TestCluster } from "./cluster.js";
 
 /** Checks that the sidecar ended the Postgres that it found, and started its own. */

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
-import type { ProcEntry } from "../../../src/demo/proc_files.js";
+import type { ProcEntry } from "../../../src/local_cluster/proc_files.js";
 
 export interface Freeze {
   readonly sidecar: ProcEntry;

@@ -2,9 +2,9 @@ import { spawn } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import { freePorts } from "../../../src/demo/free_ports.js";
-import { programNamed } from "../../../src/demo/pgbouncer.js";
-import { HOST, type NodePlan } from "../../../src/demo/plan.js";
+import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import { programNamed } from "../../../src/local_cluster/pgbouncer.js";
+import { HOST, type NodePlan } from "../../../src/local_cluster/plan.js";
 import { tempDir } from "../../temp_dir.js";
 
 /** Null: HAProxy is not installed. */

@@ -2,9 +2,9 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { onTestFinished } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/demo/client.js";
-import { HOST } from "../../../src/demo/plan.js";
-import { quorateCommand } from "../../../src/demo/sidecars.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/local_cluster/client.js";
+import { HOST } from "../../../src/local_cluster/plan.js";
+import { quorateCommand } from "../../../src/local_cluster/sidecars.js";
 import { HEAL_MS, type TestCluster } from "./cluster.js";
 import { waitFor } from "./waiting.js";
 

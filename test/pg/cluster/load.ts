@@ -1,12 +1,12 @@
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/demo/client.js";
-import { Ledger } from "../../../src/demo/ledger.js";
-import { HOST, withData } from "../../../src/demo/plan.js";
-import { type NodeRows, readAllNodes } from "../../../src/demo/verify.js";
-import { wallMs } from "../../../src/demo/waiting.js";
-import { Writer } from "../../../src/demo/writer.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/local_cluster/client.js";
+import { Ledger } from "../../../src/local_cluster/ledger.js";
+import { HOST, withData } from "../../../src/local_cluster/plan.js";
+import { type NodeRows, readAllNodes } from "../../../src/local_cluster/verify.js";
+import { wallMs } from "../../../src/local_cluster/waiting.js";
+import { Writer } from "../../../src/local_cluster/writer.js";
 import { HEAL_MS, type TestCluster } from "./cluster.js";
 import { Readers } from "./readers.js";
 import { waitFor } from "./waiting.js";

@@ -1,7 +1,7 @@
 /** Observes the passwords and privileges of a migration between two single servers. */
 import { escapeLiteral } from "pg";
 import { expect } from "vitest";
-import { HOST } from "../../../src/demo/plan.js";
+import { HOST } from "../../../src/local_cluster/plan.js";
 import { HEAL_MS } from "./cluster.js";
 import type { MigrationPair } from "./migration_pair.js";
 import type { OldSide } from "./old_side.js";

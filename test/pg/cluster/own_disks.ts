@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { chooseOsUser, giveTo } from "../../../src/postgres/os/os_user.js";
+import { chooseOsUser, giveTo } from "../../../src/platform/os_user.js";
 import type { TestCluster } from "./cluster.js";
 
 /**

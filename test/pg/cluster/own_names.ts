@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { HOST } from "../../../src/demo/plan.js";
+import { HOST } from "../../../src/local_cluster/plan.js";
 import type { TestCluster } from "./cluster.js";
 
 /** A name server that never answers, as if its host were gone. */

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { connect, hangUp } from "../../../src/demo/client.js";
-import { HOST } from "../../../src/demo/plan.js";
+import { connect, hangUp } from "../../../src/local_cluster/client.js";
+import { HOST } from "../../../src/local_cluster/plan.js";
 import type { TestCluster } from "./cluster.js";
 
 const SLOT = "plain";

@@ -6,10 +6,16 @@ import { join } from "node:path";
 import type pg from "pg";
 import { onTestFinished } from "vitest";
 import type { ClusterConfig } from "../../../src/config/cluster_config.js";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/demo/client.js";
-import { freePorts } from "../../../src/demo/free_ports.js";
-import { type BouncerPlace, endChild, hostsFile, prepareBouncer, runBouncer } from "../../../src/demo/pgbouncer.js";
-import { HOST } from "../../../src/demo/plan.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/local_cluster/client.js";
+import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import {
+  type BouncerPlace,
+  endChild,
+  hostsFile,
+  prepareBouncer,
+  runBouncer,
+} from "../../../src/local_cluster/pgbouncer.js";
+import { HOST } from "../../../src/local_cluster/plan.js";
 import { Agent, type AgentOptions } from "../../../src/pooler/agent.js";
 import { type CheckOptions, checkBouncer } from "../../../src/pooler/check.js";
 import { Console } from "../../../src/pooler/console.js";

@@ -1,5 +1,5 @@
 import { connect } from "node:net";
-import { HOST } from "../../../src/demo/plan.js";
+import { HOST } from "../../../src/local_cluster/plan.js";
 
 const DEADLINE_MS = 3000;
 

@@ -1,4 +1,4 @@
-import { listProc, type ProcEntry, sendSignal, stillRuns } from "../../../src/demo/proc_files.js";
+import { listProc, type ProcEntry, sendSignal, stillRuns } from "../../../src/local_cluster/proc_files.js";
 import { waitFor } from "./waiting.js";
 
 const GONE_MS = 60_000;

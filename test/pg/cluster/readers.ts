@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
-import { connect, hangUp } from "../../../src/demo/client.js";
-import { HOST, type NodePlan } from "../../../src/demo/plan.js";
+import { connect, hangUp } from "../../../src/local_cluster/client.js";
+import { HOST, type NodePlan } from "../../../src/local_cluster/plan.js";
 
 const ROWS = `select n, pg_is_in_recovery() as standby from (
   (select n from public.demo_ledger order by n desc limit 200)

@@ -1,4 +1,4 @@
-import { HOST } from "../../../src/demo/plan.js";
+import { HOST } from "../../../src/local_cluster/plan.js";
 import { identifySystem } from "../../../src/postgres/replication/connection.js";
 
 const TIMEOUT_MS = 5_000;

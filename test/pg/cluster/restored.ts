@@ -2,9 +2,9 @@ import { execFile } from "node:child_process";
 import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { connect, hangUp, type Login, type Place } from "../../../src/demo/client.js";
-import { freePorts } from "../../../src/demo/free_ports.js";
-import { chooseOsUser, giveTo, spawnIdentity } from "../../../src/postgres/os/os_user.js";
+import { connect, hangUp, type Login, type Place } from "../../../src/local_cluster/client.js";
+import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import { chooseOsUser, giveTo, spawnIdentity } from "../../../src/platform/os_user.js";
 import { HEAL_MS } from "./cluster.js";
 import { waitFor } from "./waiting.js";
 

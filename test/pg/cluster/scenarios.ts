@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, onTestFinished, type TestContext } from "vitest";
-import type { ClusterPlan } from "../../../src/demo/plan.js";
+import type { ClusterPlan } from "../../../src/local_cluster/plan.js";
 import { type Seated, TestCluster } from "./cluster.js";
 import { Load, type Pace } from "./load.js";
 import { expectReplayed } from "./records.js";

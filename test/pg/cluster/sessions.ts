@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import pg from "pg";
-import { connect, DATABASE, hangUp, USER } from "../../../src/demo/client.js";
-import { HOST } from "../../../src/demo/plan.js";
+import { connect, DATABASE, hangUp, USER } from "../../../src/local_cluster/client.js";
+import { HOST } from "../../../src/local_cluster/plan.js";
 
 /** A session that its client never ends. */
 export interface OpenSession {

@@ -4,7 +4,7 @@ import { mkdtemp, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { giveTo } from "../../../src/postgres/os/os_user.js";
+import { giveTo } from "../../../src/platform/os_user.js";
 import { type InitdbOptions, initdb } from "../../../src/postgres/server/initdb.js";
 
 type Options = Pick<InitdbOptions, "binaries" | "user" | "dataDir" | "walSegmentSizeMb">;

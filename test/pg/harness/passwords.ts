@@ -1,5 +1,5 @@
-import type { Credentials } from "../../../src/agent/ports.js";
 import type { LocalPostgresOptions } from "../../../src/postgres/local_options.js";
+import type { Credentials } from "../../../src/runtime/ports.js";
 
 /** Passwords that never change, for a Postgres adapter without a sidecar. */
 export function fixedPasswords(passwords: Credentials): LocalPostgresOptions["credentials"] {

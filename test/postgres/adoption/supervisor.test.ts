@@ -3,8 +3,8 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
+import { listChildren, signal } from "../../../src/platform/proc_table.js";
 import { supervisorOf } from "../../../src/postgres/adoption/supervisor.js";
-import { listChildren, signal } from "../../../src/postgres/os/proc_table.js";
 import { tempDir } from "../../temp_dir.js";
 
 function started(program: string, args: readonly string[], env: NodeJS.ProcessEnv = process.env): ChildProcess {

@@ -1,11 +1,11 @@
 import * as fs from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, vi } from "vitest";
+import { chooseOsUser, type OsUser } from "../../../src/platform/os_user.js";
 import { markComplete, newTablespacesDir } from "../../../src/postgres/clone/clone_marker.js";
 import { DAMAGED_PART, damagedDirOf, keptDirectories } from "../../../src/postgres/clone/damaged_data.js";
 import { stagedName } from "../../../src/postgres/clone/part_exchange.js";
 import { discardOld, finishSwap, swap } from "../../../src/postgres/clone/rejoin.js";
-import { chooseOsUser, type OsUser } from "../../../src/postgres/os/os_user.js";
 import { tempDir } from "../../temp_dir.js";
 
 /** How many changes of the disk are left before the sidecar is killed. */

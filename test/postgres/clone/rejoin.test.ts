@@ -2,6 +2,7 @@ import { mkdir, mkdtemp, readFile, rename, rm, stat, symlink, writeFile } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { chooseOsUser, type OsUser } from "../../../src/platform/os_user.js";
 import {
   cloneMarkerPath,
   markComplete,
@@ -18,7 +19,6 @@ import {
   swapMarkerPath,
 } from "../../../src/postgres/clone/rejoin.js";
 import { isRewindIncomplete, markRewindBegun } from "../../../src/postgres/data_directory/rewind_marker.js";
-import { chooseOsUser, type OsUser } from "../../../src/postgres/os/os_user.js";
 
 const ENDS = { startLsn: 1n, startTimeline: 2n, endLsn: 3n, endTimeline: 2n };
 

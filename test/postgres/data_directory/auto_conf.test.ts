@@ -2,8 +2,8 @@ import { mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { chooseOsUser, type OsUser } from "../../../src/platform/os_user.js";
 import { writeAutoConf } from "../../../src/postgres/data_directory/auto_conf.js";
-import { chooseOsUser, type OsUser } from "../../../src/postgres/os/os_user.js";
 
 let dataDir: string;
 let path: string;

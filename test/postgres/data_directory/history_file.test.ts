@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { InvariantBroken } from "../../../src/core/assert.js";
 import type { History } from "../../../src/core/log/history.js";
 import { formatLsn } from "../../../src/core/log/lsn.js";
+import { chooseOsUser } from "../../../src/platform/os_user.js";
 import {
   formatHistoryFile,
   historyFileName,
@@ -15,7 +16,6 @@ import {
   timelineOfHistoryFile,
 } from "../../../src/postgres/data_directory/history_file.js";
 import { writePlaceholders } from "../../../src/postgres/data_directory/placeholders.js";
-import { chooseOsUser } from "../../../src/postgres/os/os_user.js";
 import { timelineAt } from "../../../src/postgres/replication/revoke.js";
 
 const bytes = (text: string) => Buffer.from(text, "latin1");

@@ -1,8 +1,8 @@
 import { mkdir, readdir, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it } from "vitest";
+import { chooseOsUser } from "../../../src/platform/os_user.js";
 import { makeMissingTablespace, refuseMissingDisks } from "../../../src/postgres/data_directory/missing_disks.js";
-import { chooseOsUser } from "../../../src/postgres/os/os_user.js";
 import { tempDir } from "../../temp_dir.js";
 
 let home: string;

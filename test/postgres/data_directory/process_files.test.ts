@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
-import { applyChanges, markRefused, parseAutoConf } from "../../../src/postgres/data_directory/auto_conf.js";
-import { parseControlData } from "../../../src/postgres/data_directory/control_data.js";
-import { crc32c } from "../../../src/postgres/data_directory/crc32c.js";
-import { parsePostmasterPid } from "../../../src/postgres/data_directory/postmaster_pid.js";
 import {
   forgetClientSettings,
   postgresEnvironment,
   programEnvironment,
-} from "../../../src/postgres/os/program_environment.js";
+} from "../../../src/platform/program_environment.js";
+import { applyChanges, markRefused, parseAutoConf } from "../../../src/postgres/data_directory/auto_conf.js";
+import { parseControlData } from "../../../src/postgres/data_directory/control_data.js";
+import { crc32c } from "../../../src/postgres/data_directory/crc32c.js";
+import { parsePostmasterPid } from "../../../src/postgres/data_directory/postmaster_pid.js";
 import { hbaContent } from "../../../src/postgres/server/doors.js";
 import { readAnswer } from "../../../src/postgres/session/startup_probe.js";
 

@@ -2,8 +2,8 @@ import { chmod, mkdir, mkdtemp, readFile, rm, stat, symlink, writeFile } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { chooseOsUser, closedDirectory } from "../../../src/postgres/os/os_user.js";
-import { socketDirFor } from "../../../src/postgres/os/socket_dir.js";
+import { chooseOsUser, closedDirectory } from "../../../src/platform/os_user.js";
+import { socketDirFor } from "../../../src/platform/socket_dir.js";
 import { findBinaries } from "../../../src/postgres/programs/binaries.js";
 
 describe("finding Postgres", () => {

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import type { Credentials } from "../../../src/agent/ports.js";
 import type { Trouble } from "../../../src/core/messages/postgres_facts.js";
 import { type Passwords, RolesKeeper } from "../../../src/postgres/roles/roles_keeper.js";
 import type { Instance } from "../../../src/postgres/server/instance.js";
 import { scramVerifier } from "../../../src/postgres/session/scram_verifier.js";
 import { ROLE_FACTS } from "../../../src/postgres/sql/role_facts.js";
+import type { Credentials } from "../../../src/runtime/ports.js";
 
 const IN_FORCE: Credentials = { superuserPassword: "s", replicationPassword: "in force" };
 const WHOLE = { superuser: true, login: true, replication: true, connection_limit: -1, expires: false, expired: false };

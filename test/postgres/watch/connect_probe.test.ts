@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
 import type { ProbeResult } from "../../../src/core/messages/probes.js";
-import { socketFile } from "../../../src/postgres/os/socket_dir.js";
+import { socketFile } from "../../../src/platform/socket_dir.js";
 import type { Instance } from "../../../src/postgres/server/instance.js";
 import { Entrance } from "../../../src/postgres/session/entrance.js";
 import { HealthProbes } from "../../../src/postgres/watch/health_probes.js";

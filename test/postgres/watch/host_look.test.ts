@@ -1,8 +1,8 @@
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { chooseOsUser } from "../../../src/postgres/os/os_user.js";
-import { socketFile } from "../../../src/postgres/os/socket_dir.js";
+import { chooseOsUser } from "../../../src/platform/os_user.js";
+import { socketFile } from "../../../src/platform/socket_dir.js";
 import type { SafeStartOptions } from "../../../src/postgres/server/start_options.js";
 import { HostLook } from "../../../src/postgres/watch/host_look.js";
 import { tempDir } from "../../temp_dir.js";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { loadConfig } from "../../../src/config/load.js";
-import { chooseOsUser } from "../../../src/postgres/os/os_user.js";
+import { chooseOsUser } from "../../../src/platform/os_user.js";
 import { leaveCluster } from "../../../src/sidecar/leave_cluster.js";
 import { readOfNode } from "../../../src/sidecar/root/command.js";
 import { leaveRoot } from "../../../src/sidecar/root/leave_root.js";

@@ -1,5 +1,5 @@
 import type { Durable } from "../../../src/core/state/durable.js";
-import type { CallKind } from "../../agent/call_kinds.js";
+import type { CallKind } from "../../runtime/call_kinds.js";
 import type { CallRequest, CallResult } from "../world/calls.js";
 import type { Machine } from "../world/machine.js";
 import type { World } from "../world/world.js";

@@ -202,7 +202,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "effects-before-the-disk",
-    file: "src/agent/loop.ts",
+    file: "src/runtime/loop.ts",
     find: "    this.persisting = true;\n",
     replace: "    this.persisting = true;\n    this.carryOut((after as Effect[]).splice(0));\n",
     why: "The state file is written before the effects of the step are carried out (docs/protocol.md#i5)",
@@ -218,7 +218,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "hanging-disk-keeps-the-leader",
-    file: "src/agent/loop.ts",
+    file: "src/runtime/loop.ts",
     find: "clock.after(deadlineMs, () => this.ports.postgres.emergencyFence())",
     replace: "clock.after(deadlineMs, () => {})",
     why: "A write of the state file that takes too long fences Postgres (docs/protocol.md#fence)",

@@ -60,7 +60,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "leaves-what-is-over",
-    file: "src/agent/loop.ts",
+    file: "src/runtime/loop.ts",
     find: "    this.ports.fuse.update(result.state);\n",
     replace: "    if (result.state.volatile.leading !== null) this.ports.fuse.update(result.state);\n",
     why: "The fuse learns at once that a term has ended, so that no later sidecar resumes it (docs/protocol.md#sidecar-restarts)",

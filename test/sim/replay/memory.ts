@@ -1,8 +1,8 @@
-import type { Recorder } from "../../../src/agent/record.js";
-import { RecordEncoder } from "../../../src/agent/record_encoder.js";
 import type { Event, Stamp } from "../../../src/core/messages/events.js";
 import type { State } from "../../../src/core/state/state.js";
 import type { Output } from "../../../src/core/step.js";
+import type { Recorder } from "../../../src/runtime/record.js";
+import { RecordEncoder } from "../../../src/runtime/record_encoder.js";
 import { Script } from "../../datadriven/script.js";
 import { World } from "../../datadriven/world.js";
 

@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
-import { decodeLine, RECORD_FORMAT, type RecordLine, repetitionKey } from "../../../src/agent/record.js";
 import type { Event, Stamp } from "../../../src/core/messages/events.js";
 import type { Durable } from "../../../src/core/state/durable.js";
 import type { State } from "../../../src/core/state/state.js";
+import { decodeLine, RECORD_FORMAT, type RecordLine, repetitionKey } from "../../../src/runtime/record.js";
 
 export interface RecordedStep {
   readonly n: number;

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { encodeLine } from "../../../src/agent/record.js";
+import { encodeLine } from "../../../src/runtime/record.js";
 import { sampled } from "../../depth.js";
 import { recordScript } from "./memory.js";
 import { parseRecord } from "./record.js";

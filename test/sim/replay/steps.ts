@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
-import { effectWord } from "../../../src/agent/record.js";
 import { decodeBigintJson, encodeBigintJson } from "../../../src/core/bigint_json.js";
 import type { Effect } from "../../../src/core/messages/effects.js";
 import type { Event } from "../../../src/core/messages/events.js";
 import type { Durable } from "../../../src/core/state/durable.js";
 import type { State } from "../../../src/core/state/state.js";
 import { step } from "../../../src/core/step.js";
+import { effectWord } from "../../../src/runtime/record.js";
 import type { Facts } from "./facts.js";
 import type { RecordedStep, Session } from "./record.js";
 

@@ -10,7 +10,7 @@ import type {
   RecruitResult,
   Sender,
 } from "../../../src/core/messages/nodes.js";
-import type { CallKind } from "../../agent/call_kinds.js";
+import type { CallKind } from "../../runtime/call_kinds.js";
 import type { Machine } from "./machine.js";
 import type { World } from "./world.js";
 

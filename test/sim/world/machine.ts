@@ -1,4 +1,3 @@
-import { Loop } from "../../../src/agent/loop.js";
 import { CLOCK_LAG_MAX_MS } from "../../../src/core/lease_bounds.js";
 import type { Event } from "../../../src/core/messages/events.js";
 import type { PromiseMade } from "../../../src/core/messages/nodes.js";
@@ -6,6 +5,7 @@ import type { Durable } from "../../../src/core/state/durable.js";
 import { freshDurable } from "../../../src/core/state/durable.js";
 import { initialState } from "../../../src/core/state/state.js";
 import { timingsFrom } from "../../../src/core/timings.js";
+import { Loop } from "../../../src/runtime/loop.js";
 import { markLeasesHeld } from "../checks/lease_marks.js";
 import { markSettings } from "../checks/setting_marks.js";
 import { unadoptedOn } from "./before.js";

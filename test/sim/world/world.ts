@@ -1,6 +1,6 @@
-import type { Recorder } from "../../../src/agent/record.js";
 import type { InitialRuleset } from "../../../src/core/ruleset/ruleset.js";
 import type { State } from "../../../src/core/state/state.js";
+import type { Recorder } from "../../../src/runtime/record.js";
 import { Checker } from "../checks/checker.js";
 import { Promises } from "../checks/promises.js";
 import { StaleReads } from "../checks/stale_reads.js";

@@ -1,5 +1,5 @@
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/demo/client.js";
-import { HOST } from "../../../src/demo/plan.js";
+import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/local_cluster/client.js";
+import { HOST } from "../../../src/local_cluster/plan.js";
 import type { Act } from "../act.js";
 import { ADMINISTRATOR } from "../cluster.js";
 

@@ -1,8 +1,8 @@
 import { readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { readEntry, sendSignal } from "../../../src/demo/proc_files.js";
-import { chooseOsUser } from "../../../src/postgres/os/os_user.js";
+import { readEntry, sendSignal } from "../../../src/local_cluster/proc_files.js";
+import { chooseOsUser } from "../../../src/platform/os_user.js";
 import { findBinaries } from "../../../src/postgres/programs/binaries.js";
 import { CACHE } from "../../pg/cluster/binaries.js";
 import { waitFor } from "../../pg/cluster/waiting.js";

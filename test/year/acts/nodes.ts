@@ -1,5 +1,5 @@
 import { copyFile, rm } from "node:fs/promises";
-import { HOST } from "../../../src/demo/plan.js";
+import { HOST } from "../../../src/local_cluster/plan.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
 import type { Act, Aftermath, Scene } from "../act.js";
 import { certificatesOf } from "../config_file.js";

@@ -2,8 +2,8 @@ import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { connect, hangUp } from "../../../src/demo/client.js";
-import { HOST } from "../../../src/demo/plan.js";
+import { connect, hangUp } from "../../../src/local_cluster/client.js";
+import { HOST } from "../../../src/local_cluster/plan.js";
 import type { Act, Scene } from "../act.js";
 import { ADMINISTRATOR, type YearCluster } from "../cluster.js";
 

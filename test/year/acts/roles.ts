@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
-import { PASSWORD_FILE } from "../../../src/demo/plan.js";
+import { PASSWORD_FILE } from "../../../src/local_cluster/plan.js";
 import type { Act, Scene } from "../act.js";
 
 /** Ends all streaming, as any hiccup of the network does: followers log in again. */

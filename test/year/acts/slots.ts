@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { HOST } from "../../../src/demo/plan.js";
+import { HOST } from "../../../src/local_cluster/plan.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
 import type { Act } from "../act.js";
 import { ADMINISTRATOR, type YearCluster } from "../cluster.js";

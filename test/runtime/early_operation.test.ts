@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { earlyOperation } from "../../src/agent/early_operation.js";
 import type { Effect } from "../../src/core/messages/effects.js";
 import type { PostgresAction } from "../../src/core/messages/postgres.js";
 import { freshDurable } from "../../src/core/state/durable.js";
+import { earlyOperation } from "../../src/runtime/early_operation.js";
 
 const DURABLE = freshDurable("shop", "n1", "n1-a");
 const REVOKE: PostgresAction = { kind: "revoke", syncStandbyNames: null, followers: [] };

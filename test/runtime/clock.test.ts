@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { SystemClock } from "../../src/agent/clock.js";
+import { SystemClock } from "../../src/runtime/clock.js";
 
 const HOUR_MS = 3_600_000;
 

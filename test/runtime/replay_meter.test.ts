@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ReplayMeter } from "../../src/agent/replay_meter.js";
+import { ReplayMeter } from "../../src/runtime/replay_meter.js";
 
 const MB = 2 ** 20;
 

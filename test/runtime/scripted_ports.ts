@@ -1,11 +1,11 @@
-import { Loop } from "../../src/agent/loop.js";
-import type { Ports } from "../../src/agent/ports.js";
 import type { Reply } from "../../src/core/messages/effects.js";
 import type { Durable } from "../../src/core/state/durable.js";
 import { freshDurable } from "../../src/core/state/durable.js";
 import type { State } from "../../src/core/state/state.js";
 import { initialState } from "../../src/core/state/state.js";
 import { timingsFrom } from "../../src/core/timings.js";
+import { Loop } from "../../src/runtime/loop.js";
+import type { Ports } from "../../src/runtime/ports.js";
 import { CALL_OF } from "./call_kinds.js";
 
 export const DETECT_MS = 2000;

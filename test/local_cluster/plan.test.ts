@@ -1,8 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { describe, expect, test } from "vitest";
 import { loadConfig } from "../../src/config/load.js";
-import { freePorts } from "../../src/demo/free_ports.js";
-import { homeAt } from "../../src/demo/home.js";
+import { freePorts } from "../../src/local_cluster/free_ports.js";
+import { homeAt } from "../../src/local_cluster/home.js";
 import {
   type ClusterPlan,
   configText,
@@ -12,8 +12,8 @@ import {
   portsNeeded,
   SMALL,
   startingText,
-} from "../../src/demo/plan.js";
-import { parseSegments } from "../../src/demo/shared_memory.js";
+} from "../../src/local_cluster/plan.js";
+import { parseSegments } from "../../src/local_cluster/shared_memory.js";
 import { tempDir } from "../temp_dir.js";
 
 describe("plan", () => {

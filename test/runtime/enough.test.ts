@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { enoughToGoOn, spareFollowers, survivable } from "../../src/agent/enough.js";
 import type { Blocked } from "../../src/core/messages/nodes.js";
 import type { InForce } from "../../src/core/ruleset/in_force.js";
 import { inForce } from "../../src/core/ruleset/in_force.js";
 import type { Policy } from "../../src/core/ruleset/policy.js";
+import { enoughToGoOn, spareFollowers, survivable } from "../../src/runtime/enough.js";
 import { member } from "../core/rulesets.js";
 
 const blocked = (code: string, missing: readonly string[] = []): Blocked => ({

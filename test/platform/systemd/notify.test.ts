@@ -2,10 +2,10 @@ import { execFileSync } from "node:child_process";
 import { fstatSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { isJournal } from "../../src/systemd/journal.js";
-import { ServiceManager } from "../../src/systemd/notify.js";
-import { Watchdog } from "../../src/systemd/watchdog.js";
-import { tempDir } from "../temp_dir.js";
+import { isJournal } from "../../../src/platform/systemd/journal.js";
+import { ServiceManager } from "../../../src/platform/systemd/notify.js";
+import { Watchdog } from "../../../src/platform/systemd/watchdog.js";
+import { tempDir } from "../../temp_dir.js";
 import { NotifySocket } from "./notify_socket.js";
 
 function managerOf(path: string, env: Record<string, string> = {}, program?: string) {

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { chmod } from "node:fs/promises";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import { tempDir } from "../temp_dir.js";
+import { tempDir } from "../../temp_dir.js";
 
 /**
  * A stand-in for systemd's end of NOTIFY_SOCKET: a Unix datagram socket, which Node has none of, in a few lines of Perl.

@@ -1,10 +1,10 @@
 import { appendFile, mkdir, readFile, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it } from "vitest";
-import { RecordFile } from "../../src/agent/record_file.js";
 import type { Event } from "../../src/core/messages/events.js";
 import type { State } from "../../src/core/state/state.js";
 import { step } from "../../src/core/step.js";
+import { RecordFile } from "../../src/runtime/record_file.js";
 import { replayFiles } from "../sim/replay/replay.js";
 import { tempDir } from "../temp_dir.js";
 import { freshState, recruit } from "./scripted_ports.js";

@@ -1,6 +1,6 @@
 import { tmpdir } from "node:os";
 import { describe, expect, it } from "vitest";
-import { checkRoom, NoRoom, obstacleTo } from "../../../src/postgres/os/disk_room.js";
+import { checkRoom, NoRoom, obstacleTo } from "../../src/platform/disk_room.js";
 
 describe("room on a disk", () => {
   it("is enough for little data, and not for more than is free", () => {

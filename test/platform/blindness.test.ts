@@ -4,14 +4,14 @@ import { chmod, chown, copyFile, mkdir, rm, stat, symlink } from "node:fs/promis
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, describe, expect, it } from "vitest";
-import { listByDataDir, title } from "../../../src/postgres/os/proc_table.js";
-import { NEEDS_ROOT } from "../../setup/skip.js";
-import { tempDir } from "../../temp_dir.js";
+import { listByDataDir, title } from "../../src/platform/proc_table.js";
+import { NEEDS_ROOT } from "../setup/skip.js";
+import { tempDir } from "../temp_dir.js";
 
 const run = promisify(execFile);
 /** The usual id of `nobody`. Any user but root would do. */
 const UID = 65534;
-const MODULE = new URL("../../../src/postgres/os/proc_table.ts", import.meta.url).href;
+const MODULE = new URL("../../src/platform/proc_table.ts", import.meta.url).href;
 const PROGRAM = `
   const { listByDataDir } = await import(${JSON.stringify(MODULE)});
   let listed;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { outcomeOfError, voidsAcknowledgement } from "../../src/demo/client.js";
+import { outcomeOfError, voidsAcknowledgement } from "../../src/local_cluster/client.js";
 
 const serverError = (severity: string, code: string) => Object.assign(new Error("said so"), { severity, code });
 

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { ReplayMeter } from "../../src/agent/replay_meter.js";
-import { snapshot } from "../../src/agent/snapshot.js";
 import type { NodeStatus } from "../../src/core/messages/nodes.js";
 import type { RulesetRecord } from "../../src/core/ruleset/ruleset.js";
 import { freshDurable } from "../../src/core/state/durable.js";
 import { initialState } from "../../src/core/state/state.js";
 import { timingsFrom } from "../../src/core/timings.js";
+import { ReplayMeter } from "../../src/runtime/replay_meter.js";
+import { snapshot } from "../../src/runtime/snapshot.js";
 import { STATUS } from "../http/fake_view.js";
 
 const NOW_MS = 60_000;

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { TroubleBoard } from "../../src/agent/trouble_board.js";
+import { TroubleBoard } from "../../src/runtime/trouble_board.js";
 
 const OLD = { code: "old", text: "a password expired", next: "set a new one" };
 const FULL = { code: "full", text: "the archive lacks 3 files", next: "look at archive_command" };

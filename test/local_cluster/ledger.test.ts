@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { ledgerLineShape } from "../../src/cli/schemas.js";
-import { Ledger, parseLedger } from "../../src/demo/ledger.js";
+import { Ledger, parseLedger } from "../../src/local_cluster/ledger.js";
 import { tempDir } from "../temp_dir.js";
 
 describe("ledger", () => {

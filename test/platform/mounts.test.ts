@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { isShutOut, lacks } from "../../../src/postgres/os/mounts.js";
-import { tempDir } from "../../temp_dir.js";
+import { isShutOut, lacks } from "../../src/platform/mounts.js";
+import { tempDir } from "../temp_dir.js";
 
 const HOST = `
 21 1 254:0 / / rw,relatime shared:1 - ext4 /dev/vda rw

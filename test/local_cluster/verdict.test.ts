@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import type { Outcome } from "../../src/demo/ledger.js";
-import { isClean, judge, missing } from "../../src/demo/verdict.js";
+import type { Outcome } from "../../src/local_cluster/ledger.js";
+import { isClean, judge, missing } from "../../src/local_cluster/verdict.js";
 
 function told(numbers: Partial<Record<Outcome, readonly number[]>>) {
   return { get: (outcome: Outcome) => numbers[outcome] ?? [] };

@@ -1,8 +1,8 @@
 import { chmod, mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { endDemo } from "../../src/demo/ending.js";
-import { findHome, makeHome, removeHome } from "../../src/demo/home.js";
+import { endDemo } from "../../src/local_cluster/ending.js";
+import { findHome, makeHome, removeHome } from "../../src/local_cluster/home.js";
 import { tempDir } from "../temp_dir.js";
 
 describe("home", () => {

@@ -2,14 +2,14 @@ import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { chmod, realpath } from "node:fs/promises";
 import { promisify } from "node:util";
 import { afterEach, describe, expect, it } from "vitest";
-import { seenAs } from "../../src/demo/seen_as.js";
+import { seenAs } from "../../src/local_cluster/seen_as.js";
 import { NEEDS_ROOT } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";
 
 const run = promisify(execFile);
 /** The user `nobody` of most systems. Any user but root would do. */
 const NOBODY = { uid: 65534, gid: 65534 };
-const MODULE = new URL("../../src/demo/proc_files.ts", import.meta.url).href;
+const MODULE = new URL("../../src/local_cluster/proc_files.ts", import.meta.url).href;
 const PROGRAM = `
   const { hasVariable, listProc } = await import(${JSON.stringify(MODULE)});
   const entry = listProc().find(({ pid }) => pid === Number(process.argv[1]));

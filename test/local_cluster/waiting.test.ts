@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { until } from "../../src/demo/waiting.js";
+import { until } from "../../src/local_cluster/waiting.js";
 
 it("a wait goes on while its probe finds nothing, be that null or undefined", async () => {
   const answers = [null, undefined, 0];
