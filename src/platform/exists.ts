@@ -1,5 +1,5 @@
 import { lstat } from "node:fs/promises";
-import { hasCode } from "./error_code.js";
+import { hasCode } from "./errors.js";
 
 /** Whether something has this path, also a link that leads nowhere. @throws if that cannot be looked at. */
 export async function exists(path: string): Promise<boolean> {

@@ -5,7 +5,7 @@ import { open, readFile, stat } from "node:fs/promises";
 import { userInfo } from "node:os";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
-import { CodedError, hasCode } from "./error_code.js";
+import { CodedError, hasCode } from "./errors.js";
 
 const run = promisify(execFile);
 

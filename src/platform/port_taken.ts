@@ -1,5 +1,5 @@
 import { createServer, type ListenOptions } from "node:net";
-import { hasCode } from "./error_code.js";
+import { hasCode } from "./errors.js";
 
 /** The addresses of `listen_addresses = '*'`. Postgres starts if it gets one of the two. */
 const ALL: readonly ListenOptions[] = [{ host: "0.0.0.0" }, { host: "::", ipv6Only: true }];

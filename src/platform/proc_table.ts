@@ -16,7 +16,7 @@ import {
   statSync,
 } from "node:fs";
 import { basename, join } from "node:path";
-import { hasCode } from "./error_code.js";
+import { hasCode } from "./errors.js";
 import { lookAs, type Owner } from "./look_as.js";
 import { isShutOut } from "./mounts.js";
 

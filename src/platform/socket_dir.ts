@@ -8,7 +8,7 @@ import { createHash } from "node:crypto";
 import { link, lstat, mkdir, readlink, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { CodedError, hasCode } from "./error_code.js";
+import { CodedError, hasCode } from "./errors.js";
 import { exists } from "./exists.js";
 import type { OsUser } from "./os_user.js";
 import { giveTo } from "./os_user.js";

@@ -10,7 +10,7 @@ import type { OpId, PostgresAction, PostgresReport } from "../core/messages/post
 import type { NodeIdentity } from "../core/ruleset/members.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import type { LeadershipLog } from "../core/status/leaderships.js";
-import { explain } from "../platform/explain.js";
+import { explain } from "../platform/errors.js";
 import { OneAtATime } from "../platform/one_at_a_time.js";
 import { removeSocketDir } from "../platform/socket_dir.js";
 import type { PostgresPort } from "../runtime/ports.js";

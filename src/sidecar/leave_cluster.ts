@@ -10,7 +10,7 @@ import { postgresDirOf } from "../config/cluster_config.js";
 import { whyNotLastLeader } from "../core/proposal/last_leader.js";
 import type { Durable } from "../core/state/durable.js";
 import { syncDirectory, writeFileDurably } from "../platform/durable_files.js";
-import { hasCode } from "../platform/error_code.js";
+import { hasCode } from "../platform/errors.js";
 import type { OsUser } from "../platform/os_user.js";
 import { passwordFileOf, whyNotRead } from "../platform/password_file.js";
 import { removeSocketDir } from "../platform/socket_dir.js";

@@ -7,7 +7,7 @@ import { readFile, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { type Folders, type NodeConfig, postgresDirOf } from "../config/cluster_config.js";
 import type { Durable } from "../core/state/durable.js";
-import { hasCode } from "../platform/error_code.js";
+import { hasCode } from "../platform/errors.js";
 import type { OsUser } from "../platform/os_user.js";
 import { swapMarkerPath } from "../postgres/clone/rejoin.js";
 import { readControlData } from "../postgres/data_directory/control_data.js";

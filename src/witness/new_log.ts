@@ -4,7 +4,7 @@ import type { History } from "../core/log/history.js";
 import { formatLsn, type Lsn, maxLsn, parseLsn } from "../core/log/lsn.js";
 import type { Term } from "../core/log/position.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
-import { hasCode } from "../platform/error_code.js";
+import { hasCode } from "../platform/errors.js";
 import { parseHistoryFile } from "../postgres/data_directory/history_file.js";
 import { slotName } from "../postgres/replication/slots.js";
 import { clientOf, rowOf } from "../postgres/wal_stream/leader_client.js";

@@ -9,7 +9,7 @@ import type { OpId, PostgresAction, PostgresReport } from "../core/messages/post
 import type { BootData } from "../core/messages/postgres_facts.js";
 import type { RulesetRecord } from "../core/ruleset/ruleset.js";
 import { syncDirectory } from "../platform/durable_files.js";
-import { explain } from "../platform/explain.js";
+import { explain } from "../platform/errors.js";
 import { OneAtATime } from "../platform/one_at_a_time.js";
 import type { PostgresPort } from "../runtime/ports.js";
 import { newLog } from "./new_log.js";

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { connect, hangUp } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
-import { hasCode } from "../../src/platform/error_code.js";
+import { hasCode } from "../../src/platform/errors.js";
 import { NotifySocket } from "../platform/systemd/notify_socket.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";

@@ -6,7 +6,7 @@
 import type { OpId, PostgresAction, PostgresReport } from "../../core/messages/postgres.js";
 import type { Unadopted } from "../../core/messages/unadopted.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
-import { explain } from "../../platform/explain.js";
+import { explain } from "../../platform/errors.js";
 import type { PostgresPort } from "../../runtime/ports.js";
 import { UnadoptedLook } from "./look.js";
 import type { AdoptionOptions } from "./options.js";

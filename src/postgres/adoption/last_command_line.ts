@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 
 /** The settings with which it was started last, by name. Patroni gives many of them in this way. */
 export async function lastCommandLine(dataDir: string): Promise<ReadonlyMap<string, string>> {

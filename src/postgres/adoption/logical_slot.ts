@@ -1,6 +1,6 @@
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 
 /** Where the state file of a slot names its database, which only a logical slot has (replication/slot.c). */
 const SLOT_DATABASE_OFFSET = 80;

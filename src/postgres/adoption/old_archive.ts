@@ -4,7 +4,7 @@
  */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { readAutoConf } from "../data_directory/auto_conf.js";
 import type { ControlData } from "../data_directory/control_data.js";
 import { partsOf, settingValue } from "../trial/parts.js";

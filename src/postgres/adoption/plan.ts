@@ -1,7 +1,6 @@
 /** Reads out of a Postgres what a configuration of Quorate must carry, so that nothing changes for its clients. */
 import pg from "pg";
-import { hasCode } from "../../platform/error_code.js";
-import { explain } from "../../platform/explain.js";
+import { explain, hasCode } from "../../platform/errors.js";
 import { passwordFileOf } from "../../platform/password_file.js";
 import { refuseSetting } from "../../settings/managed_settings.js";
 import { findPostmaster, readPostmasterPid } from "../data_directory/postmaster_pid.js";

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { chooseOsUser } from "../../platform/os_user.js";
 import { readAutoConf } from "../data_directory/auto_conf.js";
 import { holdsData } from "../data_directory/data_dir.js";

@@ -4,7 +4,7 @@
  */
 import { readdir, realpath } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { partsOf, settingValue } from "../trial/parts.js";
 
 export interface UsualConfig {

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Position, Term } from "../../core/log/position.js";
 import type { Compared, WalSample } from "../../core/messages/unadopted.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { segmentName } from "../data_directory/segment_name.js";
 

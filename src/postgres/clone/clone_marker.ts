@@ -7,7 +7,7 @@ import type { Lsn } from "../../core/log/lsn.js";
 import { formatLsn, parseLsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 
 /** The start and the end of a base backup. The data is consistent from the end on. */

@@ -9,7 +9,7 @@ import { accessSync, constants, mkdirSync, readdirSync, symlinkSync } from "node
 import { userInfo } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";
 import { shellWord } from "../../core/shell_word.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { keyAt, tablespacesOfOthers } from "../../platform/other_postgres.js";
 import { holdsTablespace } from "../data_directory/missing_disks.js";
 import { type OutsidePart, tablespaceLink, WAL_LINK } from "../data_directory/outside_parts.js";

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 
 /** Postgres' answer if the slot exists, since another clone holds it. */
 const SQLSTATE_DUPLICATE_OBJECT = "42710";

@@ -2,7 +2,7 @@ import { closeSync, mkdirSync, openSync, writeSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { NoRoom } from "../../platform/disk_room.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { WAL_LINK } from "../data_directory/outside_parts.js";
 import { TarDamaged, type TarSink } from "./tar.js";
 

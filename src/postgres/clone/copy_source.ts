@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import type { Client } from "pg";
 import { checkRoom } from "../../platform/disk_room.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { WAL_LINK } from "../data_directory/outside_parts.js";
 import { replicationClient } from "../replication/connection.js";
 import { backupOptions } from "../server/timeouts.js";

@@ -9,7 +9,7 @@
 import { mkdir, readdir, rename, rm, rmdir, symlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { CodedError, hasCode } from "../../platform/error_code.js";
+import { CodedError, hasCode } from "../../platform/errors.js";
 import { giveTo, type OsUser } from "../../platform/os_user.js";
 import { holdsTablespace } from "../data_directory/missing_disks.js";
 import { type OutsidePart, outsideParts, WAL_LINK } from "../data_directory/outside_parts.js";

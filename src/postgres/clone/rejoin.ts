@@ -8,7 +8,7 @@ import { dirname, resolve } from "node:path";
 import * as z from "zod";
 import { shellWord } from "../../core/shell_word.js";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { clearRewindMarker } from "../data_directory/rewind_marker.js";

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import type { Position } from "../../core/log/position.js";
 import type { RejoinOptions } from "../../core/messages/postgres_facts.js";
 import { KEEP_FREE_BYTES, obstacleTo } from "../../platform/disk_room.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { readControlData } from "../data_directory/control_data.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 

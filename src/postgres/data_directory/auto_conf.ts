@@ -1,7 +1,7 @@
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { CodedError, hasCode } from "../../platform/error_code.js";
+import { CodedError, hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 
 /** A setting of postgresql.auto.conf; null removes it. */

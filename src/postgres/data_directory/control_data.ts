@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
-import { CodedError } from "../../platform/error_code.js";
+import { CodedError } from "../../platform/errors.js";
 import { crc32c } from "./crc32c.js";
 
 const STATES = [

@@ -1,6 +1,6 @@
 import { access, readdir, readFile, realpath } from "node:fs/promises";
 import { join } from "node:path";
-import { CodedError, hasCode } from "../../platform/error_code.js";
+import { CodedError, hasCode } from "../../platform/errors.js";
 import { linkTarget, WAL_LINK } from "./outside_parts.js";
 
 /** Whether a directory is a Postgres data directory. */

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { readControlData } from "./control_data.js";
 import { segmentName } from "./segment_name.js";

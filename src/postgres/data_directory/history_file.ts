@@ -6,7 +6,7 @@ import { historyFault } from "../../core/log/history.js";
 import { formatLsn, type Lsn, parseLsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
 import { TERM_MAX } from "../../core/log/position.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 
 /** The content of a timeline history file. Bytes that are no history give `refused`, and never an exception. */
 export type HistoryFile =

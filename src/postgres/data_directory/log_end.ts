@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { History } from "../../core/log/history.js";
 import { type Lsn, maxLsn } from "../../core/log/lsn.js";
 import type { Position } from "../../core/log/position.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { readControlData } from "./control_data.js";
 import { historyAt, readHistory } from "./history_file.js";
 import { newestTimeline } from "./normalize.js";

@@ -3,7 +3,7 @@
 import { access, constants, type FileHandle, mkdir, open, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { shellWord } from "../../core/shell_word.js";
-import { CodedError, hasCode } from "../../platform/error_code.js";
+import { CodedError, hasCode } from "../../platform/errors.js";
 import { giveTo, type OsUser } from "../../platform/os_user.js";
 import { type OutsidePart, outsideParts, WAL_LINK } from "./outside_parts.js";
 

@@ -5,7 +5,7 @@ import type { Lsn } from "../../core/log/lsn.js";
 import { parseLsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { listByDataDir } from "../../platform/proc_table.js";
 import type { ControlData } from "./control_data.js";

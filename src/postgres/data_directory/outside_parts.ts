@@ -1,7 +1,7 @@
 /** The parts of a data directory that lie outside of it, on disks that the administrator chose. */
 import { lstat, readdir, readlink } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 
 export const WAL_LINK = "pg_wal";
 const TABLESPACE_LINKS = "pg_tblspc";

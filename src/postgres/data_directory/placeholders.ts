@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { assert } from "../../core/assert.js";
 import type { Term } from "../../core/log/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { historyFileName } from "./history_file.js";
 

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import type { ProcessId } from "../../platform/proc_table.js";
 import { listByDataDir } from "../../platform/proc_table.js";
 

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { type Segment, segmentName, segmentOf } from "./segment_name.js";
 
 export interface RecycledOptions {

@@ -1,7 +1,7 @@
 import { access, rm } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 
 /**

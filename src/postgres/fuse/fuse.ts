@@ -8,7 +8,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { FuseWord } from "../../core/sidecar_restart/restart_record.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { knownPostmaster } from "../../platform/known_postmaster.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { HAS_PROC, identify, isRunning, type ProcessId, signal } from "../../platform/proc_table.js";

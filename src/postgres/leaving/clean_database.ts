@@ -1,6 +1,6 @@
 /** Removes from a promoted Postgres what the sidecars made in it, and nothing of its users. */
 import { escapeIdentifier } from "pg";
-import { explain } from "../../platform/explain.js";
+import { explain } from "../../platform/errors.js";
 import { FEED_ROLE, FEED_ROLE_COMMENT } from "../roles/feed_role.js";
 import type { Instance } from "../server/instance.js";
 import { SIDECAR_ROLE } from "../session/entrance.js";

@@ -15,8 +15,7 @@ import {
 } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { syncDirectory, syncFile } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/error_code.js";
-import { explain } from "../../platform/explain.js";
+import { explain, hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { type UsualConfig, usualConfig } from "../adoption/usual_config.js";
 import { OURS, readAutoConf, writeAutoConf } from "../data_directory/auto_conf.js";

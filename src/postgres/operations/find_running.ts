@@ -9,7 +9,7 @@ import type { Term } from "../../core/log/position.js";
 import type { FoundPostgres, FoundPrimary, FoundStandby } from "../../core/messages/postgres.js";
 import type { RestartRecord } from "../../core/messages/postgres_facts.js";
 import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
-import { explain } from "../../platform/explain.js";
+import { explain } from "../../platform/errors.js";
 import { readHistory } from "../data_directory/history_file.js";
 import { previousFuse } from "../fuse/fuse.js";
 import { takeRestartRecord } from "../fuse/restart_record.js";

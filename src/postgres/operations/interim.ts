@@ -5,7 +5,7 @@ import type { Position, Term } from "../../core/log/position.js";
 import type { Observation } from "../../core/messages/postgres.js";
 import { followerName } from "../../core/quorum/sync_standby_names.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
-import { explain } from "../../platform/explain.js";
+import { explain } from "../../platform/errors.js";
 import { endOfLog } from "../data_directory/log_end.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { observeStandby, type StandbyView } from "../replication/observe.js";

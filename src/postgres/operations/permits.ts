@@ -1,5 +1,5 @@
 import type { OpId } from "../../core/messages/postgres.js";
-import { CodedError } from "../../platform/error_code.js";
+import { CodedError } from "../../platform/errors.js";
 
 interface Waiting {
   readonly permit: () => void;

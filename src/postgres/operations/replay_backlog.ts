@@ -4,7 +4,7 @@
  */
 import { type Lsn, maxLsn } from "../../core/log/lsn.js";
 import type { Observation } from "../../core/messages/postgres.js";
-import { explain } from "../../platform/explain.js";
+import { explain } from "../../platform/errors.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { replayUntil } from "../replication/revoke.js";

@@ -1,6 +1,6 @@
 import { lookup } from "node:dns/promises";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
-import { explain } from "../../platform/explain.js";
+import { explain } from "../../platform/errors.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { byName, isName, MEND_NAMES, type Place } from "../session/place.js";
 

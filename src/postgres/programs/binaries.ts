@@ -4,7 +4,7 @@ import { constants } from "node:fs";
 import { access, readdir, realpath } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import { CodedError } from "../../platform/error_code.js";
+import { CodedError } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { closedDirectory, spawnIdentity } from "../../platform/os_user.js";
 import { locateNpmBinaries } from "./npm_binaries.js";

@@ -5,8 +5,7 @@
 import { closeSync, constants, openSync, readlinkSync, readSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
-import { hasCode } from "../../platform/error_code.js";
-import { explain } from "../../platform/explain.js";
+import { explain, hasCode } from "../../platform/errors.js";
 import { findPostmaster } from "../data_directory/postmaster_pid.js";
 import { type Binaries, type FindBinariesOptions, findBinaries, isExecutable, versionOf } from "./binaries.js";
 

@@ -8,7 +8,7 @@ import type { Position, Term } from "../../core/log/position.js";
 import { formatPosition } from "../../core/log/position.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { type Deadline, deadlineAfter, poll } from "../../platform/polling.js";
 import { readControlData } from "../data_directory/control_data.js";

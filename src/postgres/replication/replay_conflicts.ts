@@ -1,4 +1,4 @@
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import type { SqlRunner } from "../session/runner.js";
 
 /** A cancelled query needs a moment to end. */

@@ -6,7 +6,7 @@ import type { History } from "../../core/log/history.js";
 import type { Lsn } from "../../core/log/lsn.js";
 import { formatLsn, parseLsn } from "../../core/log/lsn.js";
 import type { Position, Term } from "../../core/log/position.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { type Deadline, deadlineAfter, poll } from "../../platform/polling.js";
 import { readHistory } from "../data_directory/history_file.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";

@@ -6,7 +6,7 @@ import { formatLsn, type Lsn } from "../../core/log/lsn.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
 import { nameInPostgres } from "../../core/ruleset/node_names.js";
 import type { KeptSlot } from "../../core/status/kept_slots.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { deadlineAfter, poll } from "../../platform/polling.js";
 import type { SqlRunner } from "../session/runner.js";
 import { SLOT_CREATE, SLOT_DROP, SLOTS_ADVANCE, SLOTS_OURS, type SlotRow } from "../sql/slots.js";

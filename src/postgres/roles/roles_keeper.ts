@@ -5,7 +5,7 @@
  */
 
 import type { Trouble } from "../../core/messages/postgres_facts.js";
-import { explain } from "../../platform/explain.js";
+import { explain } from "../../platform/errors.js";
 import type { Credentials } from "../../runtime/ports.js";
 import { localTransaction } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";

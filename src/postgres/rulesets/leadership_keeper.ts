@@ -1,7 +1,6 @@
 import type { LeadershipLog } from "../../core/status/leaderships.js";
 import type { TermEvidence } from "../../core/status/term_evidence.js";
-import { CodedError } from "../../platform/error_code.js";
-import { explain } from "../../platform/explain.js";
+import { CodedError, explain } from "../../platform/errors.js";
 import type { Instance } from "../server/instance.js";
 import { keepEvidence, readLeadershipLog } from "./leadership_table.js";
 

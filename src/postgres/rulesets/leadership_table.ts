@@ -6,7 +6,7 @@
 import * as z from "zod";
 import type { LeadershipLog, LoggedRecord } from "../../core/status/leaderships.js";
 import type { TermEvidence } from "../../core/status/term_evidence.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { SCHEMA_CREATE } from "../sql/ruleset_schema.js";
 import { localTransaction } from "./ruleset_table.js";

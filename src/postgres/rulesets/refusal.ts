@@ -1,8 +1,7 @@
 /** Finds out what of a user keeps the sidecar's own statements from being carried out, and what helps. */
 import { basename } from "node:path";
 import { lookUp } from "../../core/look_up.js";
-import { hasCode } from "../../platform/error_code.js";
-import { explain } from "../../platform/explain.js";
+import { explain, hasCode } from "../../platform/errors.js";
 import type { SqlRunner } from "../session/runner.js";
 
 export interface Refusal {

@@ -5,7 +5,7 @@
 import type { Lsn } from "../../core/log/lsn.js";
 import { parseLsn } from "../../core/log/lsn.js";
 import { compareNumbers, type NodeId, type Ruleset, type RulesetRecord } from "../../core/ruleset/ruleset.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { ITERATIONS, ITERATIONS_RANDOM, scramVerifier } from "../session/scram_verifier.js";
 import { FLUSH_LSN, type FlushLsnRow } from "../sql/flush_lsn.js";

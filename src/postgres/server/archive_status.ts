@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { History } from "../../core/log/history.js";
 import type { Lsn } from "../../core/log/lsn.js";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { giveTo, type OsUser } from "../../platform/os_user.js";
 import { segmentOf } from "../data_directory/segment_name.js";
 

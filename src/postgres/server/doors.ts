@@ -6,7 +6,7 @@
 import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { CodedError } from "../../platform/error_code.js";
+import { CodedError } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import type { ProcessId } from "../../platform/proc_table.js";
 import { identify, isRunning, signal } from "../../platform/proc_table.js";

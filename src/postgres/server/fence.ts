@@ -7,7 +7,7 @@ import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
-import { CodedError } from "../../platform/error_code.js";
+import { CodedError } from "../../platform/errors.js";
 import { knownPostmaster } from "../../platform/known_postmaster.js";
 import type { DataDirProcess, ProcessId } from "../../platform/proc_table.js";
 import { isRunning, listByDataDir, listChildren, signal } from "../../platform/proc_table.js";

@@ -1,7 +1,7 @@
 import { mkdir, readFile, rename, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { holdsData } from "../data_directory/data_dir.js";
 import { outsideParts } from "../data_directory/outside_parts.js";

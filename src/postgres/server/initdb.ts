@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { CodedError, hasCode } from "../../platform/error_code.js";
+import { CodedError, hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { closedDirectory, giveTo, spawnIdentity } from "../../platform/os_user.js";
 import { programEnvironment } from "../../platform/program_environment.js";

@@ -1,7 +1,6 @@
 import { EventEmitter } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
-import { hasCode } from "../../platform/error_code.js";
-import { explain } from "../../platform/explain.js";
+import { explain, hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { isDying, isRunning, type ProcessId } from "../../platform/proc_table.js";
 import { checkSocketDir, holdSocket } from "../../platform/socket_dir.js";

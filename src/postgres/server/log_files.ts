@@ -7,8 +7,7 @@
  */
 import { constants } from "node:fs";
 import { type FileHandle, open, rename, rm, stat } from "node:fs/promises";
-import { hasCode } from "../../platform/error_code.js";
-import { explain } from "../../platform/explain.js";
+import { explain, hasCode } from "../../platform/errors.js";
 
 /** The log and its older parts, `.1` the newest of them. */
 export const LOG_FILES = 4;

@@ -3,7 +3,7 @@ import { open, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { CodedError } from "../../platform/error_code.js";
+import { CodedError } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { closedDirectory, giveTo } from "../../platform/os_user.js";
 import { portTaken } from "../../platform/port_taken.js";

@@ -6,8 +6,7 @@
  * sidecar started or founded knows the configured superuser alone, so each of the two stands in for the other.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { hasCode } from "../../platform/error_code.js";
-import { explain } from "../../platform/explain.js";
+import { explain, hasCode } from "../../platform/errors.js";
 import { makeRoom } from "./make_room.js";
 import { Session, type SessionOptions } from "./session.js";
 import { type ProbeAnswer, probe } from "./startup_probe.js";

@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { basename } from "node:path";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { REJECT_ALL } from "../server/doors.js";
 import type { Instance } from "../server/instance.js";
 import { type HbaRefusedRow, hbaRefused } from "../sql/hba_refused.js";

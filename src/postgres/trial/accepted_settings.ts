@@ -1,7 +1,7 @@
 import { join, resolve } from "node:path";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 import { sameItems } from "../../core/same_items.js";
-import { explain } from "../../platform/explain.js";
+import { explain } from "../../platform/errors.js";
 import { setRefusedLines } from "../data_directory/auto_conf.js";
 import { makeFolder } from "../server/places.js";
 import type { SafeStartOptions } from "../server/start_options.js";

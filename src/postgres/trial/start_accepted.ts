@@ -1,4 +1,4 @@
-import { explain } from "../../platform/explain.js";
+import { explain } from "../../platform/errors.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
 import { Instance } from "../server/instance.js";
 import type { SafeStartOptions } from "../server/start_options.js";

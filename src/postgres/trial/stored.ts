@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import type { Refused } from "./find_refused.js";
 import type { Part } from "./parts.js";

@@ -5,7 +5,7 @@
 import { mkdir, readdir, readFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { giveTo } from "../../platform/os_user.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { familyOf } from "./find_refused.js";

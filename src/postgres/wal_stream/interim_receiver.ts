@@ -1,8 +1,7 @@
 /** Streams from the leader into `pg_wal` while PostgreSQL can run no walreceiver: docs/protocol.md#replay-lag */
 import { setTimeout as delay } from "node:timers/promises";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
-import { hasCode } from "../../platform/error_code.js";
-import { explain } from "../../platform/explain.js";
+import { explain, hasCode } from "../../platform/errors.js";
 import { clientOf, type From, rowOf } from "./leader_client.js";
 import { type PgWalSink, WalNotStored } from "./pg_wal_sink.js";
 import { stream, WAL_REMOVED } from "./stream.js";

@@ -1,7 +1,6 @@
 /** Opens a new connection to the local server, and tells a fault from a rejection that the configuration intends. */
 import { DatabaseError } from "pg";
-import { hasCode } from "../../platform/error_code.js";
-import { explain } from "../../platform/explain.js";
+import { explain, hasCode } from "../../platform/errors.js";
 import type { Instance } from "../server/instance.js";
 import { DATABASE_REFUSED } from "../session/entrance.js";
 import { Session } from "../session/session.js";

@@ -12,7 +12,7 @@ import {
   type ProbeKind,
   type ProbeResult,
 } from "../../core/messages/probes.js";
-import { explain } from "../../platform/explain.js";
+import { explain } from "../../platform/errors.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import type { Instance } from "../server/instance.js";
 import type { Session } from "../session/session.js";

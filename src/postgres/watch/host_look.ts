@@ -1,8 +1,7 @@
 /** Looks at what the host may have taken from a running Postgres: it goes on, and the next start or promotion would fail. */
 import { access } from "node:fs/promises";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
-import { hasCode } from "../../platform/error_code.js";
-import { explain } from "../../platform/explain.js";
+import { explain, hasCode } from "../../platform/errors.js";
 import { holdSocket, makeSocketDir, socketFile } from "../../platform/socket_dir.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { majorOfData } from "../programs/fitting.js";

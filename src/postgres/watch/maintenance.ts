@@ -1,6 +1,6 @@
 import type { History } from "../../core/log/history.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
-import { explain } from "../../platform/explain.js";
+import { explain } from "../../platform/errors.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { maintainSlots, serveOnly } from "../replication/slots.js";
 import type { LeadershipKeeper } from "../rulesets/leadership_keeper.js";

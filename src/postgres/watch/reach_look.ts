@@ -4,7 +4,7 @@
  */
 import { DatabaseError } from "pg";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
-import { explain } from "../../platform/explain.js";
+import { explain } from "../../platform/errors.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { replicationClient } from "../replication/connection.js";
 import { reach } from "../session/reach.js";

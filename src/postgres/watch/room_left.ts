@@ -1,8 +1,7 @@
 /** From the free bytes of each disk to what the others and people are told. */
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 import type { Room } from "../../core/messages/room.js";
-import { hasCode } from "../../platform/error_code.js";
-import { explain } from "../../platform/explain.js";
+import { explain, hasCode } from "../../platform/errors.js";
 
 const MB = 2 ** 20;
 

@@ -2,8 +2,7 @@
 import { statfs } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import type { PostgresAction } from "../../core/messages/postgres.js";
-import { hasCode } from "../../platform/error_code.js";
-import { explain } from "../../platform/explain.js";
+import { explain, hasCode } from "../../platform/errors.js";
 import { outsideParts, WAL_LINK } from "../data_directory/outside_parts.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { type Disk, type RoomLeft, roomLeft, whyNoSpace } from "./room_left.js";

@@ -1,6 +1,5 @@
 import type { SettingsSeen } from "../../core/messages/postgres_facts.js";
-import { hasCode } from "../../platform/error_code.js";
-import { explain } from "../../platform/explain.js";
+import { explain, hasCode } from "../../platform/errors.js";
 import { signal } from "../../platform/proc_table.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
 import type { LocalPostgresOptions } from "../local_options.js";

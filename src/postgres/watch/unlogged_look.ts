@@ -1,7 +1,7 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { PostgresReport } from "../../core/messages/postgres.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import type { Instance } from "../server/instance.js";
 import { oneRow } from "../session/runner.js";
 import { DATABASES, type DatabaseRow } from "../sql/databases.js";

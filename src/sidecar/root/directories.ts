@@ -16,7 +16,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { asUser } from "../../platform/become_user.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { STATE_FILE_NAME } from "../../store/state_file.js";
 import { isOutOfReach, type Unprivileged } from "./out_of_reach.js";

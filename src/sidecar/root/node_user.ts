@@ -3,7 +3,7 @@ import { closeSync, lstatSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { type NodeConfig, postgresDirOf } from "../../config/cluster_config.js";
 import { asUser } from "../../platform/become_user.js";
-import { hasCode } from "../../platform/error_code.js";
+import { hasCode } from "../../platform/errors.js";
 import { chooseOsUser, type OsUser } from "../../platform/os_user.js";
 import { type Fitting, findFitting, majorOfData } from "../../postgres/programs/fitting.js";
 

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { chmod, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import { hasCode } from "../../../src/platform/error_code.js";
+import { hasCode } from "../../../src/platform/errors.js";
 import { chooseOsUser, giveTo, type OsUser, spawnIdentity } from "../../../src/platform/os_user.js";
 import { clusterBinaries } from "./binaries.js";
 import type { TestCluster } from "./cluster.js";

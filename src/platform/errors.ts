@@ -13,3 +13,8 @@ export class CodedError extends Error {
     super(message, options);
   }
 }
+
+/** The message of whatever was thrown. */
+export function explain(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
