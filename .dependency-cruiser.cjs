@@ -144,12 +144,15 @@ const floorRules = (folder, floors) =>
     })),
   );
 
+/** Helpers without state, which every directory but the core may import. */
+const SHARED = "platform/(errors|format|polling)";
+
 const folderRules = Object.entries(MAY_IMPORT).map(([folder, allowed]) => ({
   name: `${folder}-imports`,
   severity: "error",
   comment: `src/${folder} may import ${["itself", ...allowed].join(", ")} and nothing else of src`,
   from: { path: `^src/${folder}/` },
-  to: { path: "^src/", pathNot: [folder, ...allowed].map(target) },
+  to: { path: "^src/", pathNot: [folder, SHARED, ...allowed].map(target) },
 }));
 
 module.exports = {

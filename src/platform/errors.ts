@@ -18,3 +18,8 @@ export class CodedError extends Error {
 export function explain(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
+
+/** Like `explain`, for connection errors: a host with several addresses fails with an AggregateError that has no message. */
+export function messageOf(error: unknown): string {
+  return error instanceof AggregateError ? error.errors.map(messageOf).join(", ") : explain(error);
+}

@@ -1,26 +1,66 @@
+/** Deadlines, polling and timeouts. All of them use the monotonic clock. */
 import { setTimeout as sleep } from "node:timers/promises";
 
 /** A bound on waiting, by a monotonic clock. */
 export interface Deadline {
   readonly leftMs: () => number;
   readonly elapsedMs: () => number;
+  readonly hasPassed: () => boolean;
 }
 
 export function deadlineAfter(ms: number): Deadline {
   const startedMs = performance.now();
   const elapsedMs = () => performance.now() - startedMs;
-  return { elapsedMs, leftMs: () => ms - elapsedMs() };
+  return { elapsedMs, leftMs: () => ms - elapsedMs(), hasPassed: () => elapsedMs() >= ms };
 }
 
-/** Asks until there is an answer. Undefined: the deadline passed first. */
+/**
+ * Calls `ask` at once, then `everyMs` after each call, until it returns a value. The last call ends after the deadline.
+ * @param signal rejects the wait between two calls.
+ * @returns undefined if the deadline passed first.
+ */
 export async function poll<T>(
   deadline: Deadline,
   everyMs: number,
-  ask: () => Promise<T | undefined>,
+  ask: () => T | undefined | Promise<T | undefined>,
+  signal?: AbortSignal,
 ): Promise<T | undefined> {
   for (;;) {
     const answer = await ask();
-    if (answer !== undefined || deadline.leftMs() <= 0) return answer;
-    await sleep(everyMs);
+    if (answer !== undefined || deadline.hasPassed()) return answer;
+    await sleep(everyMs, undefined, { signal });
+  }
+}
+
+/** `poll` for a condition. @returns false if the deadline passed first. */
+export async function pollUntil(
+  deadline: Deadline,
+  everyMs: number,
+  condition: () => boolean | Promise<boolean>,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  return (await poll(deadline, everyMs, async () => (await condition()) || undefined, signal)) ?? false;
+}
+
+/**
+ * Settles like `work`, or after `ms` with what `onTimeout` returns or throws. The work is not cancelled, and its later
+ * rejection is ignored. The timer is cleared in either case.
+ * @param options.ref false: the timer does not keep the process alive.
+ */
+export async function withTimeout<T, U>(
+  work: Promise<T>,
+  ms: number,
+  onTimeout: () => U,
+  options: { readonly ref?: boolean } = {},
+): Promise<T | U> {
+  let timer: NodeJS.Timeout | undefined;
+  const expired = new Promise<void>((resolve) => {
+    timer = setTimeout(resolve, ms);
+    if (options.ref === false) timer.unref();
+  });
+  try {
+    return await Promise.race([work, expired.then(onTimeout)]);
+  } finally {
+    clearTimeout(timer);
   }
 }
