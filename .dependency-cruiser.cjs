@@ -6,9 +6,7 @@
 const MAY_IMPORT = {
   core: [],
   runtime: ["core"],
-  // What both the configuration and Postgres' command line hold a user's settings against.
-  settings: ["core/look_up"],
-  postgres: ["core", "runtime/ports", "platform", "settings", "no_debugger"],
+  postgres: ["core", "runtime/ports", "platform", "no_debugger"],
   // The operating system: processes, users, files, systemd.
   platform: [],
   // Certificates: who holds them, reading, making. What both the configuration and the transport need.
@@ -16,11 +14,10 @@ const MAY_IMPORT = {
   transport: ["core", "runtime/ports", "tls"],
   store: ["core", "runtime/ports"],
   telemetry: ["core", "runtime/ports"],
-  config: ["core", "settings", "tls"],
+  config: ["core", "postgres/managed_settings", "tls"],
   // Pure: data in, SVG out. What the page of a sidecar and a report draw alike.
   drawing: ["core"],
   http: ["core", "drawing", "telemetry", "runtime/snapshot"],
-  callbacks: [],
   cli: [
     "core",
     "config",
@@ -59,7 +56,6 @@ const MAY_IMPORT = {
   sidecar: [
     "core",
     "runtime",
-    "callbacks",
     "config",
     "http",
     "no_debugger",
@@ -119,7 +115,7 @@ const CORE_FLOORS = [
 
 /** Rooms of the local Postgres, the ground first. The same holds for them. */
 const POSTGRES_FLOORS = [
-  ["data_directory", "sql"],
+  ["data_directory", "managed_settings", "sql"],
   ["programs", "session"],
   ["server"],
   ["fuse", "replication", "rulesets", "trial"],

@@ -39,14 +39,14 @@ function ownHosts(): readonly string[] {
 /** Both at once: after the first, a command of root is Postgres' user, who may not be able to read the other. */
 async function trials() {
   const [{ tryNode }, { whyStartsAnew }] = await Promise.all([
-    import("./sidecar/try_node.js"),
+    import("./sidecar/reload/dry_run.js"),
     import("./sidecar/would_restart.js"),
   ]);
   return { tryNode, whyStartsAnew };
 }
 
 async function leaveRoot(node: NodeConfig): Promise<void> {
-  await (await import("./sidecar/root/command.js")).leaveRootFor(node);
+  await (await import("./sidecar/privileges/command.js")).leaveRootFor(node);
 }
 
 // A reader that has seen enough (`quorate status | head -1`) is no error of ours.
@@ -70,7 +70,7 @@ process.exitCode = await runCli(
     hosts: ownHosts(),
     version: await ownVersion(),
     nodeVersion: process.versions.node,
-    readOfNode: async (node, path) => (await import("./sidecar/root/command.js")).readOfNode(node, path),
+    readOfNode: async (node, path) => (await import("./sidecar/privileges/command.js")).readOfNode(node, path),
     planAdoption: async (target) => {
       // The library reads the password from there, if the connection names none.
       const { PGPASSWORD, PGPASSFILE } = asStarted;
@@ -120,7 +120,7 @@ process.exitCode = await runCli(
     }),
     part(["leave"], async () => {
       const { registerLeave } = await import("./cli/commands/leave.js");
-      return registerLeave(async (order) => (await import("./sidecar/leave_cluster.js")).leaveCluster(order));
+      return registerLeave(async (order) => (await import("./sidecar/leave/leave_cluster.js")).leaveCluster(order));
     }),
     part(["cancel"], async () => (await import("./cli/commands/cancel.js")).registerCancel),
     part(["password"], async () => {

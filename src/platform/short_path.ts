@@ -1,6 +1,6 @@
 import { closeSync, constants, existsSync, fstatSync, openSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { directoryKey } from "./other_postgres.js";
+import { directoryKey } from "../postgres/data_directory/other_postgres.js";
 
 const OWN_FILES = "/proc/self/fd";
 

@@ -4,7 +4,7 @@ import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { ClusterConfig } from "../config/cluster_config.js";
 import { redactText } from "../telemetry/redact.js";
-import type { Reading } from "./reloadable.js";
+import type { Reading } from "./reload/reloadable.js";
 
 /** Passwords are not part of a configuration that is written as JSON. A command or a setting may hold one: it is blotted out. */
 export async function configurationText(

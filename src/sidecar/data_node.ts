@@ -8,10 +8,10 @@ import type { Loop } from "../runtime/loop.js";
 import type { Log } from "../telemetry/log.js";
 import { adoptedPostgres, leftAlone } from "./adoption.js";
 import type { DataGround } from "./ground.js";
-import { mayLeave } from "./leave.js";
 import type { LocalNode } from "./local_node.js";
 import { holdsOthersData } from "./own_data.js";
 import { type Link, localPostgres } from "./postgres.js";
+import { mayLeave } from "./shutdown.js";
 
 interface Parts {
   readonly config: ClusterConfig;

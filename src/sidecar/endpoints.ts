@@ -1,7 +1,6 @@
 /** What a sidecar shows to monitoring, load balancers and systemd. The core does not depend on any of it. */
 import { performance } from "node:perf_hooks";
 import { setTimeout as delay } from "node:timers/promises";
-import type { Callback } from "../callbacks/callback.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
 import { shownSettings } from "../config/shown.js";
@@ -20,9 +19,10 @@ import type { ClockPort, StorePort } from "../runtime/ports.js";
 import { snapshot } from "../runtime/snapshot.js";
 import type { Logger } from "../telemetry/log.js";
 import type { EventMetrics } from "../telemetry/prometheus.js";
-import { callbacksOf } from "./callbacks.js";
+import type { Callback } from "./callbacks/callback.js";
+import { callbacksOf } from "./callbacks/events.js";
 import type { Lately } from "./lately.js";
-import type { OpenPorts } from "./root/open_ports.js";
+import type { OpenPorts } from "./privileges/open_ports.js";
 import { snapshotOptions } from "./snapshot_options.js";
 import { LoopSource } from "./status_source.js";
 

@@ -4,7 +4,7 @@ import { isLoopback } from "../config/hosts.js";
 import { CLUSTER_NAME } from "../config/schema.js";
 import { type CarryPlan, isConnection, planFor } from "../postgres/adoption/plan.js";
 import { redactText } from "../telemetry/redact.js";
-import { leaveRootForOwner } from "./root/command.js";
+import { leaveRootForOwner } from "./privileges/command.js";
 
 /**
  * A quorate.yaml for a Postgres that runs, as text. It is only looked at: in its directory by a process that is no longer

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { type NodeConfig, postgresDirOf } from "../config/cluster_config.js";
 import { findOurPostmaster } from "../postgres/server/postmaster_record.js";
-import { postgresOf } from "./root/command.js";
+import { postgresOf } from "./privileges/command.js";
 import { startOptionsOf } from "./start_options.js";
 
 /**

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { socketDirFor, socketFile } from "../../src/platform/socket_dir.js";
+import { socketDirFor, socketFile } from "../../src/postgres/session/socket_dir.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { loadOn, ownCluster } from "./cluster/scenarios.js";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { ClusterConfig, NodeConfig } from "../../src/config/cluster_config.js";
-import { hbaLines, nextSteps, startCommand } from "../../src/sidecar/leave_steps.js";
+import { hbaLines, nextSteps, startCommand } from "../../src/sidecar/leave/steps.js";
 
 test("the command that starts a plain Postgres survives a shell, whatever its folders are called", () => {
   const user = { name: "postgres", uid: 999, gid: 999, drop: false };

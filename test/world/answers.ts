@@ -1,6 +1,6 @@
 import { connect, hangUp, type Place } from "../../src/local_cluster/client.js";
+import { refuseSetting } from "../../src/postgres/managed_settings.js";
 import { isRaised } from "../../src/postgres/server/settings.js";
-import { refuseSetting } from "../../src/settings/managed_settings.js";
 import type { Part } from "./part.js";
 
 const CONNECT_MS = 20_000;

@@ -1,12 +1,12 @@
 /** Reads out of a Postgres what a configuration of Quorate must carry, so that nothing changes for its clients. */
 import pg from "pg";
 import { explain, hasCode } from "../../platform/errors.js";
-import { passwordFileOf } from "../../platform/password_file.js";
-import { refuseSetting } from "../../settings/managed_settings.js";
 import { findPostmaster, readPostmasterPid } from "../data_directory/postmaster_pid.js";
+import { refuseSetting } from "../managed_settings.js";
 import { isRaised } from "../server/settings.js";
 import { nameDatabase } from "../session/database_of_uri.js";
 import { DATABASE_REFUSED, SPARE_DATABASE } from "../session/entrance.js";
+import { passwordFileOf } from "../session/password_file.js";
 import { foreignOptions } from "../session/startup_options.js";
 import { PLAN_FACTS, type PlanFactsRow } from "../sql/plan_facts.js";
 import { PLAN_SETTINGS, type PlanSettingRow } from "../sql/plan_settings.js";

@@ -2,8 +2,8 @@
 
 import type { Objection } from "../../core/messages/unadopted.js";
 import { UNLOGGED } from "../../core/messages/unadopted.js";
-import { refuseSetting } from "../../settings/managed_settings.js";
 import type { PostmasterPid } from "../data_directory/postmaster_pid.js";
+import { refuseSetting } from "../managed_settings.js";
 import { loginPaths, usesPassword } from "../roles/login_check.js";
 import { archiveCommandOf } from "../server/archiving.js";
 import { oneRow } from "../session/runner.js";

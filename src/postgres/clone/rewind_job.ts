@@ -12,7 +12,6 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Term } from "../../core/log/position.js";
 import { nothingCopied } from "../../core/messages/postgres_facts.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
-import { lowerPriority, withLowDiskPriority } from "../../platform/low_priority.js";
 import { spawnIdentity } from "../../platform/os_user.js";
 import { programEnvironment } from "../../platform/program_environment.js";
 import { readControlData } from "../data_directory/control_data.js";
@@ -32,6 +31,7 @@ import { roleOptions } from "../session/startup_options.js";
 import { grantExecute } from "../sql/role_statements.js";
 import { CopyPace, type Told } from "./copy_pace.js";
 import { guardKeptWal } from "./damaged_data.js";
+import { lowerPriority, withLowDiskPriority } from "./low_priority.js";
 
 export interface RewindOptions {
   readonly self: NodeIdentity;

@@ -1,5 +1,5 @@
 import { access } from "node:fs/promises";
-import { socketFile } from "../../platform/socket_dir.js";
+import { socketFile } from "../session/socket_dir.js";
 import { type ShutOptions, shutDoor } from "./doors.js";
 
 /** Sessions whose commit is in the leader's log and waits for its quorum. */

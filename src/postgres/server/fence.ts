@@ -8,10 +8,10 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { CodedError } from "../../platform/errors.js";
-import { knownPostmaster } from "../../platform/known_postmaster.js";
 import type { DataDirProcess, ProcessId } from "../../platform/proc_table.js";
 import { isRunning, listByDataDir, listChildren, signal } from "../../platform/proc_table.js";
 import { findPostmaster, PID_FILE, readPostmasterPid } from "../data_directory/postmaster_pid.js";
+import { knownPostmaster } from "./known_postmaster.js";
 
 const run = promisify(execFile);
 

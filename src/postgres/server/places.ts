@@ -1,7 +1,7 @@
 import { chmod, mkdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { closedDirectory, giveTo, type OsUser } from "../../platform/os_user.js";
-import { socketDirFor } from "../../platform/socket_dir.js";
+import { socketDirFor } from "../session/socket_dir.js";
 
 export interface Places {
   readonly socketDir: string;

@@ -7,10 +7,10 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
-import { rememberPostmaster } from "../../platform/known_postmaster.js";
 import { listByDataDir, type ProcessId } from "../../platform/proc_table.js";
 import { findPostmaster, readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { archiveCommandOf } from "./archiving.js";
+import { rememberPostmaster } from "./known_postmaster.js";
 import type { SafeStartOptions } from "./start_options.js";
 
 interface PostmasterRecord {

@@ -6,7 +6,7 @@
 import { release } from "node:os";
 import { lookUp } from "../../core/look_up.js";
 import { AS_HIGH_AS_THE_PRIMARY } from "../../core/messages/postgres_facts.js";
-import { refuseSetting } from "../../settings/managed_settings.js";
+import { refuseSetting } from "../managed_settings.js";
 import { archiveCommandOf } from "./archiving.js";
 
 /**

@@ -3,7 +3,7 @@
  * is how the sidecar knows whether the door is open: docs/postgres.md#doors
  */
 import { connect } from "node:net";
-import { socketFile } from "../../platform/socket_dir.js";
+import { socketFile } from "./socket_dir.js";
 
 /** Where Postgres listens; a host that starts with `/` is a socket directory, as in libpq. */
 export interface ProbeTarget {

@@ -1,10 +1,10 @@
 /** Looks at the disks of a running Postgres for what the next clone or start will prove wrong. */
 import { join } from "node:path";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
-import { keyAt, tablespacesOfOthers } from "../../platform/other_postgres.js";
 import { isData } from "../clone/backup_notices.js";
 import { isMountPoint } from "../data_directory/data_dir.js";
 import { obstacleOf } from "../data_directory/missing_disks.js";
+import { keyAt, tablespacesOfOthers } from "../data_directory/other_postgres.js";
 import { type OutsidePart, otherLinks, outsideParts, WAL_LINK } from "../data_directory/outside_parts.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import type { SqlRunner } from "../session/runner.js";

@@ -2,11 +2,11 @@
 import { access } from "node:fs/promises";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 import { explain, hasCode } from "../../platform/errors.js";
-import { holdSocket, makeSocketDir, socketFile } from "../../platform/socket_dir.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { majorOfData } from "../programs/fitting.js";
 import type { Instance } from "../server/instance.js";
 import type { SafeStartOptions } from "../server/start_options.js";
+import { holdSocket, makeSocketDir, socketFile } from "../session/socket_dir.js";
 
 const LOOK_EVERY_MS = 10_000;
 

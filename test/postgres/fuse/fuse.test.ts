@@ -4,11 +4,11 @@ import { constants, uptime } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { rememberPostmaster } from "../../../src/platform/known_postmaster.js";
 import { identify, isRunning, listChildren, type ProcessId, signal } from "../../../src/platform/proc_table.js";
 import { Fuse, type FuseOptions, previousFuse } from "../../../src/postgres/fuse/fuse.js";
 import { FUSE_ARGUMENTS } from "../../../src/postgres/fuse/fuse_script.js";
 import { fence } from "../../../src/postgres/server/fence.js";
+import { rememberPostmaster } from "../../../src/postgres/server/known_postmaster.js";
 import { NEEDS_LINUX } from "../../setup/skip.js";
 import { tempDir } from "../../temp_dir.js";
 

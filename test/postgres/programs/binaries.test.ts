@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { chooseOsUser, closedDirectory } from "../../../src/platform/os_user.js";
-import { socketDirFor } from "../../../src/platform/socket_dir.js";
 import { findBinaries } from "../../../src/postgres/programs/binaries.js";
+import { socketDirFor } from "../../../src/postgres/session/socket_dir.js";
 
 describe("finding Postgres", () => {
   let root: string;

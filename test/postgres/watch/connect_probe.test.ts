@@ -2,9 +2,9 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
 import type { ProbeResult } from "../../../src/core/messages/probes.js";
-import { socketFile } from "../../../src/platform/socket_dir.js";
 import type { Instance } from "../../../src/postgres/server/instance.js";
 import { Entrance } from "../../../src/postgres/session/entrance.js";
+import { socketFile } from "../../../src/postgres/session/socket_dir.js";
 import { HealthProbes } from "../../../src/postgres/watch/health_probes.js";
 import { tempDir } from "../../temp_dir.js";
 

@@ -2,8 +2,8 @@ import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { chooseOsUser } from "../../../src/platform/os_user.js";
-import { socketFile } from "../../../src/platform/socket_dir.js";
 import type { SafeStartOptions } from "../../../src/postgres/server/start_options.js";
+import { socketFile } from "../../../src/postgres/session/socket_dir.js";
 import { HostLook } from "../../../src/postgres/watch/host_look.js";
 import { tempDir } from "../../temp_dir.js";
 

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import type { NodeConfig } from "../../../src/config/cluster_config.js";
-import { portTrouble } from "../../../src/sidecar/root/open_ports.js";
+import { portTrouble } from "../../../src/sidecar/privileges/open_ports.js";
 
 const on = (port: number) => ({ id: "n1", host: "127.0.0.1", port }) as NodeConfig;
 

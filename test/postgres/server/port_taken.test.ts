@@ -1,6 +1,6 @@
 import { createServer, type Server } from "node:net";
 import { afterEach, expect, it } from "vitest";
-import { portTaken } from "../../src/platform/port_taken.js";
+import { portTaken } from "../../../src/postgres/server/port_taken.js";
 
 const servers: Server[] = [];
 

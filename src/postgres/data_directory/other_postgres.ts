@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, readlinkSync, type Stats, statSync } from "node:fs";
 import { dirname, isAbsolute, join } from "node:path";
-import { CodedError, hasCode } from "./errors.js";
+import { CodedError, hasCode } from "../../platform/errors.js";
 
 const PROC = "/proc";
 /** As the kernel: a path with more links leads nowhere. */

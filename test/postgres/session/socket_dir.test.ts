@@ -4,7 +4,7 @@ import { chmod, lstat, mkdir, readlink, rm, stat, symlink } from "node:fs/promis
 import { connect, createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { chooseOsUser, type OsUser } from "../../src/platform/os_user.js";
+import { chooseOsUser, type OsUser } from "../../../src/platform/os_user.js";
 import {
   checkSocketDir,
   clearSockets,
@@ -13,8 +13,8 @@ import {
   removeSocketDir,
   socketDirFor,
   socketFile,
-} from "../../src/platform/socket_dir.js";
-import { tempDir } from "../temp_dir.js";
+} from "../../../src/postgres/session/socket_dir.js";
+import { tempDir } from "../../temp_dir.js";
 
 const PORT = 5432;
 

@@ -1,5 +1,5 @@
 import type { NodeConfig } from "../../config/cluster_config.js";
-import type { FromRoot } from "./leave_root.js";
+import type { FromRoot } from "./drop_privileges.js";
 import { UNPRIVILEGED } from "./open_ports.js";
 
 /**

@@ -2,8 +2,8 @@ import { chmod, chown, link, mkdir, mkdtemp, rm, symlink, writeFile } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { openDebianFiles } from "../../../src/sidecar/root/debian_files.js";
-import { bentAt } from "../../../src/sidecar/root/out_of_reach.js";
+import { openDebianFiles } from "../../../src/sidecar/privileges/debian_files.js";
+import { bentAt } from "../../../src/sidecar/privileges/out_of_reach.js";
 import { NEEDS_ROOT } from "../../setup/skip.js";
 
 const OTHER = 12_345;

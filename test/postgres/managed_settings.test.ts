@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { refuseSetting } from "../../src/settings/managed_settings.js";
+import { refuseSetting } from "../../src/postgres/managed_settings.js";
 
 const REFUSED: readonly (readonly [name: string, value: string, reason: RegExp])[] = [
   ["synchronous_standby_names", "*", /durability policy/],

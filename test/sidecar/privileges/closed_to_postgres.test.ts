@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { loadConfig } from "../../../src/config/load.js";
 import { chooseOsUser } from "../../../src/platform/os_user.js";
-import { leaveCluster } from "../../../src/sidecar/leave_cluster.js";
-import { readOfNode } from "../../../src/sidecar/root/command.js";
-import { leaveRoot } from "../../../src/sidecar/root/leave_root.js";
-import { closedFiles } from "../../../src/sidecar/root/tls_reach.js";
-import { tryNode } from "../../../src/sidecar/try_node.js";
+import { leaveCluster } from "../../../src/sidecar/leave/leave_cluster.js";
+import { readOfNode } from "../../../src/sidecar/privileges/command.js";
+import { leaveRoot } from "../../../src/sidecar/privileges/drop_privileges.js";
+import { closedFiles } from "../../../src/sidecar/privileges/tls_reach.js";
+import { tryNode } from "../../../src/sidecar/reload/dry_run.js";
 import { NEEDS_ROOT } from "../../setup/skip.js";
 
 const OTHER = 12_345;

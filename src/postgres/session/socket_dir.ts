@@ -8,11 +8,11 @@ import { createHash } from "node:crypto";
 import { link, lstat, mkdir, readlink, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { CodedError, hasCode } from "./errors.js";
-import { exists } from "./exists.js";
-import type { OsUser } from "./os_user.js";
-import { giveTo } from "./os_user.js";
-import { shortPath } from "./short_path.js";
+import { CodedError, hasCode } from "../../platform/errors.js";
+import { exists } from "../../platform/exists.js";
+import type { OsUser } from "../../platform/os_user.js";
+import { giveTo } from "../../platform/os_user.js";
+import { shortPath } from "../../platform/short_path.js";
 
 /** sun_path has 104 bytes on macOS and 108 on Linux, the final NUL included. */
 const SOCKET_PATH_BYTES_MAX = 103;

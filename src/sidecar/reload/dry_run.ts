@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { type NodeConfig, postgresDirOf } from "../config/cluster_config.js";
-import { type Refusal, tryConfiguration } from "../postgres/trial/try_configuration.js";
-import { postgresOf } from "./root/command.js";
-import { userOf } from "./root/node_user.js";
-import { closedFiles } from "./root/tls_reach.js";
-import { startOptionsOf } from "./start_options.js";
+import { type NodeConfig, postgresDirOf } from "../../config/cluster_config.js";
+import { type Refusal, tryConfiguration } from "../../postgres/trial/try_configuration.js";
+import { postgresOf } from "../privileges/command.js";
+import { userOf } from "../privileges/node_user.js";
+import { closedFiles } from "../privileges/tls_reach.js";
+import { startOptionsOf } from "../start_options.js";
 
 /**
  * Why a sidecar that root starts could not read its TLS files, else what the Postgres of this machine refuses of a node's

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { NodeConfig } from "../../src/config/cluster_config.js";
-import { callbacksOf } from "../../src/sidecar/callbacks.js";
+import type { NodeConfig } from "../../../src/config/cluster_config.js";
+import { callbacksOf } from "../../../src/sidecar/callbacks/events.js";
 
 test("a witness tells no command that it is a replica", () => {
   const commands = { on_role_change: "true", on_start: "true", on_stop: null };

@@ -3,7 +3,7 @@
  * children: they are found in /proc alone, whereas any access to the data directory can fail or hang with its disk.
  */
 import { resolve } from "node:path";
-import type { ProcessId } from "./proc_table.js";
+import type { ProcessId } from "../../platform/proc_table.js";
 
 const postmasters = new Map<string, ProcessId>();
 

@@ -1,14 +1,14 @@
 /** What an administrator does once the data of a node is that of a plain Postgres. */
 
 import { join } from "node:path";
-import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
-import { shellWord } from "../core/shell_word.js";
-import { usualConfig } from "../postgres/adoption/usual_config.js";
-import type { PlainFiles } from "../postgres/leaving/plain_files.js";
-import { letsStandbysIn } from "../postgres/leaving/plain_text.js";
-import type { Ended } from "../postgres/leaving/settle_data.js";
-import type { SafeStartOptions } from "../postgres/server/start_options.js";
-import type { LeaveOrder } from "./leave_order.js";
+import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { shellWord } from "../../core/shell_word.js";
+import { usualConfig } from "../../postgres/adoption/usual_config.js";
+import type { PlainFiles } from "../../postgres/leaving/plain_files.js";
+import { letsStandbysIn } from "../../postgres/leaving/plain_text.js";
+import type { Ended } from "../../postgres/leaving/settle_data.js";
+import type { SafeStartOptions } from "../../postgres/server/start_options.js";
+import type { LeaveOrder } from "../leave_order.js";
 
 /** Without lines of the operator, Quorate lets all clients in that know a password. */
 const DEFAULT_HBA = "host all all all scram-sha-256";

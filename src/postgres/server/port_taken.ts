@@ -1,5 +1,5 @@
 import { createServer, type ListenOptions } from "node:net";
-import { hasCode } from "./errors.js";
+import { hasCode } from "../../platform/errors.js";
 
 /** The addresses of `listen_addresses = '*'`. Postgres starts if it gets one of the two. */
 const ALL: readonly ListenOptions[] = [{ host: "0.0.0.0" }, { host: "::", ipv6Only: true }];

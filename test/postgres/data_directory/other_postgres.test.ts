@@ -2,8 +2,8 @@ import { spawn } from "node:child_process";
 import { mkdir, realpath, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { keyAt, resolveIn, tablespacesOfOthers } from "../../src/platform/other_postgres.js";
-import { tempDir } from "../temp_dir.js";
+import { keyAt, resolveIn, tablespacesOfOthers } from "../../../src/postgres/data_directory/other_postgres.js";
+import { tempDir } from "../../temp_dir.js";
 
 it("a path of another root is followed within that root, over links of any kind", async () => {
   const root = await realpath(await tempDir());

@@ -1,14 +1,14 @@
 /** Sets up the commands that an administrator wants to be told by. Part of the composition root (sidecar.ts). */
 import { join } from "node:path";
-import { Callback, type Role } from "../callbacks/callback.js";
-import { roleNews, startNews } from "../callbacks/news.js";
-import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
-import { viewOf } from "../http/view.js";
-import type { Loop } from "../runtime/loop.js";
-import type { ClockPort } from "../runtime/ports.js";
-import { snapshot } from "../runtime/snapshot.js";
-import type { Logger } from "../telemetry/log.js";
-import { snapshotOptions } from "./snapshot_options.js";
+import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { viewOf } from "../../http/view.js";
+import type { Loop } from "../../runtime/loop.js";
+import type { ClockPort } from "../../runtime/ports.js";
+import { snapshot } from "../../runtime/snapshot.js";
+import type { Logger } from "../../telemetry/log.js";
+import { snapshotOptions } from "../snapshot_options.js";
+import { Callback, type Role } from "./callback.js";
+import { roleNews, startNews } from "./news.js";
 
 interface CallbacksOptions {
   readonly config: ClusterConfig;

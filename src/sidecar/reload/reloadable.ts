@@ -3,10 +3,10 @@
  * goes back to the old configuration if the new one does not work.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { OrderRefusal, ReloadRequest, ReloadResult } from "../core/messages/operators.js";
-import type { SeenCluster } from "../core/status/reload_refusal.js";
-import type { Configured, ReadAgain } from "./read_again.js";
-import type { Ending, Sidecar } from "./running.js";
+import type { OrderRefusal, ReloadRequest, ReloadResult } from "../../core/messages/operators.js";
+import type { SeenCluster } from "../../core/status/reload_refusal.js";
+import type { Ending, Sidecar } from "../running.js";
+import type { Configured, ReadAgain } from "./read_configuration.js";
 
 /** What `Admin/Configuration` tells of the file. */
 export interface Reading {

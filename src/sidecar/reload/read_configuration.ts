@@ -1,17 +1,17 @@
 /** Reads the configuration of a running sidecar again, and judges whether the sidecar can begin anew with it. */
 
-import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
-import { loadConfig } from "../config/load.js";
-import { formatProblem } from "../config/problems.js";
-import { placesIn } from "../config/source.js";
-import type { OrderRefusal, OrderRefusalCode } from "../core/messages/operators.js";
-import { shellWord } from "../core/shell_word.js";
-import { type SeenCluster, whyNotReload } from "../core/status/reload_refusal.js";
-import type { FromRoot } from "./root/leave_root.js";
-import { needsRoot } from "./root/needs_root.js";
-import { portTrouble } from "./root/open_ports.js";
-import { tryNode } from "./try_node.js";
-import { whyStartsAnew } from "./would_restart.js";
+import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { loadConfig } from "../../config/load.js";
+import { formatProblem } from "../../config/problems.js";
+import { placesIn } from "../../config/source.js";
+import type { OrderRefusal, OrderRefusalCode } from "../../core/messages/operators.js";
+import { shellWord } from "../../core/shell_word.js";
+import { type SeenCluster, whyNotReload } from "../../core/status/reload_refusal.js";
+import type { FromRoot } from "../privileges/drop_privileges.js";
+import { needsRoot } from "../privileges/needs_root.js";
+import { portTrouble } from "../privileges/open_ports.js";
+import { whyStartsAnew } from "../would_restart.js";
+import { tryNode } from "./dry_run.js";
 
 export interface Configured {
   readonly config: ClusterConfig;

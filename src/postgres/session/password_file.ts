@@ -1,7 +1,7 @@
 /** The password file that a connection names: https://www.postgresql.org/docs/current/libpq-pgpass.html */
 import { open } from "node:fs/promises";
 import { isAbsolute } from "node:path";
-import { explain } from "./errors.js";
+import { explain } from "../../platform/errors.js";
 
 const IN_URI = /[?&]passfile=([^&]*)/;
 const IN_WORDS = /(?:^|\s)passfile\s*=\s*(?:'((?:[^'\\]|\\.)*)'|(\S+))/;

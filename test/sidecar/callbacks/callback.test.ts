@@ -1,10 +1,10 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { Callback, type CallbackOptions, type Role } from "../../src/callbacks/callback.js";
-import { roleNews, startNews } from "../../src/callbacks/news.js";
-import { readLine } from "../../src/telemetry/recent_lines.js";
-import { tempDir } from "../temp_dir.js";
+import { Callback, type CallbackOptions, type Role } from "../../../src/sidecar/callbacks/callback.js";
+import { roleNews, startNews } from "../../../src/sidecar/callbacks/news.js";
+import { readLine } from "../../../src/telemetry/recent_lines.js";
+import { tempDir } from "../../temp_dir.js";
 
 async function callback(
   script: string,
