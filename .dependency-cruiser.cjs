@@ -17,8 +17,15 @@ const MAY_IMPORT = {
   config: ["core", "postgres/managed_settings", "tls"],
   // Pure: data in, SVG out. What the page of a sidecar and a report draw alike.
   drawing: ["core"],
-  http: ["core", "drawing", "telemetry", "runtime/snapshot"],
+  http: ["core", "drawing", "telemetry", "api/status_snapshot"],
+  // The public JSON schemas, and the status snapshot that fills them.
+  api: ["core", "runtime/(enough|failover_estimate|vote_shown)"],
+  // Administrative operations: what the commands decide and do. It parses no arguments.
+  admin: ["api", "core", "config", "platform", "telemetry", "tls", "transport/((admin|order)_)?client"],
+  // Parses arguments and prints.
   cli: [
+    "admin",
+    "api",
     "core",
     "config",
     "drawing",
@@ -54,6 +61,7 @@ const MAY_IMPORT = {
   ],
   // The composition root of one node: it alone names all adapters.
   sidecar: [
+    "api/status_snapshot(_parts)?",
     "core",
     "runtime",
     "config",
@@ -67,14 +75,20 @@ const MAY_IMPORT = {
     "transport",
     "witness",
   ],
-  demo: ["local_cluster", "core/ruleset/policy", "cli/(context|exit_codes|render|schemas)"],
+  demo: [
+    "local_cluster",
+    "core/ruleset/policy",
+    "admin/(context|errors)",
+    "api/schemas",
+    "cli/(context|output/render)",
+  ],
   // A cluster on one machine, for the demo, the tests and the benchmarks.
   local_cluster: [
     "config",
     "core/ruleset/(read_)?policy",
     "core/status/cluster_state",
     "transport/(admin_)?client",
-    "cli/schemas",
+    "api/schemas",
   ],
   // `quorate/feed`: a client of Postgres. It needs no sidecar and no configuration.
   feed: ["core/log/lsn", "postgres/session/(scram_client|database_of_uri)"],
@@ -162,6 +176,13 @@ module.exports = {
       comment: "src/core imports nothing from outside: no package and no Node module",
       from: { path: "^src/core/" },
       to: { pathNot: "^src/core/" },
+    },
+    {
+      name: "admin-parses-no-arguments",
+      severity: "error",
+      comment: "src/admin and src/api do not depend on the command line",
+      from: { path: "^src/(admin|api)/" },
+      to: { path: "node_modules/commander/" },
     },
     {
       name: "sim-sees-core-and-runtime",

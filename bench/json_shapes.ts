@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { phases } from "../src/cli/schemas.js";
+import { phases } from "../src/api/schemas.js";
 
 /** What `npm run bench:…` prints with `-o json`. */
 

@@ -4,8 +4,8 @@ import "./no_debugger.js";
 import { readFile } from "node:fs/promises";
 import { hostname, networkInterfaces } from "node:os";
 import { runCli } from "./cli/main.js";
+import { processTerminal } from "./cli/output/terminal.js";
 import { part } from "./cli/parts.js";
-import { processTerminal } from "./cli/terminal.js";
 import type { NodeConfig } from "./config/cluster_config.js";
 import { forgetClientSettings } from "./platform/program_environment.js";
 
@@ -104,8 +104,8 @@ process.exitCode = await runCli(
     part(["maintenance"], async () => (await import("./cli/commands/maintenance.js")).registerMaintenance),
     part(["pause"], async () => (await import("./cli/commands/pause.js")).registerPause),
     part(["resume"], async () => (await import("./cli/commands/pause.js")).registerResume),
-    part(["join"], async () => (await import("./cli/commands/cohort.js")).registerJoin),
-    part(["remove"], async () => (await import("./cli/commands/cohort.js")).registerRemove),
+    part(["join"], async () => (await import("./cli/commands/membership.js")).registerJoin),
+    part(["remove"], async () => (await import("./cli/commands/membership.js")).registerRemove),
     part(["policy"], async () => (await import("./cli/commands/policy.js")).registerPolicy),
     part(["reinit"], async () => {
       const [{ registerReinit }, { lockDirectory }, { knownSystem }, { findPostmaster }, { outsideParts }] =
@@ -133,7 +133,7 @@ process.exitCode = await runCli(
     part(["uri"], async () => (await import("./cli/commands/uri.js")).registerUri),
     part(["psql"], async () => {
       const { registerPsql } = await import("./cli/commands/psql.js");
-      return registerPsql((await import("./cli/psql_process.js")).psqlOf(asStarted));
+      return registerPsql((await import("./admin/connection/psql_process.js")).psqlOf(asStarted));
     }),
     part(["feed"], async () => {
       const { registerFeed } = await import("./cli/commands/feed.js");

@@ -1,14 +1,13 @@
 import { existsSync } from "node:fs";
 import { Command, CommanderError } from "commander";
+import { findConfig } from "../admin/configuration/lookup.js";
+import { CommandFailed, EXIT, type ExitCode } from "../admin/errors.js";
 import { redactText } from "../telemetry/redact.js";
-import { registerNotYet } from "./commands/not_yet.js";
-import { commonFirst } from "./common_first.js";
-import { type CliContext, CommandFailed } from "./context.js";
-import { EXIT, type ExitCode } from "./exit_codes.js";
-import { findConfig, setConfig } from "./find_config.js";
+import { commonFirst, setConfig } from "./arguments/common_options.js";
+import { explainUnknownCommands, registerNotYet } from "./arguments/unknown_command.js";
+import type { CliContext } from "./context.js";
+import { printableOutput } from "./output/terminal.js";
 import { addParts, type Part, part, partsFor } from "./parts.js";
-import { printableOutput } from "./printable.js";
-import { explainUnknownCommands } from "./unknown_command.js";
 
 const EXAMPLES = `
 Examples:
@@ -78,7 +77,10 @@ export async function runCli(
 
 /** Below a message about a wrong command line: the right one, ready to be typed. */
 async function sayMeant(argv: readonly string[], program: Command, context: CliContext): Promise<void> {
-  const [{ meantBy }, { loadConfig }] = await Promise.all([import("./meant.js"), import("../config/load.js")]);
+  const [{ meantBy }, { loadConfig }] = await Promise.all([
+    import("./arguments/suggestions.js"),
+    import("../config/load.js"),
+  ]);
   const at = argv.findIndex((word) => word === "-c" || word === "--config");
   const named = at === -1 ? undefined : argv[at + 1];
   // Behind `psql`, it may be a statement.

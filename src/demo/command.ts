@@ -1,8 +1,8 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { writeLines } from "../admin/context.js";
+import { CommandFailed, EXIT } from "../admin/errors.js";
 import type { CliContext } from "../cli/context.js";
-import { CommandFailed } from "../cli/context.js";
-import { EXIT } from "../cli/exit_codes.js";
-import { writeJson, writeLines } from "../cli/render.js";
+import { writeJson } from "../cli/output/render.js";
 import type { Policy } from "../core/ruleset/policy.js";
 import { endDemo } from "../local_cluster/ending.js";
 import { FAULTS } from "../local_cluster/fault.js";

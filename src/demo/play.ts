@@ -1,5 +1,5 @@
 import type * as z from "zod";
-import type { demoShape } from "../cli/schemas.js";
+import type { demoShape } from "../api/schemas.js";
 import { LocalCluster } from "../local_cluster/cluster.js";
 import type { DemoStatus, DemoStatusNode } from "../local_cluster/cluster_status.js";
 import { type Failover, failOver, healAfter, leaderOf } from "../local_cluster/failover.js";

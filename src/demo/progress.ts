@@ -1,5 +1,5 @@
 import picocolors from "picocolors";
-import type { Output } from "../cli/context.js";
+import type { Output } from "../admin/context.js";
 
 const FIRST_MS = 2_000;
 const AGAIN_MS = 5_000;

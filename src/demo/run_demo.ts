@@ -1,8 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { type CliContext, CommandFailed, codeOf, ownCommand } from "../cli/context.js";
-import { EXIT } from "../cli/exit_codes.js";
-import { writeJson } from "../cli/render.js";
+import { ownCommand } from "../admin/context.js";
+import { CommandFailed, codeOf, EXIT } from "../admin/errors.js";
+import type { CliContext } from "../cli/context.js";
+import { writeJson } from "../cli/output/render.js";
 import type { Policy } from "../core/ruleset/policy.js";
 import { ConfigRefused } from "../local_cluster/cluster.js";
 import { endDemo } from "../local_cluster/ending.js";

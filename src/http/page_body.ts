@@ -1,5 +1,6 @@
 /** The parts of the page `/ui` that change. Each has a name of its own, by which the page's script replaces it alone. */
 
+import type { Snapshot } from "../api/status_snapshot.js";
 import { clusterState, hasPostgres, headline } from "../core/status/cluster_state.js";
 import { SIGHTS_KEPT_MS, type Sight } from "../core/status/lately.js";
 import { drawLag } from "../drawing/lag.js";
@@ -7,7 +8,6 @@ import { drawLeaders, eventsTable, leadersLegend } from "../drawing/leaders.js";
 import { size, text } from "../drawing/markup.js";
 import { foundedMs, lastPart, pastOf, type TermTold } from "../drawing/past.js";
 import { drawPolicy } from "../drawing/policy.js";
-import type { Snapshot } from "../runtime/snapshot.js";
 import type { Look } from "./view.js";
 
 /** What this sidecar remembers. */

@@ -4,6 +4,7 @@
  * https://patroni.readthedocs.io/en/latest/rest_api.html
  */
 
+import type { Snapshot } from "../api/status_snapshot.js";
 import type { Ancestor, History } from "../core/log/history.js";
 import type { Lsn } from "../core/log/lsn.js";
 import { parseLsn } from "../core/log/lsn.js";
@@ -12,7 +13,6 @@ import type { PendingSetting } from "../core/messages/postgres_facts.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import { hasPostgres } from "../core/status/cluster_state.js";
 import type { Leadership } from "../core/status/leaderships.js";
-import type { Snapshot } from "../runtime/snapshot.js";
 import { isListed, servesReads, servesWrites } from "./health.js";
 import type { Own, View } from "./view.js";
 

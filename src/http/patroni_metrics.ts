@@ -3,9 +3,9 @@
  * unknown is left out. https://patroni.readthedocs.io/en/latest/rest_api.html#monitoring-endpoint
  */
 import { Gauge, Registry } from "prom-client";
+import type { Snapshot } from "../api/status_snapshot.js";
 import { sufficesForAny } from "../core/quorum/sufficiency.js";
 import { rulesShown } from "../core/status/outlook.js";
-import type { Snapshot } from "../runtime/snapshot.js";
 import { servesReads, servesWrites } from "./health.js";
 import { PATRONI_VERSION, versionNumber } from "./patroni.js";
 import type { View } from "./view.js";

@@ -3,6 +3,7 @@
  * protocol depends on it.
  */
 
+import type { Snapshot } from "../api/status_snapshot.js";
 import type { History } from "../core/log/history.js";
 import type { NodeStatus } from "../core/messages/nodes.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
@@ -12,7 +13,6 @@ import { mustFenceWithinMs } from "../core/term/lease_limits.js";
 import { refusesConnections } from "../core/view/health.js";
 import { knownLeader } from "../core/view/leaders.js";
 import { isHandingOver } from "../core/view/office.js";
-import type { Snapshot } from "../runtime/snapshot.js";
 
 /** This node, with facts that its status to the others does not contain. */
 export interface Own {

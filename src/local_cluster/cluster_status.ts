@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { statusShape } from "../cli/schemas.js";
+import { statusShape } from "../api/schemas.js";
 import { follows } from "../core/status/cluster_state.js";
 import { fetchStatus } from "../transport/admin_client.js";
 import { HOST } from "./plan.js";

@@ -1,6 +1,7 @@
 /** What a sidecar shows to monitoring, load balancers and systemd. The core does not depend on any of it. */
 import { performance } from "node:perf_hooks";
 import { setTimeout as delay } from "node:timers/promises";
+import { snapshot } from "../api/status_snapshot.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
 import { shownSettings } from "../config/shown.js";
@@ -16,7 +17,6 @@ import { ServiceManager } from "../platform/systemd/notify.js";
 import { Watchdog } from "../platform/systemd/watchdog.js";
 import type { Loop } from "../runtime/loop.js";
 import type { ClockPort, StorePort } from "../runtime/ports.js";
-import { snapshot } from "../runtime/snapshot.js";
 import type { Logger } from "../telemetry/log.js";
 import type { EventMetrics } from "../telemetry/prometheus.js";
 import type { Callback } from "./callbacks/callback.js";

@@ -1,8 +1,8 @@
 /** Remembers for people what this node saw of the cluster within the last hour, and who led within the last day. */
 
+import type { Snapshot } from "../api/status_snapshot.js";
 import { type Sight, sightOf, withSight } from "../core/status/lately.js";
 import type { historyAnswer } from "../runtime/history_answer.js";
-import type { Snapshot } from "../runtime/snapshot.js";
 
 type Term = ReturnType<typeof historyAnswer>["terms"][number];
 

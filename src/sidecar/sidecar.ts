@@ -2,6 +2,7 @@
  * One sidecar: configuration → adapters → loop. With main.ts, the only place that names all adapters.
  */
 import type { FileHandle } from "node:fs/promises";
+import { snapshot } from "../api/status_snapshot.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { coreTimings } from "../config/derive.js";
 import { initialRuleset } from "../config/initial_ruleset.js";
@@ -16,7 +17,6 @@ import { historyAnswer } from "../runtime/history_answer.js";
 import { Loop } from "../runtime/loop.js";
 import type { Ports } from "../runtime/ports.js";
 import { RecordFile } from "../runtime/record_file.js";
-import { snapshot } from "../runtime/snapshot.js";
 import { TroubleBoard } from "../runtime/trouble_board.js";
 import { createLog, type Log } from "../telemetry/log.js";
 import { EventMetrics } from "../telemetry/prometheus.js";

@@ -1,5 +1,5 @@
+import type { SnapshotOptions } from "../api/status_snapshot.js";
 import type { ClusterConfig } from "../config/cluster_config.js";
-import type { SnapshotOptions } from "../runtime/snapshot.js";
 
 export function snapshotOptions(config: ClusterConfig): SnapshotOptions {
   return {

@@ -1,9 +1,9 @@
+import type { Snapshot } from "../api/status_snapshot.js";
 import type { State } from "../core/state/state.js";
 import type { Turns } from "../http/turns.js";
 import { type Look, type StatusSource, viewOf } from "../http/view.js";
 import type { Loop } from "../runtime/loop.js";
 import type { ClockPort } from "../runtime/ports.js";
-import type { Snapshot } from "../runtime/snapshot.js";
 
 /** A state that is younger than this is not refreshed by another step: many probes at once cost one. */
 const FRESH_MS = 50;

@@ -1,12 +1,13 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { registerRemove } from "../../src/cli/commands/cohort.js";
+import { CommandFailed } from "../../src/admin/errors.js";
+import { configShape } from "../../src/api/schemas.js";
+import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../../src/cli/arguments/options.js";
 import { registerSwitchover } from "../../src/cli/commands/handover.js";
+import { registerRemove } from "../../src/cli/commands/membership.js";
 import { registerReinit } from "../../src/cli/commands/reinit.js";
-import { CommandFailed, type RegisterCommand } from "../../src/cli/context.js";
-import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../../src/cli/options.js";
-import { configShape } from "../../src/cli/schemas.js";
+import type { RegisterCommand } from "../../src/cli/context.js";
 import { tempDir } from "../temp_dir.js";
 import { cli, errorCode } from "./cli_run.js";
 

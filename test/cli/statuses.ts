@@ -1,5 +1,5 @@
-import type { Answer } from "../../src/cli/answers.js";
-import { type StatusJson, statusShape } from "../../src/cli/schemas.js";
+import type { Answer } from "../../src/admin/sidecars/status_query.js";
+import { type StatusJson, statusShape } from "../../src/api/schemas.js";
 
 /** Answers of a cluster of three, as plain values. */
 

@@ -15,9 +15,9 @@ import {
   benchPeersShape,
   benchScaleShape,
 } from "../../bench/json_shapes.js";
-import { configDiffShape, explainShape, historyShape, uriShape, watchShape } from "../../src/cli/insight_schemas.js";
-import { reportShape } from "../../src/cli/report/shapes.js";
-import { configShape, demoShape, ledgerLineShape, statusShape, tlsShape, versionShape } from "../../src/cli/schemas.js";
+import { configDiffShape, explainShape, historyShape, uriShape, watchShape } from "../../src/api/inspection_schemas.js";
+import { configShape, demoShape, ledgerLineShape, statusShape, tlsShape, versionShape } from "../../src/api/schemas.js";
+import { reportShape } from "../../src/api/support_bundle_schemas.js";
 import { cli } from "../cli/cli_run.js";
 import { mutantsShape, simShape } from "../sim/json_shapes.js";
 import { tempDir } from "../temp_dir.js";

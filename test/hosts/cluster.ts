@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type * as z from "zod";
-import type { statusShape } from "../../src/cli/schemas.js";
+import type { statusShape } from "../../src/api/schemas.js";
 import { connect, hangUp } from "../../src/local_cluster/client.js";
 import type { Engine, Host } from "./engine.js";
 import { block, blocks, commands, commandsOf } from "./page.js";

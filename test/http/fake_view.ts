@@ -1,8 +1,8 @@
+import type { Snapshot } from "../../src/api/status_snapshot.js";
 import { NOTHING_FOUND } from "../../src/core/messages/findings.js";
 import type { NodeStatus } from "../../src/core/messages/nodes.js";
 import { NEVER_PAUSED } from "../../src/core/messages/nodes.js";
 import type { Own, View } from "../../src/http/view.js";
-import type { Snapshot } from "../../src/runtime/snapshot.js";
 
 /** The views of n1 and n2 in a cluster of three, as plain values: n1 leads term 3, the others stream. */
 

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { ledgerLineShape } from "../../src/cli/schemas.js";
+import { ledgerLineShape } from "../../src/api/schemas.js";
 import { Ledger, parseLedger } from "../../src/local_cluster/ledger.js";
 import { tempDir } from "../temp_dir.js";
 

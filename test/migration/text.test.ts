@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isClose, progressText, waitLine } from "../../src/cli/migration_text.js";
+import { isClose, progressText, waitLine } from "../../src/cli/migration/text.js";
 import type { DatabaseProgress, Progress } from "../../src/migration/api.js";
 
 const MB = 1024 ** 2;

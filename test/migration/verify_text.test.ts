@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { verifiedText, withProgress } from "../../src/cli/migration_verify.js";
+import { verifiedText, withProgress } from "../../src/cli/migration/verify.js";
 
 async function shown(isTTY: boolean): Promise<string> {
   let text = "";

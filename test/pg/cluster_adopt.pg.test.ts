@@ -2,7 +2,7 @@ import { readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
-import { adoptShape } from "../../src/cli/order_schemas.js";
+import { adoptShape } from "../../src/api/operation_schemas.js";
 import { DIVERGED, severalPrimaries } from "../../src/core/orders/adopt.js";
 import { connect, hangUp } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { adoptShape } from "../../src/cli/order_schemas.js";
+import { adoptShape } from "../../src/api/operation_schemas.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";

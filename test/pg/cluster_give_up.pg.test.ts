@@ -1,7 +1,7 @@
 /** @module-tag gate */
 import { rename } from "node:fs/promises";
 import { expect, test } from "vitest";
-import { giveUpShape } from "../../src/cli/order_schemas.js";
+import { giveUpShape } from "../../src/api/operation_schemas.js";
 import { GIVEN_UP_ADVICE } from "../../src/core/view/given_up.js";
 import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";

@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import { describe, expect, test } from "vitest";
-import { statusShape } from "../../src/cli/schemas.js";
-import { FOUNDED_ADVICE } from "../../src/cli/warnings.js";
+import { FOUNDED_ADVICE } from "../../src/admin/analysis/warnings.js";
+import { statusShape } from "../../src/api/schemas.js";
 import type { DemoStatusNode } from "../../src/local_cluster/cluster_status.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { order } from "./cluster/cohort_order.js";

@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { EXIT } from "../../src/cli/exit_codes.js";
+import { EXIT } from "../../src/admin/errors.js";
 import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
 import { HOST, SMALL } from "../../src/local_cluster/plan.js";
 import { quorateCommand } from "../../src/local_cluster/sidecars.js";

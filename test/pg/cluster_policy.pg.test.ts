@@ -3,7 +3,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parseDocument } from "yaml";
-import { policyShape } from "../../src/cli/policy_schema.js";
+import { policyShape } from "../../src/api/ruleset_schemas.js";
 import { TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { namesOf, zonesOf } from "./cluster/labelled.js";

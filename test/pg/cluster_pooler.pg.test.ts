@@ -1,6 +1,6 @@
 import type pg from "pg";
 import { describe, expect, test } from "vitest";
-import { STATUS_EXIT } from "../../src/cli/exit_codes.js";
+import { STATUS_EXIT } from "../../src/admin/errors.js";
 import { Bouncer, KILLS_CLIENTS, PGBOUNCER } from "./cluster/bouncer.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";

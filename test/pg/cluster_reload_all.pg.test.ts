@@ -2,7 +2,7 @@
 import { appendFile, copyFile, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { type ReloadAllJson, reloadAllShape } from "../../src/cli/order_schemas.js";
+import { type ReloadAllJson, reloadAllShape } from "../../src/api/operation_schemas.js";
 import type { TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";

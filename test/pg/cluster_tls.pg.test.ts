@@ -3,7 +3,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parseDocument } from "yaml";
-import type { StatusJson } from "../../src/cli/schemas.js";
+import type { StatusJson } from "../../src/api/schemas.js";
 import { fetchStatus } from "../../src/transport/admin_client.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";

@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, test } from "vitest";
-import { reportShape } from "../../src/cli/report/shapes.js";
+import { reportShape } from "../../src/api/support_bundle_schemas.js";
 import { lastIsWitness } from "../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { order } from "./cluster/cohort_order.js";

@@ -10,7 +10,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import pg from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { statusShape } from "../../src/cli/schemas.js";
+import { statusShape } from "../../src/api/schemas.js";
 import type { TestCluster } from "../../src/testing/api.js";
 import { startCluster } from "../../src/testing/index.js";
 import { clusterBinaries } from "./cluster/binaries.js";

@@ -1,6 +1,6 @@
 import { stat } from "node:fs/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { demoShape } from "../../src/cli/schemas.js";
+import { demoShape } from "../../src/api/schemas.js";
 import { blankReport, play } from "../../src/demo/play.js";
 import { Progress } from "../../src/demo/progress.js";
 import { endDemo } from "../../src/local_cluster/ending.js";

@@ -5,7 +5,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import pg from "pg";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { feedLineShape } from "../../src/cli/feed_schemas.js";
+import { feedLineShape } from "../../src/api/cdc_schemas.js";
 import { feed } from "../../src/feed/index.js";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { startCluster, type TestCluster } from "../../src/testing/index.js";

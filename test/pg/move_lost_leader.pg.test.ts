@@ -1,5 +1,5 @@
 import { describe, expect, type TestContext, test } from "vitest";
-import { EXIT } from "../../src/cli/exit_codes.js";
+import { EXIT } from "../../src/admin/errors.js";
 import { HOST, SMALL } from "../../src/local_cluster/plan.js";
 import { SOURCE, TARGET } from "../../src/migration/api.js";
 import { migration } from "../../src/migration/index.js";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { demoShape } from "../../src/cli/schemas.js";
+import { demoShape } from "../../src/api/schemas.js";
 import { chooseOsUser } from "../../src/platform/os_user.js";
 
 /**

@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
+import type { Snapshot } from "../../src/api/status_snapshot.js";
 import { SIGHTS_KEPT_MS } from "../../src/core/status/lately.js";
-import type { Snapshot } from "../../src/runtime/snapshot.js";
 import { Lately } from "../../src/sidecar/lately.js";
 import { CLUSTER } from "../http/fake_view.js";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { demoShape } from "../../src/cli/schemas.js";
+import { demoShape } from "../../src/api/schemas.js";
 import { quorate } from "../pg/cluster/command.js";
 
 test("the demo kills the primary's postmaster under load and loses no row", async () => {

@@ -1,8 +1,8 @@
 import { chmod, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { StatusJson } from "../../src/api/schemas.js";
 import { registerStatus } from "../../src/cli/commands/status.js";
-import type { StatusJson } from "../../src/cli/schemas.js";
 import { isOnlyWarning } from "../../src/core/status/cluster_state.js";
 import { type ClusterPlan, configText, HOST, SMALL } from "../../src/local_cluster/plan.js";
 import { giveTo } from "../../src/platform/os_user.js";

@@ -1,6 +1,6 @@
 import { exec } from "node:child_process";
 import { promisify } from "node:util";
-import { leaveShape } from "../../src/cli/order_schemas.js";
+import { leaveShape } from "../../src/api/operation_schemas.js";
 import { spawnIdentity } from "../../src/platform/os_user.js";
 import { testUser } from "../pg/harness/instance.js";
 import type { Application } from "./application.js";

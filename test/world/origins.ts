@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { parse } from "yaml";
-import { adoptShape } from "../../src/cli/order_schemas.js";
+import { adoptShape } from "../../src/api/operation_schemas.js";
 import { clusterBinaries } from "../pg/cluster/binaries.js";
 import { quorate } from "../pg/cluster/command.js";
 import { waitForValue } from "../pg/cluster/waiting.js";

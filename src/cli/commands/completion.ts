@@ -1,9 +1,9 @@
 import { Argument, type Command } from "commander";
-import { commandTree } from "../command_tree.js";
-import { completionScript, SHELLS, type Shell } from "../completion_script.js";
+import { writeLines } from "../../admin/context.js";
 import type { CliContext } from "../context.js";
-import { manPage } from "../man_page.js";
-import { writeLines } from "../render.js";
+import { commandTree } from "../output/command_tree.js";
+import { completionScript, SHELLS, type Shell } from "../output/completion_script.js";
+import { manPage } from "../output/man_page.js";
 
 const EXAMPLES = `
 Examples:

@@ -1,4 +1,7 @@
 import type { Command } from "commander";
+import { differencesHere, refusedByPostgres } from "../../admin/configuration/checks.js";
+import { writeLines } from "../../admin/context.js";
+import { EXIT } from "../../admin/errors.js";
 import { boundsOf } from "../../config/bounds.js";
 import { type ClusterConfig, membersOf, type NodeConfig, type RejoinConfig } from "../../config/cluster_config.js";
 import { foundingRules, toleranceOf } from "../../config/policy.js";
@@ -7,13 +10,10 @@ import { selectNode } from "../../config/select_node.js";
 import { kilobytesText } from "../../config/size.js";
 import { lossesOf, survivalOf } from "../../core/quorum/survival.js";
 import { policyWritten } from "../../core/status/configured.js";
+import { addCommonOptions, type CommonOptions, loadNamed } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
-import { EXIT } from "../exit_codes.js";
-import { differencesHere } from "../in_force.js";
-import { lossLines } from "../losses_text.js";
-import { addCommonOptions, type CommonOptions, loadNamed } from "../options.js";
-import { refusedByPostgres } from "../refused_parts.js";
-import { renderFields, renderTable, writeJson, writeLines } from "../render.js";
+import { lossLines } from "../output/policy_text.js";
+import { renderFields, renderTable, writeJson } from "../output/render.js";
 import { addConfigDiff } from "./config_diff.js";
 
 const EXAMPLES = `

@@ -1,15 +1,16 @@
 import { resolve } from "node:path";
 import type { Command } from "commander";
+import type { Compared } from "../../admin/configuration/running_config.js";
+import { writeLines } from "../../admin/context.js";
+import { EXIT } from "../../admin/errors.js";
+import { requireMaterialOf } from "../../admin/sidecars/certificates.js";
+import type { ConfigDiffJson } from "../../api/inspection_schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
 import { shellWord } from "../../core/shell_word.js";
-import { requireMaterialOf } from "../certificates.js";
-import type { Compared } from "../compare_file.js";
+import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
-import { EXIT } from "../exit_codes.js";
-import type { ConfigDiffJson } from "../insight_schemas.js";
-import { addCommonOptions, type CommonOptions, requireConfig } from "../options.js";
-import { writeJson, writeLines } from "../render.js";
+import { writeJson } from "../output/render.js";
 
 const EXAMPLES = `
 Examples:
@@ -32,7 +33,7 @@ export function addConfigDiff(config: Command, context: CliContext): void {
       const file = await requireConfig(context, { config: options.config, secrets: "skip" });
       const tls = await requireMaterialOf(context, file, options.node);
       // `config check` loads this file too, and asks no sidecar for its configuration.
-      const { compareFile } = await import("../compare_file.js");
+      const { compareFile } = await import("../../admin/configuration/running_config.js");
       const nodes = await Promise.all(file.nodes.map((node) => compareFile(context, file, node, tls)));
       const next = nodes.flatMap((node) => stepFor(context, file, node) ?? []);
       const ok = nodes.every(({ reason, differs }) => reason === null && differs.length === 0);

@@ -1,21 +1,20 @@
 import type { Command } from "commander";
+import { explain } from "../../admin/analysis/explanation.js";
+import { startAdvice } from "../../admin/analysis/warnings.js";
+import { describeSets, type Lost, whatIf } from "../../admin/analysis/what_if.js";
+import { writeLines } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { requireMaterial } from "../../admin/sidecars/certificates.js";
+import { ask, best, readAnswer } from "../../admin/sidecars/status_query.js";
+import { type ExplainJson, historyShape, type WhatIfJson } from "../../api/inspection_schemas.js";
+import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { fetchHistory } from "../../transport/admin_client.js";
-import { ask, best } from "../answers.js";
-import { requireMaterial } from "../certificates.js";
-import { type CliContext, CommandFailed } from "../context.js";
-import { EXIT } from "../exit_codes.js";
-import { explain } from "../explanation.js";
-import { type ExplainJson, historyShape, type WhatIfJson } from "../insight_schemas.js";
-import { describeSets } from "../node_sets.js";
-import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../options.js";
-import { type Paint, paintFor } from "../paint.js";
-import { readAnswer } from "../read_answer.js";
-import { renderFields, writeJson, writeLines } from "../render.js";
-import type { StatusJson } from "../schemas.js";
-import { startAdvice } from "../start_advice.js";
-import { type Lost, whatIf } from "../what_if.js";
+import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../arguments/options.js";
+import type { CliContext } from "../context.js";
+import { renderFields, writeJson } from "../output/render.js";
+import { type Paint, paintFor } from "../output/terminal.js";
 import { EVERY_NODE } from "./status.js";
 
 const EXAMPLES = `

@@ -1,20 +1,18 @@
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { type Command, Option } from "commander";
+import { WHICH_CONFIG } from "../../admin/configuration/lookup.js";
+import { passwordHere, replicationPasswordHere } from "../../admin/connection/passwords.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import type { Feed, FeedFailure, FeedOptions } from "../../feed/api.js";
 import type { Login, Logins } from "../../feed/login.js";
-import { requireClusterUri, uriFor } from "../client_uri.js";
-import { type CliContext, CommandFailed, type RegisterCommand } from "../context.js";
-import { EXIT } from "../exit_codes.js";
-import { beginLine, ChangeLines, commitLine } from "../feed_lines.js";
-import { FeedOutput, type FeedStdout, kindOfOutput } from "../feed_output.js";
-import { ANEW, FeedReport, serveMetrics } from "../feed_report.js";
-import { WHICH_CONFIG } from "../find_config.js";
-import { requireConfig } from "../options.js";
-import { warnOfPassword } from "../password_in_arguments.js";
-import { passwordHere, replicationPasswordHere } from "../superuser_password.js";
-import type { StopReason, Terminal } from "../terminal.js";
+import { requireClusterUri, uriFor } from "../arguments/client_uri.js";
+import { requireConfig, warnOfPassword } from "../arguments/options.js";
+import type { CliContext, RegisterCommand } from "../context.js";
+import { beginLine, ChangeLines, commitLine, FeedOutput, type FeedStdout, kindOfOutput } from "../output/cdc_output.js";
+import { ANEW, FeedReport, serveMetrics } from "../output/cdc_report.js";
+import type { StopReason, Terminal } from "../output/terminal.js";
 
 const EXAMPLES = `
 Examples:

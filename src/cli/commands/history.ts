@@ -1,14 +1,15 @@
 import type { Command } from "commander";
+import { writeLines } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { requireMaterial } from "../../admin/sidecars/certificates.js";
+import { readAnswer } from "../../admin/sidecars/status_query.js";
+import { type HistoryJson, historyShape } from "../../api/inspection_schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { fetchHistory } from "../../transport/admin_client.js";
-import { requireMaterial } from "../certificates.js";
-import { type CliContext, CommandFailed } from "../context.js";
-import { EXIT } from "../exit_codes.js";
-import { type HistoryJson, historyShape } from "../insight_schemas.js";
-import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../options.js";
-import { readAnswer } from "../read_answer.js";
-import { renderTable, writeJson, writeLines } from "../render.js";
+import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../arguments/options.js";
+import type { CliContext } from "../context.js";
+import { renderTable, writeJson } from "../output/render.js";
 
 /** Longer than for a status: the sidecar reads the history out of Postgres. */
 const DEADLINE_MS = 5000;

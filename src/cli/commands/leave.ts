@@ -1,17 +1,25 @@
 import type { Command } from "commander";
+import { WHICH_CONFIG } from "../../admin/configuration/lookup.js";
+import { type Answerer, writeLines } from "../../admin/context.js";
+import { CommandFailed, codeOf, EXIT } from "../../admin/errors.js";
+import { requireMaterial } from "../../admin/sidecars/certificates.js";
+import { type Answer, ask, best } from "../../admin/sidecars/status_query.js";
+import type { LeaveJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { parseLsn } from "../../core/log/lsn.js";
 import type { Position, Term } from "../../core/log/position.js";
-import { type Answer, ask, best } from "../answers.js";
-import { requireMaterial } from "../certificates.js";
-import { type CliContext, CommandFailed, codeOf } from "../context.js";
-import { EXIT } from "../exit_codes.js";
-import { WHICH_CONFIG } from "../find_config.js";
-import { addOutputOption, type CommonOptions, namedOnce, requireConfig, requireNode } from "../options.js";
-import type { LeaveJson } from "../order_schemas.js";
-import { PASSFILE_LINE, warnOfPassword } from "../password_in_arguments.js";
-import { type Answerer, terminalAnswerer } from "../question.js";
-import { writeJson, writeLines } from "../render.js";
+import { terminalAnswerer } from "../arguments/confirmation.js";
+import {
+  addOutputOption,
+  type CommonOptions,
+  namedOnce,
+  PASSFILE_LINE,
+  requireConfig,
+  requireNode,
+  warnOfPassword,
+} from "../arguments/options.js";
+import type { CliContext } from "../context.js";
+import { writeJson } from "../output/render.js";
 
 const EXAMPLES = `
 Examples:

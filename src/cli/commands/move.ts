@@ -1,11 +1,10 @@
 import { type Command, Option } from "commander";
-import { CommandFailed, codeOf, type RegisterCommand } from "../context.js";
-import { EXIT } from "../exit_codes.js";
-import { runCheck, runCutover, runFinish, runSourceLost, runStart, runStatus } from "../migration_actions.js";
-import { type Action, endpointsOf, type MoveOptions, type MoveParts, reportingWaits } from "../migration_invocation.js";
-import { runVerify } from "../migration_verify.js";
-import { addCommonOptions } from "../options.js";
-import { warnOfPassword } from "../password_in_arguments.js";
+import { CommandFailed, codeOf, EXIT } from "../../admin/errors.js";
+import { addCommonOptions, warnOfPassword } from "../arguments/options.js";
+import type { RegisterCommand } from "../context.js";
+import { runCheck, runCutover, runFinish, runSourceLost, runStart, runStatus } from "../migration/actions.js";
+import { type Action, endpointsOf, type MoveOptions, type MoveParts, reportingWaits } from "../migration/invocation.js";
+import { runVerify } from "../migration/verify.js";
 
 const EXAMPLES = `
 Examples:

@@ -1,12 +1,13 @@
 import type { Command } from "commander";
+import { passwordOf } from "../../admin/connection/passwords.js";
+import { writeLines } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
-import { socketFolder } from "../client_uri.js";
-import { type CliContext, CommandFailed, type RegisterCommand } from "../context.js";
-import { EXIT } from "../exit_codes.js";
-import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../options.js";
-import { writeJson, writeLines } from "../render.js";
-import { passwordOf } from "../superuser_password.js";
+import { socketFolder } from "../arguments/client_uri.js";
+import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../arguments/options.js";
+import type { CliContext, RegisterCommand } from "../context.js";
+import { writeJson } from "../output/render.js";
 
 const EXAMPLES = `
 Examples:

@@ -1,15 +1,16 @@
 import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import type { Command } from "commander";
+import { noConfig } from "../../admin/configuration/lookup.js";
+import { writeLines } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { requireMaterial } from "../../admin/sidecars/certificates.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { parseDuration } from "../../config/duration.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { requireMaterial } from "../certificates.js";
-import { type CliContext, CommandFailed } from "../context.js";
-import { EXIT } from "../exit_codes.js";
-import { noConfig } from "../find_config.js";
-import { addCommonOptions, type CommonOptions, requireConfig } from "../options.js";
-import { writeJson, writeLines } from "../render.js";
+import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
+import type { CliContext } from "../context.js";
+import { writeJson } from "../output/render.js";
 
 const EXAMPLES = `
 Examples:

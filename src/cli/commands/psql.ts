@@ -1,5 +1,9 @@
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
+import { WHICH_CONFIG } from "../../admin/configuration/lookup.js";
+import { passwordHere } from "../../admin/connection/passwords.js";
+import type { RunPsql } from "../../admin/connection/psql_process.js";
+import { CommandFailed, EXIT, type ExitCode } from "../../admin/errors.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import {
   addClientOptions,
@@ -9,14 +13,9 @@ import {
   socketFirst,
   socketUri,
   uriFor,
-} from "../client_uri.js";
-import { type CliContext, CommandFailed, type RegisterCommand } from "../context.js";
-import { EXIT, type ExitCode } from "../exit_codes.js";
-import { WHICH_CONFIG } from "../find_config.js";
-import { type CommonOptions, requireConfig, requireNode } from "../options.js";
-import type { RunPsql } from "../psql_process.js";
-import { psqlWords } from "../psql_words.js";
-import { passwordHere } from "../superuser_password.js";
+} from "../arguments/client_uri.js";
+import { type CommonOptions, requireConfig, requireNode } from "../arguments/options.js";
+import type { CliContext, RegisterCommand } from "../context.js";
 
 const EXAMPLES = `
 Examples:
@@ -117,4 +116,35 @@ function refuseQuery(config: string): void {
     "file_not_found",
     `-c names the configuration, and there is no file ${JSON.stringify(config)}; options of psql come after --: quorate psql -- -c '...'`,
   );
+}
+
+/** The words for psql, without those that name a database or a role. The address of the leader would win over these, and psql says nothing. */
+export interface PsqlWords {
+  readonly rest: readonly string[];
+  readonly database?: string;
+  readonly user?: string;
+}
+
+/** Flags that take no value may stand before, as in `-Atd shop`. */
+const SHORT = /^-([aAbeEHlnqsStwWxXz01]*)([dU])(.*)$/s;
+const LONG = /^--(dbname|username)(?:=(.*))?$/s;
+/** The next word is its value, whatever that looks like. */
+const TAKES_VALUE =
+  /^(-[aAbeEHlnqsStwWxXz01]*[cfFhLoPpRTv]|--(command|file|field-separator|host|log-file|output|pset|port|record-separator|table-attr|set|variable))$/;
+
+export function psqlWords(words: readonly string[]): PsqlWords {
+  const rest: string[] = [];
+  const found: { database?: string; user?: string } = {};
+  const left = [...words];
+  for (let word = left.shift(); word !== undefined; word = left.shift()) {
+    const [, flags = "", letter, attached] = SHORT.exec(word) ?? [];
+    const [, name, said] = LONG.exec(word) ?? [];
+    if (letter === undefined && name === undefined) {
+      rest.push(word, ...(TAKES_VALUE.test(word) ? left.splice(0, 1) : []));
+      continue;
+    }
+    if (flags !== "") rest.push(`-${flags}`);
+    found[letter === "d" || name === "dbname" ? "database" : "user"] = attached || said || left.shift() || "";
+  }
+  return { rest, ...found };
 }

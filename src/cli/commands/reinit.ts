@@ -1,21 +1,22 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
+import { rejoinShown } from "../../admin/analysis/rejoin_progress.js";
+import { WHICH_CONFIG } from "../../admin/configuration/lookup.js";
+import { type Answerer, ownCommand, writeLines } from "../../admin/context.js";
+import { CommandFailed, codeOf, EXIT } from "../../admin/errors.js";
+import { isHere, type NodeDataPorts, removeData, whyNotWhole } from "../../admin/node/data_removal.js";
+import { mayRemoveData, type Removable } from "../../admin/node/reinit_safety.js";
+import { SidecarUnit } from "../../admin/node/systemd_unit.js";
+import { requireMaterial } from "../../admin/sidecars/certificates.js";
+import { ask, askNode } from "../../admin/sidecars/status_query.js";
+import type { Refusal, ReinitJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { ask, askNode } from "../answers.js";
-import { requireMaterial } from "../certificates.js";
-import { type CliContext, CommandFailed, codeOf, ownCommand } from "../context.js";
-import { EXIT } from "../exit_codes.js";
-import { WHICH_CONFIG } from "../find_config.js";
-import { isHere, type NodeDataPorts, removeData, whyNotWhole } from "../node_data.js";
-import { addOutputOption, type CommonOptions, requireConfig, requireNode } from "../options.js";
-import type { Refusal, ReinitJson } from "../order_schemas.js";
-import { type Answerer, terminalAnswerer } from "../question.js";
-import { mayRemoveData, type Removable } from "../reinit_safety.js";
-import { rejoinShown } from "../rejoin_text.js";
-import { writeJson, writeLines } from "../render.js";
-import { SidecarUnit } from "../sidecar_unit.js";
+import { terminalAnswerer } from "../arguments/confirmation.js";
+import { addOutputOption, type CommonOptions, requireConfig, requireNode } from "../arguments/options.js";
+import type { CliContext } from "../context.js";
+import { writeJson } from "../output/render.js";
 
 const EXAMPLES = `
 Examples:

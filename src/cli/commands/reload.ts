@@ -1,26 +1,26 @@
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
+import { pendingOf, pendingText } from "../../admin/analysis/pending_settings.js";
+import { refusedByPostgres } from "../../admin/configuration/checks.js";
+import { compareFile } from "../../admin/configuration/running_config.js";
+import { writeLines } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { SidecarUnit } from "../../admin/node/systemd_unit.js";
+import { reloadAll, reloadedText } from "../../admin/restart/rolling_reload.js";
+import { BACK_WITHIN_MS, servesAgain } from "../../admin/restart/sidecar_readiness.js";
+import { requireMaterial } from "../../admin/sidecars/certificates.js";
+import { causeOf, exitCodeOf, NO_REASON, refusalJson, refusedText } from "../../admin/sidecars/requests.js";
+import { type Answer, ask, best } from "../../admin/sidecars/status_query.js";
+import type { Refusal, ReloadJson } from "../../api/operation_schemas.js";
+import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
 import { formatProblem } from "../../config/problems.js";
 import { whyNotReload } from "../../core/status/reload_refusal.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { type Answer, ask, best } from "../answers.js";
-import { requireMaterial } from "../certificates.js";
-import { compareFile } from "../compare_file.js";
-import { type CliContext, CommandFailed } from "../context.js";
-import { EXIT } from "../exit_codes.js";
-import { addCommonOptions, type CommonOptions, namedOnce, requireConfig, requireNode } from "../options.js";
-import { exitCodeOf, refusalJson, refusedText } from "../order_outcome.js";
-import type { Refusal, ReloadJson } from "../order_schemas.js";
-import { pendingOf, pendingText } from "../pending_settings.js";
-import { refusedByPostgres } from "../refused_parts.js";
-import { reloadAll, reloadedText } from "../reload_all.js";
-import { writeJson, writeLines } from "../render.js";
-import type { StatusJson } from "../schemas.js";
-import { BACK_WITHIN_MS, servesAgain } from "../serves_again.js";
-import { SidecarUnit } from "../sidecar_unit.js";
-import { causeOf, NO_REASON } from "../who_asks.js";
+import { addCommonOptions, type CommonOptions, namedOnce, requireConfig, requireNode } from "../arguments/options.js";
+import type { CliContext } from "../context.js";
+import { writeJson } from "../output/render.js";
 
 const EXAMPLES = `
 Examples:

@@ -3,16 +3,17 @@ import { open } from "node:fs/promises";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { Command } from "commander";
+import { WHICH_CONFIG } from "../../admin/configuration/lookup.js";
+import { writeLines } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { gather } from "../../admin/support_bundle/collect.js";
+import { tarOf } from "../../admin/support_bundle/tar.js";
+import type { Missing, ReportJson } from "../../api/support_bundle_schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
-import { type CliContext, CommandFailed } from "../context.js";
-import { EXIT } from "../exit_codes.js";
-import { WHICH_CONFIG } from "../find_config.js";
-import { loadNamed, requireNode } from "../options.js";
-import { writeJson, writeLines } from "../render.js";
-import { filesOf } from "../report/files.js";
-import { gather } from "../report/gather.js";
-import type { Missing, ReportJson } from "../report/shapes.js";
-import { tarOf } from "../report/tar.js";
+import { loadNamed, requireNode } from "../arguments/options.js";
+import type { CliContext } from "../context.js";
+import { writeJson } from "../output/render.js";
+import { filesOf } from "../output/support_bundle_files.js";
 
 const EXAMPLES = `
 Examples:

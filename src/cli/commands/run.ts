@@ -1,11 +1,9 @@
 import type { Command } from "commander";
+import { CommandFailed, codeOf, EXIT } from "../../admin/errors.js";
+import { dataDirTrouble, endsItsContainer } from "../../admin/node/startup_checks.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { addCommonOptions, type CommonOptions, foreignFile, requireConfig, requireNode } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
-import { CommandFailed, codeOf } from "../context.js";
-import { dataDirTrouble } from "../data_dir.js";
-import { EXIT } from "../exit_codes.js";
-import { endsItsContainer } from "../in_container.js";
-import { addCommonOptions, type CommonOptions, foreignFile, requireConfig, requireNode } from "../options.js";
 
 /** What `run` needs of the sidecar; main.ts hands it in. */
 export interface RunningSidecar {

@@ -1,15 +1,15 @@
 import type { Command } from "commander";
+import { shownOf, startAdvice } from "../../admin/analysis/warnings.js";
+import { writeLines } from "../../admin/context.js";
+import { STATUS_EXIT } from "../../admin/errors.js";
+import { requireMaterial } from "../../admin/sidecars/certificates.js";
+import { ask, best } from "../../admin/sidecars/status_query.js";
 import { clusterState } from "../../core/status/cluster_state.js";
-import { ask, best } from "../answers.js";
-import { requireMaterial } from "../certificates.js";
+import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
-import { STATUS_EXIT } from "../exit_codes.js";
-import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../options.js";
-import { paintFor } from "../paint.js";
-import { writeJson, writeLines } from "../render.js";
-import { startAdvice } from "../start_advice.js";
-import { render } from "../status_text.js";
-import { shownOf } from "../warnings.js";
+import { writeJson } from "../output/render.js";
+import { render } from "../output/status_text.js";
+import { paintFor } from "../output/terminal.js";
 
 /** The help of `--node` for commands that ask all nodes. */
 export const EVERY_NODE = "the node whose certificate to use; all nodes are asked, the best-informed one is shown";

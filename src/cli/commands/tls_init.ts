@@ -1,13 +1,14 @@
 import { dirname, join, relative, resolve } from "node:path";
 import { type Command, InvalidArgumentError } from "commander";
+import { WHICH_CONFIG } from "../../admin/configuration/lookup.js";
+import { writeLines } from "../../admin/context.js";
+import { CommandFailed, codeOf, EXIT } from "../../admin/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isNodeName, NAME_RULE } from "../../core/ruleset/node_names.js";
 import type { FolderResult, Written } from "../../tls/folder.js";
-import { type CliContext, CommandFailed, codeOf } from "../context.js";
-import { EXIT } from "../exit_codes.js";
-import { WHICH_CONFIG } from "../find_config.js";
-import { addOutputOption, type OutputFormat, requireConfig } from "../options.js";
-import { renderTable, writeJson, writeLines } from "../render.js";
+import { addOutputOption, type OutputFormat, requireConfig } from "../arguments/options.js";
+import type { CliContext } from "../context.js";
+import { renderTable, writeJson } from "../output/render.js";
 
 const FOLDER = "quorate-tls";
 const DAYS = 365;

@@ -1,8 +1,9 @@
 import type { Command } from "commander";
-import { addClientOptions, type ClientOptions, requireClusterUri, uriFor } from "../client_uri.js";
+import { writeLines } from "../../admin/context.js";
+import { addClientOptions, type ClientOptions, requireClusterUri, uriFor } from "../arguments/client_uri.js";
+import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
-import { addCommonOptions, type CommonOptions, requireConfig } from "../options.js";
-import { writeJson, writeLines } from "../render.js";
+import { writeJson } from "../output/render.js";
 
 const EXAMPLES = `
 Examples:

@@ -1,7 +1,8 @@
 import type { Command } from "commander";
+import { writeLines } from "../../admin/context.js";
+import { addOutputOption, type OutputFormat } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
-import { addOutputOption, type OutputFormat } from "../options.js";
-import { writeJson, writeLines } from "../render.js";
+import { writeJson } from "../output/render.js";
 
 export function registerVersion(program: Command, context: CliContext): void {
   const command = program.command("version").description("print the versions of Quorate and Node.js");

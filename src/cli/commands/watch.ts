@@ -1,21 +1,27 @@
 import type { Command } from "commander";
+import { shownOf } from "../../admin/analysis/warnings.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { requireMaterial } from "../../admin/sidecars/certificates.js";
+import { Polling, pause } from "../../admin/sidecars/status_polling.js";
+import { type Answer, askNode, best } from "../../admin/sidecars/status_query.js";
+import type { WatchJson } from "../../api/inspection_schemas.js";
+import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { parseDuration } from "../../config/duration.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { type Answer, askNode, best } from "../answers.js";
-import { requireMaterial } from "../certificates.js";
-import { type CliContext, CommandFailed, type RegisterCommand } from "../context.js";
-import { EXIT } from "../exit_codes.js";
-import type { WatchJson } from "../insight_schemas.js";
-import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../options.js";
-import { paintFor } from "../paint.js";
-import { type Picture, renderPicture } from "../picture.js";
-import { Polling, pause } from "../polling.js";
-import { printable } from "../printable.js";
-import type { StatusJson } from "../schemas.js";
-import { changesBetween, NO_ANSWER } from "../status_changes.js";
-import { ENTER, fitLines, frameOver, LEAVE, type StopReason, type Terminal } from "../terminal.js";
-import { shownOf } from "../warnings.js";
+import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../arguments/options.js";
+import type { CliContext, RegisterCommand } from "../context.js";
+import {
+  ENTER,
+  fitLines,
+  frameOver,
+  LEAVE,
+  paintFor,
+  printable,
+  type StopReason,
+  type Terminal,
+} from "../output/terminal.js";
+import { changesBetween, NO_ANSWER, type Picture, renderPicture } from "../output/watch_screen.js";
 import { EVERY_NODE } from "./status.js";
 
 const EXAMPLES = `

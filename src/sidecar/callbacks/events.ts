@@ -4,7 +4,7 @@ import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { viewOf } from "../../http/view.js";
 import type { Loop } from "../../runtime/loop.js";
 import type { ClockPort } from "../../runtime/ports.js";
-import { snapshot } from "../../runtime/snapshot.js";
+import { snapshot } from "../../api/status_snapshot.js";
 import type { Logger } from "../../telemetry/log.js";
 import { snapshotOptions } from "../snapshot_options.js";
 import { Callback, type Role } from "./callback.js";

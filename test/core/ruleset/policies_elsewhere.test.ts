@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { parse } from "yaml";
-import { readPolicyArgument } from "../../../src/cli/policy_argument.js";
+import { readPolicyArgument } from "../../../src/cli/commands/policy.js";
 import { faultOfRules } from "../../../src/core/quorum/fault_of_rules.js";
 import { readPolicy } from "../../../src/core/ruleset/read_policy.js";
 import { member } from "../rulesets.js";

@@ -1,4 +1,4 @@
-import { cohortShape } from "../../../src/cli/cohort_schema.js";
+import { cohortShape } from "../../../src/api/ruleset_schemas.js";
 import type { TestCluster } from "./cluster.js";
 import { quorate } from "./command.js";
 

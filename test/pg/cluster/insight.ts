@@ -1,5 +1,5 @@
 import { expect } from "vitest";
-import { explainShape, historyShape, watchShape } from "../../../src/cli/insight_schemas.js";
+import { explainShape, historyShape, watchShape } from "../../../src/api/inspection_schemas.js";
 import { HEAL_MS, type TestCluster } from "./cluster.js";
 import { quorate } from "./command.js";
 import { waitForValue } from "./waiting.js";

@@ -1,0 +1,81 @@
+import { join } from "node:path";
+import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { PASSWORD_NOT_KNOWN } from "../../core/messages/unadopted.js";
+import type { AdminContext } from "../context.js";
+import { CommandFailed, EXIT } from "../errors.js";
+import { parseJson } from "../sidecars/requests.js";
+
+/** What the sidecar of this host keeps (store/credential_file.ts). */
+interface Kept {
+  readonly path: string;
+  readonly superuserPassword: unknown;
+  readonly replicationPassword: unknown;
+}
+
+async function keptBy({ readOfNode }: AdminContext, node: NodeConfig): Promise<Kept> {
+  const path = join(node.data_dir, "state", "credentials.json");
+  const text = await readOfNode(node, path).catch((error: NodeJS.ErrnoException) => {
+    const code = error.code === "ENOENT" ? "credentials_not_found" : "credentials_unreadable";
+    throw new CommandFailed(EXIT.failed, code, whyUnreadable(error, path, node.id));
+  });
+  const { superuserPassword, replicationPassword } = (parseJson(text) ?? {}) as Partial<Kept>;
+  return { path, superuserPassword, replicationPassword };
+}
+
+/** The password of the superuser. */
+export async function passwordOf(context: AdminContext, node: NodeConfig): Promise<string> {
+  if (node.witness)
+    throw new CommandFailed(
+      EXIT.failed,
+      "node_is_witness",
+      `${node.id} is a witness, which does not know it: ask on the host of a node with a Postgres`,
+    );
+  const { path, superuserPassword: password } = await keptBy(context, node);
+  if (password === PASSWORD_NOT_KNOWN)
+    throw new CommandFailed(
+      EXIT.failed,
+      "password_not_managed",
+      "the superuser has the password that it had before Quorate adopted this Postgres, if it had one; to set another, name its file in postgres.superuser.password_file, or open sudo quorate psql on the leader's host, which asks for none, and type \\password",
+    );
+  if (typeof password === "string") return password;
+  throw new CommandFailed(
+    EXIT.failed,
+    "password_not_generated",
+    `${path} holds no password of the superuser yet; look again once a leader is there`,
+  );
+}
+
+/** The password of the superuser. Null: this host has no node of the cluster, or the user may not read its file. */
+export function passwordHere(context: AdminContext, config: ClusterConfig): Promise<string | null> {
+  return firstHere(config, (node) => passwordOf(context, node));
+}
+
+/** The same for the role of the followers. */
+export function replicationPasswordHere(context: AdminContext, config: ClusterConfig): Promise<string | null> {
+  return firstHere(config, async (node) => {
+    const { replicationPassword } = await keptBy(context, node);
+    return typeof replicationPassword === "string" ? replicationPassword : null;
+  });
+}
+
+async function firstHere(
+  { nodes }: ClusterConfig,
+  passwordBy: (node: NodeConfig) => Promise<string | null>,
+): Promise<string | null> {
+  for (const node of nodes) {
+    const password = await passwordBy(node).catch((error: unknown) => {
+      if (error instanceof CommandFailed) return null;
+      throw error;
+    });
+    if (password !== null) return password;
+  }
+  return null;
+}
+
+function whyUnreadable({ code, message }: NodeJS.ErrnoException, path: string, id: string): string {
+  if (code === "EACCES" || code === "EPERM")
+    return `you may not read ${path}: run the command as root (sudo) or as the user of the sidecar`;
+  if (code === "ENOENT")
+    return `${path} does not exist: ${id} has not run here yet; run the command on a host of the cluster`;
+  return `${path} cannot be read: ${code ?? message}`;
+}

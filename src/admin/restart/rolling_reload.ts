@@ -1,0 +1,127 @@
+/** Lets every sidecar read its own configuration again, one after the other. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ReloadAllJson } from "../../api/operation_schemas.js";
+import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import type { TlsMaterial } from "../../tls/material.js";
+import { giveOrder, ORDER_UNKNOWN, SIDECAR_ORDERS } from "../../transport/order_client.js";
+import { awayIn, pendingOf, pendingText } from "../analysis/pending_settings.js";
+import { differencesOf } from "../configuration/differences.js";
+import { configurationOf } from "../configuration/running_config.js";
+import { CommandFailed, EXIT } from "../errors.js";
+import { orderTo, refusalJson } from "../sidecars/requests.js";
+import { ask, askNode, best } from "../sidecars/status_query.js";
+import { BACK_WITHIN_MS, servesAgain } from "./sidecar_readiness.js";
+
+/** Postgres tries all settings before the answer. */
+const ANSWER_WITHIN_MS = 60_000;
+/** The others may take so long to stream again before the leader's turn. */
+const SETTLE_MS = 20_000;
+const LOOK_EVERY_MS = 300;
+
+export interface ReloadAsked {
+  readonly config: ClusterConfig;
+  readonly tls: TlsMaterial | null;
+  /** Null: all nodes. */
+  readonly only: string | null;
+  readonly force: boolean;
+  readonly cause: string;
+  /** What this does now, for the person who waits. */
+  readonly tell: (line: string) => void;
+}
+
+type Reloaded = ReloadAllJson["nodes"][number];
+
+/** The leader comes last: it needs the others to vouch for it meanwhile. */
+export async function reloadAll(asked: ReloadAsked): Promise<ReloadAllJson> {
+  const { config, tls, tell } = asked;
+  const answers = await ask(config, tls);
+  const status = best(answers);
+  if (status === null) {
+    const reasons = answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
+    throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", `no sidecar answered: ${reasons}`);
+  }
+  const isLeader = ({ id }: NodeConfig) => id === status.leader;
+  const nodes: Reloaded[] = [];
+  const named = config.nodes.filter(({ id }) => asked.only === null || id === asked.only);
+  for (const node of [...named.filter((one) => !isLeader(one)), ...named.filter(isLeader)]) {
+    const silence = answers.find(({ id }) => id === node.id)?.reason ?? null;
+    if (isLeader(node) && awayIn(status).length === 0) await othersStream(asked);
+    if (silence === null) tell(`${node.id} reads its file and tries it`);
+    nodes.push(silence === null ? await reloadOne(asked, node) : { ...nothing(node), reason: silence });
+  }
+  return { schema: "quorate.reload_all/1", ok: nodes.every(({ ok }) => ok), nodes };
+}
+
+async function othersStream({ config, tls, tell }: ReloadAsked): Promise<void> {
+  const untilMs = performance.now() + SETTLE_MS;
+  tell("waits until the others follow again: the leader needs them while its sidecar restarts");
+  while (performance.now() < untilMs) {
+    const status = best(await ask(config, tls));
+    if (status !== null && awayIn(status).length === 0) return;
+    await sleep(LOOK_EVERY_MS);
+  }
+}
+
+function nothing({ id }: NodeConfig): Reloaded {
+  return { node: id, ok: false, changed: [], pending: [], postgres_restarted: false, refusal: null, reason: null };
+}
+
+async function reloadOne({ config, tls, force, cause, tell }: ReloadAsked, node: NodeConfig): Promise<Reloaded> {
+  const { id } = node;
+  const before = await configurationOf(config, node, tls);
+  const { status } = await askNode(config, node, tls);
+  const pidBefore = status?.nodes.find((one) => one.id === id)?.postmaster_pid ?? null;
+  const to = { ...orderTo(config, node, tls), deadlineMs: ANSWER_WITHIN_MS };
+  const reply = await giveOrder(to, SIDECAR_ORDERS.reload, { force, cause });
+  if (!reply.ok) return { ...nothing(node), reason: reply.reason === ORDER_UNKNOWN ? older(node) : reply.reason };
+  if (reply.result.kind === "refused") return { ...nothing(node), refusal: refusalJson(reply.result.refusal) };
+  if (!before.ok) return { ...nothing(node), reason: before.reason };
+  tell(`${id} takes the file, and its sidecar restarts; its Postgres runs on`);
+  const { read_at, reload_failed, values } = before.told;
+  let after = before.told;
+  const { row } = await servesAgain(config, node, tls, status, async () => {
+    const now = await configurationOf(config, node, tls);
+    if (now.ok) after = now.told;
+    return after.read_at !== read_at || after.reload_failed?.at !== reload_failed?.at;
+  });
+  if (row === null)
+    return { ...nothing(node), reason: `${id} is not back after ${BACK_WITHIN_MS / 1000} s; see quorate status` };
+  const pending = [...pendingOf(row)];
+  const waits = new Set(pending.map(({ name }) => `postgres.settings.${name}`));
+  const changed = differencesOf(after.values, values)
+    .map(({ path, in_force, file }) => ({ path: path.replace(`nodes.${id}.`, ""), from: in_force, to: file }))
+    .filter(({ path }) => !waits.has(path));
+  const failed = after.read_at === read_at ? (after.reload_failed?.reason ?? null) : null;
+  return {
+    node: id,
+    ok: failed === null,
+    changed,
+    pending,
+    postgres_restarted: row.postmaster_pid !== pidBefore,
+    refusal: null,
+    reason: failed === null ? null : `its old configuration is in force again, since the new one failed: ${failed}`,
+  };
+}
+
+function older({ id, host }: NodeConfig): string {
+  return `its sidecar is of an earlier version, which takes this order on its own host alone; next: on ${host}: sudo quorate reload --node ${id}`;
+}
+
+export function reloadedText({ nodes }: ReloadAllJson): string {
+  const waits = nodes.some(({ pending }) => pending.length > 0);
+  return [...nodes.flatMap(linesOf), ...(waits ? ["next: quorate restart --all --pending"] : [])].join("\n");
+}
+
+function linesOf({ node, changed, pending, postgres_restarted, refusal, reason }: Reloaded): string[] {
+  if (refusal !== null)
+    return [`${node} refused, and runs on as before: ${refusal.reason}`, `  next: ${refusal.next_step}`];
+  if (reason !== null) return [`${node}: ${reason}`];
+  const postgres = postgres_restarted ? ", and its Postgres has started anew" : "";
+  const known = changed.length > 0 || pending.length > 0 ? "" : "; nothing in it has changed";
+  return [
+    `${node} has read its file${postgres}${known}`,
+    ...changed.map(({ path, from, to }) => `  in force: ${path}: ${to ?? "not there"}, was ${from ?? "not there"}`),
+    ...(pending.length > 0 ? [`  waits for a restart: ${pendingText(pending)}`] : []),
+  ];
+}

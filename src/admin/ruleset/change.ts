@@ -1,0 +1,188 @@
+/** An order that changes the rules: finds the leader, shows how far it is, and says what became of it. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import type { CohortJson } from "../../api/ruleset_schemas.js";
+import type { StatusJson } from "../../api/schemas.js";
+import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import type { ChangeResult, RulesPlan } from "../../core/messages/operators.js";
+import type { TlsMaterial } from "../../tls/material.js";
+import { ORDER_UNKNOWN, type OrderReply, type OrderTo } from "../../transport/order_client.js";
+import { rejoinShown } from "../analysis/rejoin_progress.js";
+import type { AdminContext, Interrupts } from "../context.js";
+import { CommandFailed, EXIT } from "../errors.js";
+import { replyUnlessInterrupted } from "../sidecars/cancellation.js";
+import { orderTo, refusalJson, refusedText, withNextStep } from "../sidecars/requests.js";
+import { pause } from "../sidecars/status_polling.js";
+import { ask, best } from "../sidecars/status_query.js";
+
+/** Longer than a leader needs to finish a change that can no longer be undone. */
+const ANSWER_MARGIN_MS = 120_000;
+const LEADER_WITHIN_MS = 10_000;
+const LOOK_AGAIN_MS = 500;
+
+export interface Cluster {
+  readonly config: ClusterConfig;
+  readonly tls: TlsMaterial | null;
+}
+
+export interface RulesAsked extends Cluster {
+  /** What the leader is asked to do, for the person who waits; null: nothing is said. */
+  readonly what: string | null;
+  readonly waitMs: number;
+  readonly cause: string;
+  /** The node whose clone the progress tells of. */
+  readonly joins: string | null;
+  readonly order: (to: OrderTo, signal: AbortSignal) => Promise<OrderReply<ChangeResult>>;
+}
+
+export type Outcome = Pick<CohortJson, "ok" | "asked" | "number" | "took_ms" | "refusal" | "reason">;
+
+interface Ordered {
+  readonly outcome: Outcome;
+  /** The answer to a dry run. */
+  readonly plan: RulesPlan | null;
+}
+
+/**
+ * Asks the leader. If it was replaced since it was found, it has done nothing: then its successor is asked. Null if the
+ * person at the terminal has interrupted it.
+ */
+export async function askLeader(
+  context: AdminContext,
+  asked: RulesAsked,
+  interrupts: Interrupts,
+): Promise<Ordered | null> {
+  const startedMs = performance.now();
+  for (;;) {
+    const { leader } = await findLeader(asked);
+    if (asked.what !== null) context.stderr.write(`asking the leader, ${leader.id}, to ${asked.what}\n`);
+    const reply = await watched(context, asked, leader, interrupts);
+    if (reply === null) return null;
+    const moved = reply.ok && reply.result.kind === "refused" && reply.result.refusal.code === "not_leader";
+    const took_ms = Math.round(performance.now() - startedMs);
+    if (!moved || took_ms > LEADER_WITHIN_MS) {
+      const plan = reply.ok && reply.result.kind === "planned" ? reply.result.plan : null;
+      return { outcome: { asked: leader.id, took_ms, ...outcomeOf(reply) }, plan };
+    }
+    await sleep(LOOK_AGAIN_MS);
+  }
+}
+
+export async function findLeader({ config, tls }: Cluster): Promise<{ leader: NodeConfig; status: StatusJson }> {
+  const untilMs = performance.now() + LEADER_WITHIN_MS;
+  for (;;) {
+    const answers = await ask(config, tls);
+    const seen = best(answers);
+    if (seen === null) {
+      const reasons = answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
+      throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", `no sidecar answered: ${reasons}`);
+    }
+    if (seen.leader !== null && seen.established) {
+      const found = config.nodes.find(({ id }) => id === seen.leader);
+      if (found !== undefined) return { leader: found, status: seen };
+      throw new CommandFailed(
+        EXIT.failed,
+        "leader_not_in_config",
+        `${seen.leader} leads, but ${config.file} does not say where it is; add it`,
+      );
+    }
+    if (performance.now() > untilMs)
+      throw new CommandFailed(
+        EXIT.refused,
+        "no_leader",
+        "there is no leader, and only a leader can change the rules; next: quorate explain says why there is none",
+      );
+    await sleep(LOOK_AGAIN_MS);
+  }
+}
+
+/** Waits for the leader's answer, and prints the progress of the change to stderr. Null after a Ctrl-C. */
+async function watched(
+  context: AdminContext,
+  { config, tls, waitMs, cause, joins, order }: RulesAsked,
+  leader: NodeConfig,
+  interrupts: Interrupts,
+): Promise<OrderReply<ChangeResult> | null> {
+  const to = orderTo(config, leader, tls);
+  const over = new AbortController();
+  const reply = replyUnlessInterrupted({
+    context,
+    interrupts,
+    to,
+    cause,
+    order: (signal) => order({ ...to, deadlineMs: waitMs + ANSWER_MARGIN_MS }, signal),
+  }).finally(() => over.abort());
+  let said = "";
+  while (!over.signal.aborted) {
+    await pause(LOOK_AGAIN_MS, over.signal);
+    const status = over.signal.aborted ? null : best(await ask(config, tls, over.signal));
+    const text = over.signal.aborted ? "" : progressOf(status, joins);
+    if (text !== "" && text !== said) context.stderr.write(`${text}\n`);
+    said = text;
+  }
+  return reply;
+}
+
+function progressOf(status: StatusJson | null, joins: string | null): string {
+  const change = status?.change;
+  if (change == null) return "";
+  const { line } = rejoinShown(status?.nodes.find(({ id }) => id === joins)?.rejoin);
+  return [`${change.stage}${change.waits_for === null ? "" : `: ${change.waits_for}`}`, line]
+    .filter((part) => part !== null)
+    .join("; ");
+}
+
+export const NOTHING = { ok: false, number: null, refusal: null, reason: null };
+
+function outcomeOf(reply: OrderReply<ChangeResult>): Omit<Outcome, "asked" | "took_ms"> {
+  const refusal = reply.ok ? null : refusedByEarlier(reply.reason);
+  if (refusal !== null) return { ...NOTHING, refusal };
+  if (!reply.ok) return { ...NOTHING, reason: `the leader did not report the outcome: ${reply.reason}; ${LOOK}` };
+  return { ...NOTHING, ...resultOf(reply.result) };
+}
+
+const LOOK = "next: see in quorate status whether the rules have changed, and repeat the command if not";
+
+function resultOf(result: ChangeResult): Partial<Outcome> {
+  switch (result.kind) {
+    case "done":
+      return { ok: true, number: [Number(result.number.term), result.number.subterm] };
+    case "refused":
+      return { refusal: refusalJson(result.refusal) };
+    case "voided":
+      return { reason: withNextStep(result.refusal) };
+    case "unknown":
+      return { reason: withNextStep(result) };
+    case "planned": {
+      const { refusal } = result.plan;
+      return refusal === null ? { ok: true } : { refusal: refusalJson(refusal) };
+    }
+  }
+}
+
+/** Why the order changed nothing, or what is known of it. */
+export function whyNotDone({ refusal, reason }: Pick<Outcome, "refusal" | "reason">): string {
+  return refusal === null ? (reason ?? "") : refusedText(refusal, "nothing was changed");
+}
+
+/**
+ * A leader of an earlier version does not know the order for another policy, and cannot read one that names a node as that
+ * version does not know it. The command has checked the name, so this is the only cause.
+ */
+export function refusedByEarlier(reason: string): CohortJson["refusal"] {
+  if (reason === ORDER_UNKNOWN)
+    return {
+      code: "earlier_version",
+      reason: "the leader runs an earlier version of Quorate, which cannot change the policy",
+      missing: [],
+      next_step: "upgrade all nodes, then ask again",
+    };
+  const name = /(?:join|remove)\[\d+\] is no node id: "(.*)"/.exec(reason)?.[1];
+  if (name === undefined) return null;
+  return {
+    code: "invalid_ruleset",
+    reason: `the leader runs an earlier version of Quorate, which takes no node named ${name}`,
+    missing: [],
+    next_step: "upgrade all nodes, then ask again",
+  };
+}

@@ -1,0 +1,101 @@
+/** Asks the sidecars how they see the cluster, and picks the answer that knows most. */
+import type * as z from "zod";
+import { type StatusJson, statusShape } from "../../api/schemas.js";
+import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import type { TlsMaterial } from "../../tls/material.js";
+import { fetchStatus } from "../../transport/admin_client.js";
+import { parseJson } from "./requests.js";
+
+const DEADLINE_MS = 3000;
+
+export interface Answer {
+  readonly id: string;
+  readonly status: StatusJson | null;
+  readonly reason: string | null;
+  /** The node is there, and did not answer this command: certificates, or another cluster. */
+  readonly refused?: boolean;
+  /** When the node's certificate expires, in ms since 1970; null without TLS, or if the node did not answer. */
+  readonly certificateUntilMs: number | null;
+}
+
+export function ask(config: ClusterConfig, tls: TlsMaterial | null, signal?: AbortSignal): Promise<Answer[]> {
+  return Promise.all(config.nodes.map((node) => askNode(config, node, tls, signal)));
+}
+
+export async function askNode(
+  { cluster }: ClusterConfig,
+  { id, host, port, data_dir: dataDir }: NodeConfig,
+  tls: TlsMaterial | null,
+  signal?: AbortSignal,
+  deadlineMs = DEADLINE_MS,
+): Promise<Answer> {
+  const question = { node: id, host, port, dataDir, cluster, deadlineMs, tls };
+  const reply = await fetchStatus(signal === undefined ? question : { ...question, signal });
+  if (!reply.ok) return { id, status: null, reason: reply.reason, refused: reply.refused, certificateUntilMs: null };
+  const { certificateUntilMs } = reply;
+  const parsed = readAnswer(statusShape, reply.json);
+  return parsed.success
+    ? { id, status: parsed.data, reason: null, certificateUntilMs }
+    : { id, status: null, reason: "it answered in a form that this version does not know", certificateUntilMs };
+}
+
+/** The status with the highest term; among equals the leader's, which knows most. */
+export function best(answers: readonly Answer[]): StatusJson | null {
+  const given = answers.filter((a): a is Answer & { readonly status: StatusJson } => a.status !== null);
+  const rank = (a: (typeof given)[number]) =>
+    [a.status.term ?? 0, Number(a.status.leader === a.id), Number(a.status.established)] as const;
+  given.sort((a, b) => {
+    const [ra, rb] = [rank(a), rank(b)];
+    return rb[0] - ra[0] || rb[1] - ra[1] || rb[2] - ra[2];
+  });
+  return given[0]?.status ?? null;
+}
+
+/** What is known if no node answers. */
+export function silence(config: ClusterConfig, answers: readonly Answer[]): StatusJson {
+  return {
+    schema: "quorate.status/1",
+    cluster: config.cluster,
+    system_identifier: null,
+    term: null,
+    leader: null,
+    established: false,
+    paused: false,
+    quorum_lsn: null,
+    ruleset: null,
+    enforced_by: null,
+    survives: [],
+    nodes: config.nodes.map((n) => ({
+      id: n.id,
+      role: "none",
+      reachable: false,
+      postgres: null,
+      version: null,
+      host: n.host,
+      port: n.postgres.port,
+      labels: { ...n.labels },
+      term: null,
+      timeline: null,
+      promise: null,
+      flush_lsn: null,
+      replay_lsn: null,
+      lag_bytes: null,
+      ack_age_ms: null,
+      seen_age_ms: null,
+      voter: false,
+      eligible: true,
+      why_not: answers.find(({ id }) => id === n.id)?.reason ?? "its sidecar does not answer",
+      sidecar_pid: null,
+      postmaster_pid: null,
+      data_dir: n.data_dir,
+    })),
+    lease: null,
+    blocked: null,
+    uri: null,
+  };
+}
+
+/** Reads what a sidecar answered. A command does so a few times, and code that the library wrote for the shape would cost more. */
+export function readAnswer<Shape extends z.ZodType>(shape: Shape, json: string): z.ZodSafeParseResult<z.output<Shape>> {
+  return shape.safeParse(parseJson(json), { jitless: true });
+}

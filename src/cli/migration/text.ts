@@ -1,0 +1,216 @@
+/** What `quorate move` prints for people. */
+
+import { leftText, megabytes } from "../../admin/analysis/rejoin_progress.js";
+import type {
+  CheckResult,
+  CutoverResult,
+  CutoverVerification,
+  DatabaseProgress,
+  FinishResult,
+  Progress,
+  StartResult,
+} from "../../migration/api.js";
+import { failureText } from "../../migration/api.js";
+import { renderTable } from "../output/render.js";
+
+const BAR = 20;
+const DAY_S = 86_400;
+/** Of WAL. PostgreSQL applies that much in about a second. */
+const CLOSE_BYTES = 16 * 1024 ** 2;
+
+/** Databases whose changes the subscriber is not applying. */
+export function stalledDatabases({ databases }: Progress): readonly string[] {
+  return databases.filter(({ flows, failure }) => !flows || failure !== null).map(({ name }) => name);
+}
+
+const failures = ({ databases }: Progress) =>
+  databases.flatMap(({ name, failure }) =>
+    failure === null ? [] : [`error: ${failureText(name, failure)}\n  next: ${failure.next}`],
+  );
+
+const STARTING = "quorate move start is running";
+
+const behind = ({ databases }: Progress) => Math.max(0, ...databases.map(({ bytes_behind }) => bytes_behind ?? 0));
+
+export const isClose = (progress: Progress): boolean =>
+  stalledDatabases(progress).length === 0 && behind(progress) < CLOSE_BYTES;
+
+export function checkedText({ databases, bytes, findings }: CheckResult): string {
+  const stops = findings.filter(({ kind }) => kind === "stop").length;
+  const what = `${databases.join(", ")} (${megabytes(bytes)})`;
+  const verdict =
+    stops === 0
+      ? `nothing stops the migration of ${what}`
+      : `${stops} ${stops === 1 ? "problem" : "problems"} would stop the migration of ${what}`;
+  const lines = findings.map(({ kind, database, what: text, next }) => {
+    const where = database === null ? "" : `${database}: `;
+    return `${kind}: ${where}${text}\n  next: ${next}`;
+  });
+  return [verdict, ...lines].join("\n");
+}
+
+export function startedText({ databases, withPasswords }: StartResult): string {
+  const passwords = "could not read the passwords of the source's roles: set them on the target before the cutover";
+  return [
+    `${databases.join(", ")}: the initial copy has started, and replication follows. Applications keep writing to the source`,
+    ...(withPasswords ? [] : [passwords]),
+    "next: quorate move status --wait",
+  ].join("\n");
+}
+
+function share({ bytes, bytes_copied }: Pick<DatabaseProgress, "bytes" | "bytes_copied">): number {
+  return bytes === 0 ? 1 : Math.min(1, bytes_copied / bytes);
+}
+
+function sum({ databases }: Progress) {
+  return {
+    tables: databases.reduce((all, one) => all + one.tables, 0),
+    copied: databases.reduce((all, one) => all + one.copied, 0),
+    bytes: databases.reduce((all, one) => all + one.bytes, 0),
+    bytes_copied: databases.reduce((all, one) => all + one.bytes_copied, 0),
+  };
+}
+
+/** The initial copy of each table needs a slot, however small the table is. Time beyond this is due to its rows. */
+const TABLE_MS_MAX = 3_000;
+
+/** From the rate of bytes since the command began, or of tables if many small ones are left. Null: no progress yet. */
+function leftMs(now: Progress, first: Progress, ms: number): number | null {
+  const [done, before] = [sum(now), sum(first)];
+  const [bytes, tables] = [done.bytes_copied - before.bytes_copied, done.copied - before.copied];
+  if (bytes <= 0 && tables <= 0) return null;
+  const byBytes = bytes > 0 ? ((done.bytes - done.bytes_copied) / bytes) * ms : 0;
+  return Math.max(byBytes, tables > 0 ? (done.tables - done.copied) * Math.min(ms / tables, TABLE_MS_MAX) : 0);
+}
+
+export function progressBar(fraction: number): string {
+  const full = Math.round(fraction * BAR);
+  return `${"#".repeat(full)}${".".repeat(BAR - full)} ${Math.floor(fraction * 100)} %`;
+}
+
+/** One line of `--wait`. */
+export function waitLine(now: Progress, first: Progress | null, ms: number): string {
+  if (now.start_running || now.waits.length > 0)
+    return [...(now.start_running ? [STARTING] : []), ...now.waits].join("\n");
+  if (failures(now).length > 0) return failures(now).join("\n");
+  if (stalledDatabases(now).length > 0) return `waiting for the apply worker of ${stalledDatabases(now).join(", ")}`;
+  if (now.phase !== "copying") return `all tables are copied; replication lag is ${megabytes(behind(now))}`;
+  const done = sum(now);
+  const estimate = leftMs(now, first ?? now, ms);
+  const left = estimate === null ? "" : `, ${leftText(estimate)} left`;
+  return `${progressBar(share(done))}, ${megabytes(done.bytes_copied)} of ${megabytes(done.bytes)}, ${done.copied} of ${done.tables} tables${left}`;
+}
+
+export function progressText(progress: Progress | null, verifiedAt: string | null = null): string {
+  if (progress === null) return "no migration is in progress";
+  const rows = progress.databases.map((one) => [
+    one.name,
+    `${one.copied} of ${one.tables}`,
+    `${Math.floor(share(one) * 100)} %`,
+    one.bytes_behind === null ? "lost" : megabytes(one.bytes_behind),
+    `${one.errors}`,
+  ]);
+  return [
+    headlineOf(progress),
+    ...(rows.length === 0 ? [] : ["", renderTable(["database", "tables", "copied", "behind", "errors"], rows)]),
+    ...detailsOf(progress),
+    ...(rows.length === 0 || progress.phase === "copying" ? [] : [verifiedLine(verifiedAt)]),
+  ].join("\n");
+}
+
+const verifiedLine = (at: string | null) =>
+  at === null ? "rows not verified: quorate move verify compares them" : `verification last passed at ${at}`;
+
+function headlineOf(progress: Progress): string {
+  const { phase, since, broken, serves, databases } = progress;
+  if (broken !== null && serves === "old") return "the source cluster serves, and a cutover is not possible";
+  if (progress.start_running) return `the source cluster serves, and ${STARTING}`;
+  if (serves === "old" && failures(progress).length > 0)
+    return "the source cluster serves, and replication to the target fails";
+  if (phase === "copying") return "the source cluster serves, and the initial copy is running";
+  if (phase === "following" && databases.some(({ changed }) => changed.length > 0))
+    return "the source cluster serves, and the target lacks its latest schema changes";
+  if (phase === "following" && !isClose(progress)) return "the source cluster serves, and the target lags behind";
+  if (phase === "following")
+    return "the source cluster serves, and replication lag is low: ready for quorate move switch";
+  if (phase === "moved" && broken !== null) return `the target cluster serves since ${since}`;
+  if (phase === "moved")
+    return `the target cluster serves since ${since}; quorate move back rolls back, quorate move end ends the migration`;
+  if (phase === "changing")
+    return "a cutover is blocking writes. If its command has died, the block ends at the deadline; next, if it does not: repeat the command";
+  return "no cluster serves: a cutover was interrupted; next: repeat quorate move switch, or quorate move back";
+}
+
+function detailsOf(progress: Progress): readonly string[] {
+  const { databases, broken, serves } = progress;
+  const stalled =
+    broken === null && failures(progress).length === 0 && stalledDatabases(progress).length > 0
+      ? [
+          `no apply worker is running for ${stalledDatabases(progress).join(", ")}; next, if that lasts for over 5 s: see the server log of the cluster that does not serve`,
+        ]
+      : [];
+  const remedy =
+    serves === "new" ? "quorate move end, because rollback is not possible" : "quorate move start --resync";
+  const synchronize =
+    serves === "new"
+      ? "quorate move back explains how to roll back with them"
+      : "quorate move start applies them to the target";
+  const changes = databases.flatMap(({ name, changed }) =>
+    changed.length === 0 ? [] : [`${name} has schema changes: ${changed.join(", ")}; next: ${synchronize}`],
+  );
+  const lasts = databases.flatMap(({ lasts_s }) => lasts_s ?? []);
+  const shortest = Math.min(...lasts);
+  const days =
+    lasts.length === 0
+      ? []
+      : [
+          `at the average write rate, the retained WAL covers a subscriber outage of ${shortest > 2 * DAY_S ? `${Math.floor(shortest / DAY_S)} days` : leftText(shortest * 1000)}`,
+        ];
+  return [
+    ...(broken === null ? [] : [`broken: ${broken}${broken.includes("; next: ") ? "" : `; next: ${remedy}`}`]),
+    ...changes,
+    ...stalled,
+    ...failures(progress),
+    ...progress.waits,
+    ...days,
+  ];
+}
+
+const VERIFICATION: Readonly<Record<CutoverVerification, string>> = {
+  equal: "verification passed before the cutover",
+  incomplete: "verification found no difference before the cutover, but did not compare all tables",
+  too_large: "verification was not run, because the tables exceed 1 GB: quorate move verify compares them",
+  unavailable: "verification was not run, because it got no snapshots: quorate move verify compares the tables",
+  disabled: "verification was not run (--no-verify)",
+};
+
+export function cutoverText(
+  what: "switch" | "back",
+  { pausedMs, noWayBack }: CutoverResult,
+  verification: CutoverVerification | null,
+): string {
+  const serving = what === "switch" ? "the target cluster" : "the source cluster";
+  const paused = pausedMs === null ? "" : `; writes were blocked for ${Math.round(pausedMs)} ms`;
+  const back =
+    what === "switch" ? "quorate move back rolls back, until quorate move end" : "quorate move switch cuts over again";
+  const lines = [
+    `${serving} serves${paused}`,
+    noWayBack === null ? back : `reverse replication is not running: ${noWayBack}`,
+  ];
+  if (verification !== null) lines.push(VERIFICATION[verification]);
+  return lines.join("\n");
+}
+
+export function finishedText(what: "end" | "cancel", { databases, left }: FinishResult): string {
+  const names = databases.join(", ");
+  const summary =
+    what === "end"
+      ? `the migration has ended. The source keeps its last state of ${names} and rejects writes`
+      : `the migration is cancelled, and the source is as before. The target keeps a read-only copy of ${names}: drop it there before the next start`;
+  const home =
+    what === "cancel" && databases.includes("postgres")
+      ? ["in its database postgres: alter database postgres reset default_transaction_read_only, and drop the tables"]
+      : [];
+  const rest = left === null ? [] : [`the other cluster still has the objects of the migration, because ${left}`];
+  return [summary, ...home, ...rest].join("\n");
+}

@@ -1,0 +1,168 @@
+/** The status as text for people. */
+
+import { poolerLines, restartNext, settingLines, troubleLines } from "../../admin/analysis/pending_settings.js";
+import { leftText, megabytes, rejoinShown } from "../../admin/analysis/rejoin_progress.js";
+import { copiesText, orderLines } from "../../admin/analysis/status_summary.js";
+import type { Answer } from "../../admin/sidecars/status_query.js";
+import type { StatusJson } from "../../api/schemas.js";
+import { readPolicy } from "../../core/ruleset/read_policy.js";
+import { clusterState, hasPostgres, headline } from "../../core/status/cluster_state.js";
+import { policyWritten } from "../../core/status/configured.js";
+import { renderFields, renderTable } from "./render.js";
+import type { Paint } from "./terminal.js";
+
+const PAUSED = "PAUSED: a leader that dies is not replaced; next: quorate resume";
+/** A shorter replay does not change the displayed time. */
+const REPLAY_SHOWN_MS = 50;
+
+export function stateOf(status: StatusJson, answers: readonly Answer[], paint: Paint): string {
+  if (answers.every((a) => a.status === null)) return paint.red("no sidecar answers");
+  const colour = { healthy: paint.green, degraded: paint.yellow, no_leader: paint.red }[clusterState(status)];
+  return colour(headline(status));
+}
+
+function leaseField({ lease }: StatusJson): [string, string][] {
+  if (lease == null) return [];
+  const left = lease.left_ms === null ? "needs no follower" : `valid for ${lease.left_ms} ms without renewal`;
+  return [["lease", lease.lacks.length === 0 ? left : `${left}; not renewed lately by ${lease.lacks.join(" and ")}`]];
+}
+
+export function postgresText(node: StatusJson["nodes"][number]): string {
+  const { postgres, rejoin } = node;
+  const { percent } = rejoinShown(rejoin);
+  if (!hasPostgres(node) && postgres === "running") return "-";
+  const works = postgres === "cloning" || postgres === "rewinding";
+  return `${postgres ?? "?"}${works && percent !== null ? ` ${percent} %` : ""}`;
+}
+
+/** The value for `recovery_target_timeline`: `latest` may pick a timeline of no leader (docs/postgres.md#trap-9). */
+function timelineFields({ timeline }: StatusJson): [string, string][] {
+  if (timeline == null) return [];
+  const { id, parent, switch_lsn } = timeline;
+  const left = parent === null || switch_lsn === null ? "" : `, which left timeline ${parent} at ${switch_lsn}`;
+  return [["restore to", `timeline ${id}${left}`]];
+}
+
+function failoverFields({ failover_estimate: estimate }: StatusJson): [string, string][] {
+  if (estimate == null) return [];
+  const { candidate, total_ms, replay_ms, replay_bytes, replay_percent, rate_measured } = estimate;
+  const time = total_ms < 10_000 ? `${(total_ms / 1000).toFixed(1)} s` : leftText(total_ms);
+  const rate = rate_measured ? "" : " (replay rate not measured yet)";
+  const backlog = megabytes(replay_bytes);
+  if (replay_percent !== null)
+    return [
+      ["failover", `${candidate} is replaying WAL: ${replay_percent} %, ${backlog} and about ${time} left${rate}`],
+    ];
+  const replay = replay_ms < REPLAY_SHOWN_MS ? "" : `, ${candidate} has ${backlog} to replay${rate}`;
+  return [["expected failover", `about ${time}${replay}`]];
+}
+
+function poolerFields({ poolers = [] }: StatusJson): [string, string][] {
+  return poolers.length === 0 ? [] : [["poolers", poolers.map(({ name }) => name).join(", ")]];
+}
+
+/** The change of the rules under way, and the names that commits wait for meanwhile. */
+function changeFields({ change, enforced }: StatusJson): (readonly [string, string])[] {
+  if (change == null) return [];
+  const waits = change.waits_for === null ? "" : `: ${change.waits_for}`;
+  const fields: (readonly [string, string])[] = [
+    ["change", `${change.stage}${waits}`],
+    ["new members", `${change.cohort.join(", ")} (${change.cause})`],
+  ];
+  if (enforced != null && !enforced.exact)
+    fields.push(["enforced by", `${enforced.names}, stricter than the policy until the change is done`]);
+  return fields;
+}
+
+/** What stands above the table, except for the state. */
+export function factsOf(status: StatusJson): (readonly [string, string])[] {
+  const { ruleset, leader, term, established, survives, uri } = status;
+  const copies = copiesText(status);
+  const read = ruleset === null ? null : readPolicy(ruleset.policy);
+  const policy = read?.ok ? policyWritten(read.policy) : ruleset === null ? "-" : JSON.stringify(ruleset.policy);
+  return [
+    ["leader", leader === null ? "none" : `${leader}, term ${term}${established ? "" : ", not established yet"}`],
+    ...leaseField(status),
+    ["policy", policy],
+    [
+      "survives the loss of",
+      survives.length === 0
+        ? ruleset === null
+          ? "unknown"
+          : "nothing"
+        : survives.map((s) => s.join(" and ")).join(", or "),
+    ],
+    ...failoverFields(status),
+    ...(copies === null ? [] : ([["copies of the data", copies]] as const)),
+    ...changeFields(status),
+    ...timelineFields(status),
+    ...poolerFields(status),
+    ...(uri === null ? [] : ([["connect", uri]] as const)),
+  ];
+}
+
+/** Why a node is no full member now, or how far its copy is; empty if there is nothing to say. */
+export function reasonOf(node: StatusJson["nodes"][number], answers: readonly Answer[]): string {
+  return [node.why_not ?? answers.find((a) => a.id === node.id)?.reason, rejoinShown(node.rejoin).line]
+    .filter((t) => t != null)
+    .join("; ");
+}
+
+/** The room on its disks, in whole GB or MB. */
+function freeText({ free_bytes }: StatusJson["nodes"][number]): string {
+  if (free_bytes == null) return "-";
+  const gb = Math.floor(free_bytes / 2 ** 30);
+  return gb >= 10 ? `${gb} GB` : `${Math.floor(free_bytes / 2 ** 20)} MB`;
+}
+
+/** The first leader makes its data before anybody can use the cluster, and the others copy it. */
+function foundingLines({ blocked, leader, established, ruleset }: StatusJson): string[] {
+  if (blocked !== null || leader === null || established || ruleset !== null) return [];
+  return [`next: wait until ${leader} has founded the cluster, some seconds; quorate watch shows when it has`];
+}
+
+/** What is wrong and what to do, the most urgent first. */
+export function adviceOf(status: StatusJson, paint: Paint): string[] {
+  const { paused, blocked } = status;
+  const settings = settingLines(status);
+  const next = settings.length === 0 ? null : restartNext(status);
+  return [
+    ...(paused ? [paint.red(PAUSED)] : []),
+    ...(blocked === null ? [] : [`${paint.red("blocked")}: ${blocked.reason}`, `next: ${blocked.next_step}`]),
+    ...foundingLines(status),
+    ...orderLines(status),
+    ...[...troubleLines(status, "trouble"), ...poolerLines(status, "trouble")].map(
+      (line) => `${paint.yellow("trouble")}: ${line}`,
+    ),
+    ...settings,
+    ...(next === null ? [] : [`next: ${next}`]),
+    ...[...troubleLines(status, "warning"), ...poolerLines(status, "warning"), ...(status.warnings ?? [])].map(
+      (text) => `${paint.yellow("warning")}: ${text}`,
+    ),
+  ];
+}
+
+export function render(status: StatusJson, answers: readonly Answer[], paint: Paint): string {
+  const head = renderFields([["cluster", `${status.cluster}  ${stateOf(status, answers, paint)}`], ...factsOf(status)]);
+  const rows = status.nodes.map((n) => [
+    n.id,
+    n.role,
+    postgresText(n),
+    `${n.host}:${n.port}`,
+    n.timeline === null ? "-" : String(n.timeline),
+    n.flush_lsn ?? "-",
+    n.lag_bytes === null ? "-" : `${n.lag_bytes} B`,
+    n.replay_lag_bytes == null ? "-" : megabytes(n.replay_lag_bytes),
+    freeText(n),
+    reasonOf(n, answers),
+  ]);
+  const table = renderTable(
+    ["node", "role", "postgres", "address", "timeline", "flushed", "behind", "replay lag", "free", ""],
+    rows,
+  );
+  // A pause is easily forgotten: it stands above everything else.
+  const [first, ...others] = adviceOf(status, paint);
+  const above = status.paused && first !== undefined ? `${first}\n\n` : "";
+  const below = (status.paused ? others : [first, ...others]).filter((line) => line !== undefined);
+  return `${above}${head}\n\n${table}\n${below.length === 0 ? "" : `\n${below.join("\n")}\n`}`;
+}

@@ -1,0 +1,91 @@
+import { expect, test } from "vitest";
+import { type Lost, whatIf } from "../../../src/admin/analysis/what_if.js";
+import type { StatusJson } from "../../../src/api/schemas.js";
+import { type NodeJson, statusOf } from "../../cli/statuses.js";
+
+const IDS = ["n1", "n2", "n3", "n4", "n5"];
+const ZONES = ["a", "a", "b", "b", "c"];
+
+/** Five nodes in three zones, of which n1 leads: a commit has copies in two zones. n3 is preferred, n5 never leads. */
+function zoned(change: Partial<StatusJson> = {}, nodes: Readonly<Record<string, Partial<NodeJson>>> = {}): StatusJson {
+  const [sample] = statusOf().nodes;
+  const members = IDS.map((id, i) => ({
+    id,
+    labels: { zone: ZONES[i] ?? "" },
+    lead: id !== "n5",
+    priority: id === "n3" ? 5 : 1,
+  }));
+  const ruleset = { number: [3, 0] as [number, number], decided: true, policy: { zones: 2 }, cohort: IDS, members };
+  const all = IDS.map((id) => ({ ...(sample as NodeJson), id, streaming: id !== "n1", ...nodes[id] }));
+  return statusOf({ ruleset, nodes: all, ...change });
+}
+
+const ask = (status: StatusJson, ...lost: Lost[]) => {
+  const found = whatIf(status, lost);
+  return found.ok ? found.answer : found.reason;
+};
+
+test("without followers writes go on, and it is known who comes next", () => {
+  expect(ask(zoned(), { node: "n2" })).toMatchObject({
+    without: ["n2"],
+    away: [],
+    writes: "go_on",
+    leader: "n1",
+    electable: ["n3", "n4"],
+  });
+});
+
+test("without the leader the highest priority is elected, if the others prove that nothing is lost", () => {
+  expect(ask(zoned(), { node: "n1" })).toMatchObject({
+    writes: "after_failover",
+    leader: "n3",
+    electable: ["n3", "n2", "n4"],
+  });
+  expect(ask(zoned({ paused: true }), { node: "n1" })).toMatchObject({ writes: "stop", leader: null });
+  // A whole zone may be lost: n1 and n2 alone have never committed anything.
+  expect(ask(zoned(), { label: "zone", value: "a" })).toMatchObject({ without: ["n1", "n2"], leader: "n3" });
+  // n1 may have committed with n3 or n4. With n1 back these two are in one zone, and have committed nothing alone.
+  expect(ask(zoned(), { label: "zone", value: "b" }, { node: "n1" })).toMatchObject({
+    writes: "stop",
+  });
+});
+
+test("nodes that are away already count as lost, and are named", () => {
+  expect(ask(zoned({}, { n3: { reachable: false }, n5: { voter: false } }), { node: "n4" })).toMatchObject({
+    away: ["n3", "n5"],
+    writes: "stop",
+  });
+});
+
+test("an unknown node or label is a mistake, and the known ones are told", () => {
+  expect(ask(zoned(), { node: "n9" })).toMatch(/n9.*n1, n2, n3, n4, n5/);
+  expect(ask(zoned(), { label: "zone", value: "d" })).toMatch(/zone=d.*a, b, c/);
+  expect(ask(zoned(), { label: "rack", value: "1" })).toContain("rack=1");
+  expect(whatIf(statusOf({ ruleset: null }), [{ node: "n1" }]).ok).toBe(false);
+});
+
+test("while the rules change, the earlier ones bind as well", () => {
+  const status = zoned();
+  const { policy, cohort, members = [] } = status.ruleset ?? { policy: "majority", cohort: [] };
+  const changing = { number: [3, 1] as [number, number], decided: false, policy: { at_least: 2 }, cohort, members };
+  const others = ["n3", "n4", "n5"].map((node) => ({ node }));
+  // Two copies are enough for the new rules, and n1 and n2 are in one zone.
+  expect(ask(zoned({ ruleset: changing }), ...others)).toMatchObject({ writes: "go_on" });
+  expect(ask(zoned({ ruleset: { ...changing, also: [{ policy, cohort, members }] } }), ...others)).toMatchObject({
+    writes: "stop",
+  });
+});
+
+test("the summary names the lost nodes and the outcome", { tags: ["wording"] }, () => {
+  expect([
+    ask(zoned(), { node: "n2" }),
+    ask(zoned(), { node: "n1" }),
+    ask(zoned(), { label: "zone", value: "b" }, { node: "n1" }),
+    ask(zoned({}, { n3: { reachable: false }, n5: { voter: false } }), { node: "n4" }),
+  ]).toMatchObject([
+    { says: "without n2: writes go on under n1; if n1 fails as well, n3 is elected" },
+    { says: "without n1: n3 is elected, and writes go on (n2, n4 could lead as well)" },
+    { says: "without n1 and n3 and n4: writes stop: no node can be elected before n1 is back" },
+    { says: expect.stringMatching(/^without n4 \(n3 and n5 are away already\): writes stop/) },
+  ]);
+});

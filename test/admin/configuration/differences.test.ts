@@ -1,0 +1,44 @@
+import { expect, test } from "vitest";
+import { differencesOf } from "../../../src/admin/configuration/differences.js";
+
+const node = (id: string, settings: Readonly<Record<string, string>> = {}, more = {}) => ({
+  id,
+  host: "10.0.0.1",
+  postgres: { port: 5432, settings },
+  ...more,
+});
+
+test("names each value that differs, whatever the order of the nodes", () => {
+  const file = { policy: "majority", nodes: [node("n1", { work_mem: "8MB" }), node("n2")] };
+  expect(differencesOf(file, { policy: "majority", nodes: [file.nodes[1], file.nodes[0]] })).toEqual([]);
+  expect(differencesOf(file, { policy: { at_least: 3 }, nodes: [node("n1", { jit: "off" }), node("n2")] })).toEqual([
+    { path: "nodes.n1.postgres.settings.jit", file: null, in_force: '"off"' },
+    { path: "nodes.n1.postgres.settings.work_mem", file: '"8MB"', in_force: null },
+    { path: "policy", file: '"majority"', in_force: '{"at_least":3}' },
+  ]);
+});
+
+test("a node that one side lacks is one difference, and a key that another version does not know is none", () => {
+  const file = { nodes: [node("n1", {}, { added_later: true }), node("n2")] };
+  expect(differencesOf(file, { nodes: [node("n1"), node("n3")] })).toEqual([
+    { path: "nodes.n2", file: "named", in_force: null },
+    { path: "nodes.n3", file: null, in_force: "named" },
+  ]);
+});
+
+test("a value that differs on every node is one difference", () => {
+  const with_ = (work_mem: string) => ({ nodes: [node("n1", { work_mem }), node("n2", { work_mem })] });
+  expect(differencesOf(with_("8MB"), with_("4MB"))).toEqual([
+    { path: "postgres.settings.work_mem", file: '"8MB"', in_force: '"4MB"' },
+  ]);
+});
+
+test("names with dots are compared as all others: of nodes, settings and labels", () => {
+  const of = (labels: object, more: readonly object[] = []) => ({
+    nodes: [{ id: "db.a", labels }, { id: "db.b" }, ...more],
+  });
+  expect(differencesOf(of({ "topology.zone": "a" }, [{ id: "db.c" }]), of({}))).toEqual([
+    { path: "nodes.db.c", file: "named", in_force: null },
+    { path: "nodes.db.a.labels.topology.zone", file: '"a"', in_force: null },
+  ]);
+});

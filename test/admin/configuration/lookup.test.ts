@@ -1,0 +1,99 @@
+import { existsSync } from "node:fs";
+import { rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { findConfig, installedInstead } from "../../../src/admin/configuration/lookup.js";
+import { cli } from "../../cli/cli_run.js";
+import { skipUnless } from "../../setup/skip.js";
+import { tempDir } from "../../temp_dir.js";
+
+const GOOD = `cluster: shop
+nodes: { n1: 10.0.0.1, n2: 10.0.0.2, n3: 10.0.0.3 }
+policy: majority
+insecure: true
+`;
+
+async function folderWith(...names: readonly string[]): Promise<string> {
+  const folder = await tempDir();
+  for (const name of names) await writeFile(join(folder, name), GOOD);
+  return folder;
+}
+
+describe("the configuration of a command that names none", () => {
+  test("is quorate.yaml or quorate.yml of this folder, else the installed one", async () => {
+    const here = await folderWith("quorate.yaml", "quorate.yml");
+    const installed = await folderWith("quorate.yml");
+    const [yaml, yml] = [join(here, "quorate.yaml"), join(here, "quorate.yml")];
+    expect(findConfig({}, [here, installed])).toEqual({ file: yaml, source: "default", ignored: yml });
+    await rm(yaml);
+    expect(findConfig({}, [here, installed])).toEqual({ file: yml, source: "default", ignored: null });
+    await rm(yml);
+    expect(findConfig({}, [here, installed])?.file).toBe(join(installed, "quorate.yml"));
+    expect(findConfig({}, [here])).toBeNull();
+  });
+
+  test("a command that reads another one can name the installed one", async () => {
+    const installed = await folderWith("quorate.yaml");
+    const file = join(installed, "quorate.yaml");
+    expect(installedInstead("quorate.yaml", installed)).toBe(file);
+    expect(installedInstead(file, installed)).toBeNull();
+    expect(installedInstead("quorate.yaml", await tempDir())).toBeNull();
+  });
+
+  test("is that of QUORATE_CONFIG before all others, and -c wins", async () => {
+    const named = join(await folderWith("quorate.yml"), "quorate.yml");
+    const env = { QUORATE_CONFIG: named };
+    expect(await cli(["config", "check"], [], env)).toMatchObject({ code: 0, stdout: expect.stringContaining(named) });
+    expect(await cli(["config", "check", "-c", "/nowhere.yaml"], [], env)).toMatchObject({
+      code: 78,
+      stderr: expect.stringMatching(/^\/nowhere\.yaml:1:1 /),
+    });
+  });
+
+  test("a file that was named with the other ending is pointed out", async () => {
+    const folder = await folderWith("quorate.yml");
+    const { code, stderr } = await cli(["config", "check", join(folder, "quorate.yaml")]);
+    expect([code, stderr]).toEqual([78, expect.stringContaining(`${folder}/quorate.yml`)]);
+  });
+
+  test(
+    "if there is none, the message says where it was looked for, and shows one",
+    skipUnless(!existsSync("/etc/quorate"), "this host has /etc/quorate"),
+    async () => {
+      const { code, stderr } = await cli(["config", "check"]);
+      expect(code).toBe(78);
+      for (const value of [process.cwd(), "/etc/quorate", "QUORATE_CONFIG", "cluster: shop"])
+        expect(stderr).toContain(value);
+    },
+  );
+});
+
+describe("options of all commands may stand before the command", () => {
+  test.each([
+    [["-c", "FILE", "config", "check"]],
+    [["--config", "FILE", "config", "check"]],
+    [["--config=FILE", "--node", "n1", "config", "check"]],
+    [["-cFILE", "config", "check"]],
+    [["-c", "/nowhere.yaml", "config", "check", "-c", "FILE"]],
+  ])("%j", async (argv) => {
+    const file = join(await folderWith("quorate.yaml"), "quorate.yaml");
+    const { code, stdout } = await cli(argv.map((word) => word.replace("FILE", file)));
+    expect(stdout).toContain(file);
+    expect(code).toBe(0);
+  });
+
+  test("-o json too, and a command that needs no configuration ignores it", async () => {
+    expect(JSON.parse((await cli(["-o", "json", "-c", "/nowhere.yaml", "version"])).stdout)).toMatchObject({});
+  });
+
+  test.each([
+    [["-c", "x.yaml"], 64, /Usage: quorate/],
+    [["-c", "x.yaml", "statsu"], 64, /'statsu'.*^error code: unknown_command$/ms],
+    [["-c"], 64, /unknown option '-c'/],
+    [["--loud", "version"], 64, /unknown option '--loud'/],
+  ])("%j is a mistake as before", async (argv, code, printed) => {
+    const run = await cli(argv);
+    expect(run.code).toBe(code);
+    expect(run.stderr).toMatch(printed);
+  });
+});

@@ -1,0 +1,77 @@
+import { once } from "node:events";
+import { readFile, writeFile } from "node:fs/promises";
+import { connect } from "node:net";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { psqlOf } from "../../../src/admin/connection/psql_process.js";
+import { login, openGate } from "../../../src/admin/connection/scram_proxy.js";
+import { startupPacket } from "../../../src/postgres/session/startup_probe.js";
+import { ASKS, nosyServer } from "../../nosy_server.js";
+import { tempDir } from "../../temp_dir.js";
+
+const IN = Buffer.from([0x52, 0, 0, 0, 8, 0, 0, 0, 0]);
+
+/** Logs in through the gate as an old psql does: it gives the password to whoever asks. @returns what it is told. */
+async function logIn(uri: string): Promise<string> {
+  const socket = connect(Number(/:(\d+)\//.exec(uri)?.[1]), "127.0.0.1");
+  let told = "";
+  socket.on("data", (bytes) => {
+    told += bytes.toString("latin1");
+    if (bytes[0] === 0x52 && bytes[8] !== 0) socket.write("p\0\0\0\x0bsesame\0");
+    if (told.endsWith("ready")) socket.end();
+  });
+  socket.write(startupPacket());
+  await once(socket, "close");
+  return told;
+}
+
+async function gateTo(port: number): Promise<string> {
+  const gate = await openGate(`postgresql://postgres@127.0.0.1:${port}/postgres?target_session_attrs=read-write`);
+  onTestFinished(() => gate.close());
+  return gate.uri;
+}
+
+test.each(Object.entries(ASKS))("a server that asks for %s is refused, and hears nothing of it", async (_, message) => {
+  const { port, heard } = await nosyServer(() => message);
+  expect(await logIn(await gateTo(port))).toMatch(/^E.*28000/s);
+  expect(heard()).toContain("quorate_probe");
+  expect(heard()).not.toContain("sesame");
+});
+
+test("a server that lets psql in without a password is passed on", async () => {
+  const { port } = await nosyServer(() => Buffer.concat([IN, Buffer.from("ready")]));
+  expect(await logIn(await gateTo(port))).toBe(`${IN.toString("latin1")}ready`);
+});
+
+test("a socket needs no gate", async () => {
+  const gate = await openGate("postgresql://postgres@%2Fdata%2Fsocket:5432,10.0.0.1:5432/postgres");
+  onTestFinished(() => gate.close());
+  expect(gate.uri).toMatch(/^postgresql:\/\/postgres@%2Fdata%2Fsocket:5432,127\.0\.0\.1:\d+\/postgres$/);
+});
+
+test("a node that is down makes libpq try the next one", async () => {
+  expect(await logIn(await gateTo(1))).toMatch(/^E.*57P03/s);
+});
+
+test("SCRAM passes, without the variant that needs psql's own encryption, however the bytes arrive", () => {
+  const names = Buffer.from("SCRAM-SHA-256-PLUS\0SCRAM-SHA-256\0\0");
+  const sasl = Buffer.concat([Buffer.from([0x52, 0, 0, 0, 8 + names.length, 0, 0, 0, 10]), names]);
+  expect(login(sasl.subarray(0, 12))).toMatchObject({ state: "pending", rest: sasl.subarray(0, 12) });
+  expect(login(sasl)).toMatchObject({ state: "pending", rest: Buffer.alloc(0) });
+  expect(login(sasl).passes.toString("latin1")).toBe("R\0\0\0\x17\0\0\0\nSCRAM-SHA-256\0\0");
+  expect(login(Buffer.concat([IN, Buffer.from("Z")]))).toMatchObject({ state: "in", rest: Buffer.from("Z") });
+});
+
+test("psql before version 16 gets an address of the gate, and a later one that of the nodes", async () => {
+  const folder = await tempDir();
+  const run = { args: [], uri: "postgresql://postgres@10.0.0.1:5432/postgres", password: "sesame", binDirs: [folder] };
+  const address = async (version: string, environment = {}) => {
+    const script = `#!/bin/sh\n[ "$1" = --version ] && echo "psql (PostgreSQL) ${version}" || echo "$2 $PGPASSWORD" > ${folder}/seen`;
+    await writeFile(join(folder, "psql"), script, { mode: 0o755 });
+    expect(await psqlOf({ PATH: "", ...environment })(run)).toBe(0);
+    return readFile(join(folder, "seen"), "utf8");
+  };
+  expect(await address("15.18 (Debian)")).toMatch(/@127\.0\.0\.1:\d+\/postgres sesame$/m);
+  expect(await address("16.1")).toMatch(/@10\.0\.0\.1:5432\/postgres sesame$/m);
+  expect(await address("15.18", { PGSSLMODE: "verify-full" })).toMatch(/@10\.0\.0\.1:5432\/postgres $/m);
+});

@@ -1,0 +1,11 @@
+import { expect, test } from "vitest";
+import { ownCommand } from "../../src/admin/context.js";
+
+test.each([
+  ["/usr/local/bin/quorate", "quorate"],
+  ["/home/ann/shop/node_modules/.bin/quorate", "/home/ann/shop/node_modules/.bin/quorate"],
+  ["/home/ann/quorate/dist/main.js", "/home/ann/quorate/bin/quorate.js"],
+  ["/home/ann/my shop's/bin/quorate.js", "'/home/ann/my shop'\\''s/bin/quorate.js'"],
+])("lines to copy name the command as it was started: %s", (startedAs, command) => {
+  expect(ownCommand(startedAs)).toBe(command);
+});

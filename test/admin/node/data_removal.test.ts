@@ -1,0 +1,41 @@
+import { mkdir, truncate, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { type NodeDataPorts, whyNotWhole } from "../../../src/admin/node/data_removal.js";
+import type { NodeConfig } from "../../../src/config/cluster_config.js";
+import { freshDurable } from "../../../src/core/state/durable.js";
+import { durableCodec } from "../../../src/store/durable_codec.js";
+import { knownSystem } from "../../../src/store/known_system.js";
+import { StateFile } from "../../../src/store/state_file.js";
+import { tempDir } from "../../temp_dir.js";
+
+const ports: NodeDataPorts = {
+  leaveRoot: async () => undefined,
+  lock: () => Promise.reject(new Error("nothing is locked here")),
+  knownSystem,
+  findPostmaster: () => Promise.resolve(null),
+  outsideParts: () => Promise.resolve([]),
+};
+
+async function nodeWith(system: bigint | null, postgresDir: string | null = null): Promise<NodeConfig> {
+  const data_dir = await tempDir();
+  await mkdir(join(data_dir, "pgdata"));
+  await mkdir(join(data_dir, "state"));
+  await writeFile(join(data_dir, "pgdata", "PG_VERSION"), "15\n");
+  const durable = { ...freshDurable("shop", "n1", "abc"), systemIdentifier: system === null ? null : String(system) };
+  const identity = { cluster: "shop", node: "n1", incarnation: "abc", system_identifier: system };
+  const file = new StateFile({ directory: join(data_dir, "state"), cluster: "shop", node: "n1", codec: durableCodec });
+  await file.read();
+  await file.write(identity, durable);
+  return { id: "n1", data_dir, postgres: { data_dir: postgresDir } } as unknown as NodeConfig;
+}
+
+test("data that no sidecar has made or adopted is never removed by a command", async () => {
+  const unknown = await nodeWith(null);
+  expect(await whyNotWhole(unknown, ports)).toContain(join(unknown.data_dir, "pgdata"));
+  expect(await whyNotWhole(await nodeWith(73n), ports)).toBeNull();
+  expect(await whyNotWhole(await nodeWith(73n, "/srv/main"), ports)).toContain("/srv/main");
+  const torn = await nodeWith(73n);
+  await truncate(join(torn.data_dir, "state", "quorate.state"), 40);
+  expect(await whyNotWhole(torn, ports)).toContain(join(torn.data_dir, "pgdata"));
+});

@@ -1,0 +1,22 @@
+import { expect, test } from "vitest";
+import { servesAgain } from "../../../src/admin/restart/sidecar_readiness.js";
+import { loadConfig } from "../../../src/config/load.js";
+import { servedCluster } from "../../cli/served_cluster.js";
+import { statusOf } from "../../cli/statuses.js";
+
+test("a sidecar that waits for an adoption is back as soon as it answers: it will serve nothing before", async () => {
+  const { file, serve } = await servedCluster();
+  const blocked = { code: "not_adopted", reason: "n1 holds a Postgres", missing: [], next_step: "quorate adopt" };
+  const waits = statusOf(
+    { leader: null, established: false, ruleset: null, blocked },
+    { n1: { postgres: "starting" } },
+  );
+  await serve("n1", { snapshot: () => JSON.stringify(waits) });
+  const read = await loadConfig({ file, env: {}, secrets: "skip" });
+  const node = read.kind === "loaded" ? read.config.nodes[0] : undefined;
+  if (read.kind !== "loaded" || node === undefined) throw new Error("the file of this test is refused");
+  expect(await servesAgain(read.config, node, null, waits, () => true)).toMatchObject({
+    row: { id: "n1" },
+    leader: null,
+  });
+});

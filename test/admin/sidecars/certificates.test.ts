@@ -1,0 +1,28 @@
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { requireMaterial } from "../../../src/admin/sidecars/certificates.js";
+import type { CliContext } from "../../../src/cli/context.js";
+import { loadConfig } from "../../../src/config/load.js";
+import { cli } from "../../cli/cli_run.js";
+import { tempDir } from "../../temp_dir.js";
+
+const PATHS = ["ca: X/ca.crt", "cert: X/tls.crt", "key: X/tls.key"].join(", ");
+const node = (id: string, host: string) =>
+  `${id}: { host: ${host}, tls: { ${PATHS.replaceAll("X", `quorate-tls/nodes/${id}`)} } }`;
+
+test("a command shows an administrator's certificate where there is one, and that of a node if it is named", async () => {
+  const folder = await tempDir();
+  const file = join(folder, "quorate.yaml");
+  await writeFile(
+    file,
+    `cluster: shop\nnodes: { ${node("n1", "10.0.0.1")}, ${node("n2", "10.0.0.2")} }\npolicy: majority\n`,
+  );
+  await cli(["tls", "init", "-c", file]);
+  const loaded = await loadConfig({ file, env: {}, secrets: "skip" });
+  if (loaded.kind === "refused") throw new Error(JSON.stringify(loaded.problems));
+  const context = { hosts: ["10.0.0.1"] } as unknown as CliContext;
+  const shown = async (id?: string) => (await requireMaterial(context, loaded.config, id))?.identity;
+  expect(await shown()).toMatchObject({ kind: "admin" });
+  expect(await shown("n2")).toMatchObject({ node: "n2" });
+});

@@ -1,0 +1,203 @@
+import { describe, expect, test } from "vitest";
+import { snapshot } from "../../src/api/status_snapshot.js";
+import type { NodeStatus } from "../../src/core/messages/nodes.js";
+import type { RulesetRecord } from "../../src/core/ruleset/ruleset.js";
+import { freshDurable } from "../../src/core/state/durable.js";
+import { initialState } from "../../src/core/state/state.js";
+import { timingsFrom } from "../../src/core/timings.js";
+import { ReplayMeter } from "../../src/runtime/replay_meter.js";
+import { STATUS } from "../http/fake_view.js";
+
+const NOW_MS = 60_000;
+
+interface Heard {
+  readonly heardMsAgo?: number;
+  readonly rulesets?: readonly RulesetRecord[];
+  readonly observers?: readonly string[];
+  readonly rates?: ReplayMeter;
+}
+
+/** What n1 shows, by what the others told and by the rules that n1 has. */
+function seenFrom(
+  told: Readonly<Record<string, Partial<NodeStatus> | null>>,
+  { heardMsAgo = 0, rulesets = [], observers = [], rates = new ReplayMeter() }: Heard = {},
+) {
+  const ids = ["n1", ...Object.keys(told)];
+  const config = {
+    self: "n1",
+    sidecarStart: "n1.1",
+    initial: { policy: "majority", nodes: ids.map((id) => ({ id, labels: {} })) } as const,
+    timings: timingsFrom(1500),
+    host: "n1",
+    postgresPort: 1,
+    postgresVersion: null,
+    dataDir: "data",
+    sidecarPid: 1,
+    unixOffsetMs: 0,
+    admitObservers: false,
+    observers,
+  };
+  const data = { present: false, previousDataKept: false };
+  const state = initialState(config, freshDurable("shop", "n1", "n1-a"), data, NOW_MS);
+  const peers = Object.fromEntries(
+    Object.entries(told).map(([id, said]) => {
+      const status = said === null ? null : { ...STATUS, node: id, ...said };
+      return [id, { id, status, connected: heardMsAgo === 0, lost: "it closed the connection" }];
+    }),
+  ) as unknown as typeof state.volatile.peers;
+  const heardMs = Object.fromEntries(Object.keys(told).map((id) => [id, NOW_MS - heardMsAgo]));
+  const postgres = { ...state.volatile.postgres, rulesets };
+  const places = ids.map((id) => ({ id, host: id, postgresPort: 1, labels: {}, dataDir: "data" }));
+  const seen = { ...state, volatile: { ...state.volatile, peers, heardMs, postgres } };
+  return snapshot(seen, { cluster: "shop", places, superuser: "postgres" }, rates);
+}
+
+/** What n1 says of n2. */
+function whyNot(
+  told: Partial<NodeStatus>,
+  heardMsAgo = 0,
+  rulesets: readonly RulesetRecord[] = [],
+  observers: readonly string[] = [],
+) {
+  return seenFrom({ n2: told }, { heardMsAgo, rulesets, observers }).nodes[1]?.why_not;
+}
+
+test("a sidecar that announced a restart is expected back for as long as it said, and silent afterwards", {
+  tags: ["wording"],
+}, () => {
+  const told = { backWithinMs: 9_000 };
+  expect(whyNot(told, 2_000)).toBe("its sidecar restarts and should be back within 7 s; its Postgres goes on");
+  expect(whyNot(told, 9_000)).toBe("its sidecar is silent: it closed the connection");
+});
+
+test("a node that an observer's line names waits for no order, and says what keeps it", { tags: ["wording"] }, () => {
+  const rulesets = [
+    {
+      number: { term: 2n, subterm: 0 },
+      state: "proposed",
+      ruleset: { policy: "majority", cohort: [{ id: "n1", incarnation: "n1-a", labels: {}, eligible: true }] },
+      writtenBy: "n1",
+    },
+  ] as const;
+  const told = { whyNot: "no space left for a clone", position: { timeline: 0n, lsn: 0n }, streaming: false };
+  expect(whyNot(told, 0, rulesets)).toBe("no rules name it: it waits for `quorate join n2`");
+  expect(whyNot(told, 0, rulesets, ["n2"])).toBe(told.whyNot);
+});
+
+test("a member that comes back without its state says what keeps it: nothing, or the old data that it has found", {
+  tags: ["wording"],
+}, () => {
+  const cohort = ["n1", "n2"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: true }));
+  const ruleset = { policy: "majority", cohort } as const;
+  const rulesets = [{ number: { term: 2n, subterm: 0 }, state: "proposed", ruleset, writtenBy: "n1" }] as const;
+  const wiped = { incarnation: "n2-b", whyNot: "it holds a Postgres that its state file does not know" };
+  expect(whyNot({ ...wiped, whyNot: null }, 0, rulesets)).toMatch(/^it was wiped .* needs no order$/);
+  const full = "no space left for a clone";
+  expect(whyNot({ ...wiped, whyNot: full }, 0, rulesets)).toMatch(
+    new RegExp(`^it was wiped .* needs no order; now ${full}$`),
+  );
+  const found = { systemIdentifier: "1", position: { timeline: 2n, lsn: 3n }, highestTimeline: 2n };
+  const unadopted = { ...found, running: false, primary: false, sample: null, compared: [], objections: [] };
+  expect(whyNot({ ...wiped, unadopted }, 0, rulesets)).toBe(wiped.whyNot);
+});
+
+test("the loss of a leader is not survived while the only other copy lacks more than the witness keeps", () => {
+  const seat = (id: string) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: id !== "n4" });
+  const cohort = [seat("n2"), seat("n3"), { ...seat("n4"), witness: true as const }];
+  const record: RulesetRecord = {
+    number: { term: 2n, subterm: 0 },
+    state: "proposed",
+    ruleset: { policy: "majority", cohort },
+    writtenBy: "n2",
+  };
+  const told = (id: string, flushLsn: bigint) => ({
+    incarnation: `${id}-a`,
+    term: 2n,
+    leader: "n2",
+    rulesets: [record],
+    role: id === "n2" ? ("leader" as const) : ("follower" as const),
+    streaming: id !== "n2",
+    flushLsn,
+  });
+  const survives = (flushLsn: bigint) =>
+    seenFrom({ n2: told("n2", 90n), n3: told("n3", flushLsn), n4: { ...told("n4", 90n), witness: { from: 50n } } })
+      .survives;
+  expect(survives(50n)).toContainEqual(["n2"]);
+  expect(survives(49n)).not.toContainEqual(["n2"]);
+});
+
+test("a witness that this sidecar has not heard yet is known by the rules: nothing takes it for a Postgres", () => {
+  const cohort = ["n1", "n2", "n3"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: id !== "n3" }));
+  const ruleset = { policy: "majority", cohort: cohort.map((m) => (m.id === "n3" ? { ...m, witness: true } : m)) };
+  const rulesets = [{ number: { term: 2n, subterm: 0 }, state: "proposed", ruleset, writtenBy: "n1" }];
+  const { nodes } = seenFrom({ n2: {}, n3: null }, { rulesets: rulesets as readonly RulesetRecord[] });
+  expect(nodes.map((node) => ["wal_from" in node, node.wal_from])).toEqual([
+    [false, undefined],
+    [false, undefined],
+    [true, null],
+  ]);
+});
+
+describe("replay lag and the expected failover time", () => {
+  const MB = 2 ** 20;
+  const at = (flushed: number, replayed: number) => ({
+    flushLsn: BigInt(flushed * MB),
+    replayLsn: BigInt(replayed * MB),
+  });
+
+  /** n2 leads n3 and n4, and the observer n1 reports. */
+  function shown(change: Record<string, Partial<NodeStatus>>, rates = new ReplayMeter(), notEligible = "") {
+    const cohort = ["n2", "n3", "n4"].map((id) => ({
+      id,
+      incarnation: `${id}-a`,
+      labels: {},
+      eligible: id !== notEligible,
+    }));
+    const ruleset = { policy: "majority", cohort } as const;
+    const rulesets = [{ number: { term: 2n, subterm: 0 }, state: "proposed", ruleset, writtenBy: "n2" }] as const;
+    const told = cohort.map(({ id, incarnation }) => {
+      const role = id === "n2" ? {} : { role: "follower", established: false, streaming: true };
+      return [id, { incarnation, term: 2n, leader: "n2", rulesets, ...role, ...change[id] }];
+    });
+    return seenFrom(Object.fromEntries(told), { rulesets, rates });
+  }
+
+  test("a lagging standby does not delay a failover while another has the same log", () => {
+    const { nodes, failover_estimate } = shown({ n3: at(1001, 1), n4: at(1001, 1001) });
+    expect(nodes.map((node) => node.replay_lag_bytes)).toEqual([null, null, 1000 * MB, 0]);
+    expect(nodes[2]).toMatchObject({ replay_lag_ms: 20_000, replay_bytes_per_s: null });
+    expect(failover_estimate).toMatchObject({ candidate: "n4", total_ms: 1500, replay_percent: null });
+  });
+
+  test("the candidate also has to replay the WAL that only another standby has flushed", () => {
+    const estimate = shown({ n3: at(1001, 1), n4: at(901, 901) }).failover_estimate;
+    expect(estimate).toMatchObject({ candidate: "n4", replay_bytes: 100 * MB, total_ms: 3500 });
+  });
+
+  test("a lagging standby delays a failover if no other node may lead", () => {
+    const slow = { candidate: "n3", total_ms: 21_500, rate_measured: false };
+    expect(shown({ n3: at(1001, 1), n4: at(1001, 1001) }, undefined, "n4").failover_estimate).toMatchObject(slow);
+  });
+
+  test("there is no estimate if the cluster would not survive the loss of the leader", () => {
+    expect(shown({ n3: at(9, 9), n4: { ...at(9, 9), voter: false } }).failover_estimate).toBeNull();
+  });
+
+  test("an election shows the progress of replay at the measured rate", () => {
+    const rates = new ReplayMeter();
+    rates.record("n3", at(1000, 0), 0);
+    rates.record("n3", at(1000, 250), 2000);
+    const none = { role: "none", term: 0n, leader: null, established: false, streaming: false } as const;
+    const electing = (replayed: number) =>
+      shown({ n2: none, n3: { ...none, ...at(1000, replayed) }, n4: { ...none, ...at(1000, 100) } }, rates);
+    expect(electing(250).failover_estimate).toEqual({
+      candidate: "n3",
+      total_ms: 6000,
+      replay_ms: 6000,
+      replay_bytes: 750 * MB,
+      rate_measured: true,
+      replay_percent: 25,
+    });
+    expect(electing(1000).failover_estimate).toBeNull();
+  });
+});

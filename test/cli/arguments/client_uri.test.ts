@@ -1,0 +1,158 @@
+import { mkdir, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { expect, test } from "vitest";
+import type { PsqlRun } from "../../../src/admin/connection/psql_process.js";
+import { psqlOf } from "../../../src/admin/connection/psql_process.js";
+import { uriShape } from "../../../src/api/inspection_schemas.js";
+import { socketUri } from "../../../src/cli/arguments/client_uri.js";
+import { registerPsql } from "../../../src/cli/commands/psql.js";
+import { registerStatus } from "../../../src/cli/commands/status.js";
+import { registerUri } from "../../../src/cli/commands/uri.js";
+import type { NodeConfig } from "../../../src/config/cluster_config.js";
+import { tempDir } from "../../temp_dir.js";
+import { cli, errorCode } from "../cli_run.js";
+import { servedCluster } from "../served_cluster.js";
+import { statusOf } from "../statuses.js";
+
+const HOSTS = "10.0.0.1:5432,10.0.0.2:5432";
+const URI = `postgresql://postgres@${HOSTS}/postgres?target_session_attrs=read-write`;
+
+async function served(uri: string | null = URI) {
+  const cluster = await servedCluster();
+  await cluster.serve("n1", { snapshot: () => JSON.stringify(statusOf({ uri })) });
+  return cluster.file;
+}
+
+const uri = (...args: string[]) => cli(["uri", ...args], [registerUri]);
+
+test("quorate uri prints the members' address, for another role, database or kind of node too", async () => {
+  const file = await served();
+  expect(await uri("-c", file)).toMatchObject({ code: 0, stdout: `${URI}\n` });
+  const { stdout } = await uri("-c", file, "-U", "shop app", "-d", "a/b", "--prefer-standby");
+  expect(stdout).toBe(`postgresql://shop%20app@${HOSTS}/a%2Fb?target_session_attrs=prefer-standby\n`);
+  expect(uriShape.parse(JSON.parse((await uri("-c", file, "-o", "json")).stdout)).uri).toBe(URI);
+});
+
+test("quorate uri says why there is none", async () => {
+  const { file, portOf } = await servedCluster();
+  const silent = await uri("-c", file);
+  expect(silent).toMatchObject({ code: 3, stdout: "" });
+  expect(errorCode(silent)).toBe("no_sidecar_answered");
+  expect(silent.stderr).toContain(`127.0.0.1:${portOf("n1")}`);
+  const early = await uri("-c", await served(null));
+  expect(early).toMatchObject({ code: 1, stdout: "" });
+  expect(errorCode(early)).toBe("not_bootstrapped");
+});
+
+async function psql(args: readonly string[], code: number | null = 0) {
+  const runs: PsqlRun[] = [];
+  const run = async (given: PsqlRun) => {
+    runs.push(given);
+    return code;
+  };
+  return { ...(await cli(["psql", ...args], [registerPsql(run)])), run: runs[0] };
+}
+
+test("quorate psql hands on what comes after --, and ends as psql does", async () => {
+  const file = await served();
+  const query = await psql(["-c", file, "shop", "--", "-c", "select 1"], 3);
+  expect(query.code).toBe(3);
+  const address = URI.replace("/postgres?", "/shop?");
+  expect(query.run).toMatchObject({ args: ["-c", "select 1"], uri: address, password: null });
+  expect((await psql(["-c", file, "--", "-x"])).run).toMatchObject({ args: ["-x"], uri: URI });
+});
+
+test("quorate psql --node asks no sidecar, and logs in with the password that this host has", async () => {
+  const folder = await tempDir();
+  const file = join(folder, "quorate.yaml");
+  const nodes = `{ n1: { host: 10.0.0.1, data_dir: ${folder}/n1 }, n2: { host: "fd00::2", data_dir: ${folder}/n2 } }`;
+  await writeFile(file, `cluster: shop\nnodes: ${nodes}\npolicy: majority\ninsecure: true\n`);
+  await mkdir(join(folder, "n1/state"), { recursive: true });
+  await writeFile(join(folder, "n1/state/credentials.json"), JSON.stringify({ superuserPassword: "sesame" }));
+  const { run } = await psql(["-c", file, "--node", "n2"]);
+  expect(run).toMatchObject({
+    args: [],
+    uri: "postgresql://postgres@[fd00::2]:5432/postgres",
+    password: "sesame",
+  });
+  expect((await psql(["-c", file, "--node", "n2", "-U", "app"])).run?.password).toBeNull();
+});
+
+test("quorate psql opens on no witness, and says where it would", async () => {
+  const file = join(await tempDir(), "quorate.yaml");
+  const nodes = "{ n1: { host: 10.0.0.1 }, n2: { host: 10.0.0.2 }, n3: { host: 10.0.0.3, witness: true } }";
+  await writeFile(file, `cluster: shop\nnodes: ${nodes}\npolicy: majority\ninsecure: true\n`);
+  const { code, stderr, run } = await psql(["-c", file, "--node", "n3"]);
+  expect([code, run]).toEqual([1, undefined]);
+  expect(errorCode({ stderr })).toBe("node_is_witness");
+});
+
+test("quorate psql takes the socket of the leader on its host, and that of a named node if the superuser's password is not known", async () => {
+  const { file, serve } = await servedCluster();
+  const status = (established: boolean) => JSON.stringify(statusOf({ uri: URI, established }));
+  let isEstablished = true;
+  await serve("n1", { snapshot: () => status(isEstablished) });
+  const address = async (...args: string[]) => (await psql(["-c", file, ...args])).run?.uri;
+  // As for an ordinary user, who may not enter there.
+  expect(await address()).toBe(URI);
+  const socket = join(dirname(file), "n1/state/socket");
+  await mkdir(socket, { recursive: true });
+  await writeFile(join(socket, ".s.PGSQL.50"), "");
+  const own = `postgresql://postgres@/shop?host=${encodeURIComponent(socket)}&port=50`;
+  expect(await address("shop")).toBe(own);
+  expect(await address("--node", "n1", "-d", "shop")).toBe(own);
+  expect(await address("--node", "n2")).toBe("postgresql://postgres@127.0.0.1:51/postgres");
+  expect(await address("-U", "app")).toBe(URI.replace("postgres@", "app@"));
+  // A dump may change the password that is known now, and connect anew.
+  await writeFile(join(socket, "../credentials.json"), JSON.stringify({ superuserPassword: "sesame" }));
+  const first = URI.replace("@", `@${encodeURIComponent(socket)}:50,`);
+  expect(await address()).toBe(first);
+  expect(await address("--node", "n1")).toBe("postgresql://postgres@127.0.0.1:50/postgres");
+  isEstablished = false;
+  expect(await address()).toBe(URI);
+});
+
+test("a socket whose path psql would refuse is not taken", async () => {
+  const node = async (data_dir: string) => {
+    await mkdir(join(data_dir, "state/socket"), { recursive: true });
+    await writeFile(join(data_dir, "state/socket/.s.PGSQL.50"), "");
+    return { data_dir, postgres: { port: 50, superuser: { user: "postgres" } } } as NodeConfig;
+  };
+  const home = await tempDir();
+  expect(await socketUri(await node(join(home, "n1")), { database: "shop" })).toContain("state%2Fsocket");
+  expect(await socketUri(await node(join(home, "long".repeat(20))), { database: "shop" })).toBeNull();
+});
+
+test("quorate psql explains a query after -c, and a missing psql", async () => {
+  const query = await psql(["-c", "select 1"]);
+  expect(query.code).toBe(64);
+  expect(errorCode(query)).toBe("file_not_found");
+  expect(query.stderr).toContain("quorate psql -- -c 'select 1'\n");
+  const missing = await psql(["-c", await served()], null);
+  expect(missing.code).toBe(1);
+  expect(errorCode(missing)).toBe("psql_not_installed");
+});
+
+test("psql gets the user's own password before ours; without a psql there is no exit code", async () => {
+  const folder = await tempDir();
+  const script = `#!/bin/sh
+[ "$1" = --version ] && echo "psql (PostgreSQL) 16.1" && exit
+test "$PGPASSWORD-$PGREQUIREAUTH-$*" = "$WANTED" && exit 3`;
+  await writeFile(join(folder, "psql"), script, { mode: 0o755 });
+  const run = { args: ["-x"], uri: URI, password: "ours", binDirs: [folder] };
+  expect(await psqlOf({ PGPASSWORD: "mine", WANTED: `mine---x --dbname ${URI}` })(run)).toBe(3);
+  expect(await psqlOf({ WANTED: `ours-scram-sha-256,none--x --dbname ${URI}` })(run)).toBe(3);
+  expect(await psqlOf({ WANTED: `---x --dbname ${URI}` })({ ...run, password: null })).toBe(3);
+  expect(await psqlOf({})({ ...run, binDirs: [] })).toBeNull();
+  const first = { ...run, uri: URI.replace("@", "@%2Fdata%2Fsocket:5432,") };
+  expect(await psqlOf({ WANTED: `ours-scram-sha-256,none--x --dbname ${first.uri}` })(first)).toBe(3);
+  // The socket asks for no password, which such a login refuses.
+  expect(await psqlOf({ PGPASSWORD: "mine", WANTED: `mine---x --dbname ${URI}` })(first)).toBe(3);
+});
+
+test("list is another word for status", async () => {
+  const { file } = await servedCluster();
+  expect(await cli(["list", "-c", file], [registerStatus])).toEqual(
+    await cli(["status", "-c", file], [registerStatus]),
+  );
+});

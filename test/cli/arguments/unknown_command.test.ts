@@ -1,0 +1,201 @@
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { registerAdopt } from "../../../src/cli/commands/adopt.js";
+import { registerCancel } from "../../../src/cli/commands/cancel.js";
+import { registerGiveUp } from "../../../src/cli/commands/give_up.js";
+import { registerFailover, registerSwitchover } from "../../../src/cli/commands/handover.js";
+import { registerHistory } from "../../../src/cli/commands/history.js";
+import { registerMaintenance } from "../../../src/cli/commands/maintenance.js";
+import { registerRemove } from "../../../src/cli/commands/membership.js";
+import { registerMove } from "../../../src/cli/commands/move.js";
+import { registerPause, registerResume } from "../../../src/cli/commands/pause.js";
+import { registerPsql } from "../../../src/cli/commands/psql.js";
+import { registerReinit } from "../../../src/cli/commands/reinit.js";
+import { registerReload } from "../../../src/cli/commands/reload.js";
+import { registerRestart } from "../../../src/cli/commands/restart.js";
+import { registerStatus } from "../../../src/cli/commands/status.js";
+import { registerUri } from "../../../src/cli/commands/uri.js";
+import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import { migration } from "../../../src/migration/index.js";
+import { tempDir } from "../../temp_dir.js";
+import { cli, errorCode } from "../cli_run.js";
+
+const UNUSED = () => Promise.reject(new Error("a wrong command line does nothing"));
+const COMMANDS = [
+  registerAdopt,
+  registerCancel,
+  registerGiveUp,
+  registerStatus,
+  registerHistory,
+  registerSwitchover,
+  registerFailover,
+  registerRestart(process),
+  registerReload(UNUSED),
+  registerMaintenance,
+  registerPause,
+  registerResume,
+  registerRemove,
+  registerReinit({
+    leaveRoot: UNUSED,
+    lock: UNUSED,
+    knownSystem: UNUSED,
+    findPostmaster: UNUSED,
+    outsideParts: UNUSED,
+  }),
+  registerUri,
+  registerMove({ ...migration, environment: {} }),
+  registerPsql(UNUSED),
+];
+
+async function typedAs(words: string) {
+  const file = join(await tempDir(), "quorate.yaml");
+  // Nothing listens there, should a wrong command line ever be carried out.
+  const nodes = (await freePorts(3)).map(
+    (port, i) => `n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }`,
+  );
+  await writeFile(file, `cluster: shop\nnodes: { ${nodes.join(", ")} }\npolicy: majority\n`);
+  return cli(words.split(" "), COMMANDS, { QUORATE_CONFIG: file });
+}
+
+/** The corrected command on the last line, after its label; null if there is none. */
+const suggested = (stderr: string) => /^[\w ]+: (quorate .*)\n(?![\s\S])/m.exec(stderr)?.[1] ?? null;
+
+/** What people type, by where they come from, and the command that they mean. */
+const TYPED: Readonly<Record<string, readonly (readonly [string, string])[]>> = {
+  patronictl: [
+    ["switchover --master n1", "switchover"],
+    ["switchover --leader n1 --candidate n2", "switchover --to n2"],
+    ["switchover shop --candidate n2 --force", "switchover --to n2"],
+    ["failover shop", "failover"],
+    ["list shop", "status"],
+    ["topology", "status"],
+    ["reinit shop n2", "reinit n2"],
+    ["restart shop n2", "restart n2"],
+    ["restart n2 shop", "restart n2"],
+    ["reload shop", "reload --all"],
+    ["reload shop n2", "reload n2"],
+    ["restart shop --pending", "restart --all --pending"],
+    ["switchover --scheduled 03:00", "switchover --at 03:00"],
+    ["list -f json", "status --output json"],
+    ["pause --wait", "pause"],
+    ["resume --wait", "resume"],
+    ["edit-config", "reload --all"],
+    ["show-config", "config check --details"],
+    ["history shop", "history"],
+    ["dsn", "uri"],
+    ["query -c select", "psql"],
+  ],
+  "a slip in the second word": [
+    ["config chek --details", "config check --details"],
+    ["move swich --deadline 9s", "move switch --deadline 9s"],
+    ["move rollback", "move back"],
+  ],
+  repmgr: [
+    ["node status", "status"],
+    ["cluster show", "status"],
+    ["cluster event", "history"],
+    ["standby switchover", "switchover"],
+    ["standby promote", "failover"],
+    ["service pause", "pause"],
+    ["service unpause", "resume"],
+  ],
+  pg_autoctl: [
+    ["show state", "status"],
+    ["show events", "history"],
+    ["show uri", "uri"],
+    ["perform failover", "failover"],
+    ["perform promotion", "switchover"],
+    ["enable maintenance n2", "maintenance n2"],
+    ["disable maintenance n2", "maintenance n2 --end"],
+  ],
+  "pg_ctlcluster and systemctl": [
+    ["status 15 main", "status"],
+    ["daemon-reload", "reload --all"],
+    ["promote n2", "switchover --to n2"],
+  ],
+  kubectl: [
+    ["get pods", "status"],
+    ["describe n2", "status"],
+    ["drain n2", "maintenance n2"],
+    ["uncordon n2", "maintenance n2 --end"],
+  ],
+  psql: [["\\l", "psql"]],
+  "habit and haste": [
+    ["status --watch", "watch"],
+    ["status -w", "watch"],
+    ["status n2", "status"],
+    ["Status", "status"],
+    ["--status", "status"],
+    ["quorate status", "status"],
+    ["SWITCHOVER --to n2", "switchover --to n2"],
+    ["switchover -to n2", "switchover --to n2"],
+    ["switchover --to N2", "switchover --to n2"],
+    ["switchover n2", "switchover --to n2"],
+    ["switchover n1 n2", "switchover --to n2"],
+    ["switchover help", "switchover --help"],
+    ["restart n2 n3", "restart n2 && quorate restart n3"],
+    ["restart -all", "restart --all"],
+    ["restart N2", "restart n2"],
+    ["-v", "version"],
+    ["restart all", "restart --all"],
+    ["restart --al --pending", "restart --all --pending"],
+    ["history n2", "history --node n2"],
+    ["diff", "config diff"],
+    ["sql n2", "psql --node n2"],
+  ],
+  "a word that makes it harmless, or the opposite": [
+    ["adopt --dryrun", "adopt --dry-run"],
+    ["adopt /var/lib/postgresql/15/main", "adopt --plan /var/lib/postgresql/15/main"],
+    ["adopt plan /var/lib/postgresql/15/main", "adopt --plan /var/lib/postgresql/15/main"],
+    ["reinit n2 --dry_run", "reinit n2 --dry-run"],
+    ["give-up n1 n2 --dryrun", "give-up n1 n2 --dry-run"],
+    ["maintenance n2 off", "maintenance n2 --end"],
+    ["maintenance end n2", "maintenance n2 --end"],
+  ],
+};
+
+const rows = Object.entries(TYPED).flatMap(([from, lines]) =>
+  lines.map(([typed, meant]) => [from, typed, meant] as const),
+);
+
+test.each(rows)("%s: quorate %s", async (_, typed, meant) => {
+  const { code, stdout, stderr } = await typedAs(typed);
+  expect([code, stdout, suggested(stderr)]).toEqual([64, "", `quorate ${meant}`]);
+});
+
+const NOT_UNDERSTOOD = [
+  ...["adopt --check", "adopt --plan", "reinit n2 --noop", "reinit shop", "remove n3 --dry-run", "remove --node n3"],
+  ...["failover --dry-run", "switchover --in 5m", "promote n9", "pause n2", "restart n2 later", "psql --node n9"],
+];
+
+test.each(["delete n2", "drop n2", "removee n2", "rm n2", "kill n1", ...NOT_UNDERSTOOD])(
+  "quorate %s leads to no loss",
+  async (typed) => {
+    const { code, stderr } = await typedAs(typed);
+    expect([code, suggested(stderr)]).toEqual([64, null]);
+  },
+);
+
+test.each(["restart", "reinit", "maintenance"])(
+  "quorate %s of an unknown node does not lead to another one",
+  async (command) => {
+    const { code, stderr } = await typedAs(`${command} nosuch`);
+    expect(code).toBe(64);
+    expect(errorCode({ stderr })).toBe("unknown_node");
+    expect(suggested(stderr)).toBeNull();
+  },
+);
+
+test.each(["remove n3", "cancel", "config diff", "adopt --dry-run", "give-up n3", "reload", "maintenance n3"])(
+  "quorate %s asks no sidecar if --node names no node",
+  async (command) => {
+    const { code, stderr } = await typedAs(`${command} --node nosuch`);
+    expect([code, errorCode({ stderr })]).toEqual([64, "unknown_node"]);
+  },
+);
+
+test("help of a command, as others have it, is no mistake", async () => {
+  const { code, stdout } = await cli(["help", "switchover"], COMMANDS);
+  expect([code, stdout.split("\n")[0]]).toEqual([0, "Usage: quorate switchover [options]"]);
+});

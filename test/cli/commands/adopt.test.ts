@@ -1,0 +1,114 @@
+import { EventEmitter } from "node:events";
+import { expect, test } from "vitest";
+import { adoptShape } from "../../../src/api/operation_schemas.js";
+import { registerAdopt } from "../../../src/cli/commands/adopt.js";
+import type { RegisterCommand } from "../../../src/cli/context.js";
+import type { AdoptRequest, AdoptResult } from "../../../src/core/messages/operators.js";
+import { party } from "../../transport/cluster_of_transports.js";
+import { cli, errorCode } from "../cli_run.js";
+import { servedCluster } from "../served_cluster.js";
+import { statusOf } from "../statuses.js";
+
+const PLAN = {
+  kind: "planned",
+  plan: {
+    leader: "n2",
+    systemIdentifier: "7000000000000000001",
+    term: 2n,
+    nodes: [
+      { id: "n1", does: "clones" },
+      { id: "n2", does: "leads" },
+      { id: "n3", does: "follows" },
+    ],
+  },
+} as const satisfies AdoptResult;
+
+const NOT_HERE = {
+  kind: "refused",
+  refusal: { code: "not_here", reason: "the primary is on n2", missing: ["n2"], nextStep: "ask n2" },
+} as const satisfies AdoptResult;
+
+/** Serves n1, which names n2, and n2, which has the primary. */
+async function served(answer: (request: AdoptRequest) => AdoptResult) {
+  const { file, portOf } = await servedCluster();
+  const asked: { readonly id: string; readonly request: AdoptRequest }[] = [];
+  for (const id of ["n1", "n2"]) {
+    const { transport } = party({
+      id,
+      port: portOf(id),
+      peers: [],
+      snapshot: () => JSON.stringify(statusOf({ cluster: "shop", leader: null, established: false }, {})),
+      deliver: (arrival) => {
+        if (arrival.kind !== "adopt") return;
+        const { call, request } = arrival;
+        asked.push({ id, request });
+        transport.answer({ kind: "answer_handover", call, result: id === "n1" ? NOT_HERE : answer(request) });
+      },
+    });
+    await transport.start();
+  }
+  return { file, asked };
+}
+
+const answering =
+  (yes: boolean, isTty = true): RegisterCommand =>
+  (program, context) =>
+    registerAdopt(program, context, {
+      interrupts: new EventEmitter(),
+      answerer: { isTty, yes: () => Promise.resolve(yes) },
+    });
+
+const done = (request: AdoptRequest): AdoptResult => (request.dryRun ? PLAN : { kind: "done", leader: "n2", term: 2n });
+
+test("asks the node with the primary, shows the plan, and adopts once the person agrees", async () => {
+  const { file, asked } = await served(done);
+  const { code, stdout } = await cli(["adopt", "-c", file], [answering(true)]);
+  expect(stdout).toMatch(/^ *n1 .*\n *n2 .*\n *n3 /m);
+  expect(code).toBe(0);
+  expect(asked.map(({ id, request }) => `${id} ${request.dryRun}`)).toEqual(["n1 true", "n2 true", "n2 false"]);
+});
+
+test.each([
+  ["the person says no", true, 4, "not_confirmed"],
+  ["there is no terminal, and no --yes", false, 64, "confirmation_required"],
+])("touches nothing if %s", async (_, isTty, wanted, cause) => {
+  const { file, asked } = await served(done);
+  const { code, stderr } = await cli(["adopt", "-c", file], [answering(false, isTty)]);
+  expect(errorCode({ stderr })).toBe(cause);
+  expect(code).toBe(wanted);
+  expect(asked.every(({ request }) => request.dryRun)).toBe(true);
+});
+
+test("a refusal names all that stands in the way, also as JSON", async () => {
+  const refusal = { code: "not_adoptable", reason: "n3 holds another system", missing: ["n3"], nextStep: "move it" };
+  const { file } = await served(() => ({ kind: "refused", refusal }) as AdoptResult);
+  const { code, stdout } = await cli(["adopt", "--yes", "-o", "json", "-c", file], [answering(true)]);
+  expect(code).toBe(4);
+  expect(adoptShape.parse(JSON.parse(stdout))).toMatchObject({ ok: false, refusal: { missing: ["n3"] }, plan: null });
+});
+
+test("what a person still has to do stands below the whole plan, and the order is refused until then", async () => {
+  const step = {
+    reason: "n2: pg_ctlcluster would start it again at the next boot",
+    nextStep: "echo disabled > start.conf",
+  };
+  const refusal = { code: "not_adoptable", missing: ["n2"], ...step } as const;
+  const { file, asked } = await served(() => ({ kind: "refused", refusal, plan: { ...PLAN.plan, toDo: [step] } }));
+  const { code, stdout } = await cli(["adopt", "--dry-run", "-c", file], [answering(true)]);
+  expect(code).toBe(4);
+  expect(stdout.split(/^ *n3 /m)[1]).toContain(step.reason);
+  const json = await cli(["adopt", "--yes", "--json", "-c", file], [answering(true)]);
+  expect(adoptShape.parse(JSON.parse(json.stdout))).toMatchObject({
+    refusal: { code: "not_adoptable" },
+    plan: { leader: "n2", to_do: [{ reason: step.reason, next_step: step.nextStep }] },
+  });
+  expect(asked.every(({ request }) => request.dryRun)).toBe(true);
+});
+
+test("describes the role of each node in the plan, and the result", { tags: ["wording"] }, async () => {
+  const { file } = await served(done);
+  const { stdout } = await cli(["adopt", "-c", file], [answering(true)]);
+  expect(stdout).toContain("n2  its primary becomes the leader");
+  expect(stdout).toContain("n3  its standby follows, with its data as it is");
+  expect(stdout).toContain("n2 leads term 2");
+});

@@ -1,0 +1,56 @@
+import { execFileSync, spawnSync } from "node:child_process";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { registerRemove } from "../../../src/cli/commands/membership.js";
+import { registerReport } from "../../../src/cli/commands/report.js";
+import { registerStatus } from "../../../src/cli/commands/status.js";
+import { tempDir } from "../../temp_dir.js";
+import { cli } from "../cli_run.js";
+
+const REGISTERED = [registerStatus, registerRemove, registerReport];
+
+/** What bash offers when Tab is pressed after these words. */
+async function offered(words: readonly string[]): Promise<readonly string[]> {
+  const { stdout } = await cli(["completion", "bash"], REGISTERED);
+  const folder = await tempDir();
+  await writeFile(join(folder, "quorate.yaml"), "");
+  const press = `COMP_WORDS=(quorate "$@"); COMP_CWORD=$#; _quorate; printf '%s\\n' "\${COMPREPLY[@]}"`;
+  const args = ["--norc", "-c", `${stdout}\n${press}`, "test", ...words];
+  return execFileSync("bash", args, { encoding: "utf8", cwd: folder }).trim().split("\n");
+}
+
+test.each([
+  [["sta"], ["status"]],
+  [["rep"], ["report"]],
+  [["report", "--o"], ["--output"]],
+  [
+    ["config", ""],
+    ["check", "diff", "--help"],
+  ],
+  [["list", "--o"], ["--output"]],
+  [
+    ["status", "-o", ""],
+    ["text", "json"],
+  ],
+  [["status", "--node", ""], [""]],
+  [["status", "-c", "quo"], ["quorate.yaml"]],
+  [["status", "-c", "quorate.yaml", "--n"], ["--node"]],
+  [
+    ["completion", ""],
+    ["bash", "zsh", "--help"],
+  ],
+])("Tab after %j offers %j", async (words, expected) => {
+  expect(await offered(words)).toEqual(expected);
+});
+
+test("the manual has every command with its options and exit codes, and groff has nothing to complain of", async () => {
+  const { stdout } = await cli(["man"], REGISTERED);
+  expect(stdout).toMatch(/^\.SS "quorate status \[options\]"$/m);
+  expect(stdout).toMatch(/^\.SS "quorate config check \[options\] \[file\]"$/m);
+  expect(stdout).toMatch(/^\.SS "quorate status .*\n(?:(?!\.SS).*\n)*.*\b0 .*\b1 .*\b2 .*\b3 /m);
+  expect(stdout).not.toMatch(/^['.](?!TH|SH|SS|TP|PP|B |I |nf|fi)/m);
+  const groff = spawnSync("groff", ["-man", "-Tutf8", "-ww"], { input: stdout, encoding: "utf8" });
+  // Not every machine has groff.
+  if (groff.error === undefined) expect(groff.stderr).toBe("");
+});

@@ -1,0 +1,73 @@
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, expect, test } from "vitest";
+import { configDiffShape } from "../../../src/api/inspection_schemas.js";
+import { registerConfigCheck } from "../../../src/cli/commands/config_check.js";
+import { loadConfig } from "../../../src/config/load.js";
+import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import { configurationText } from "../../../src/sidecar/configuration_answer.js";
+import { tempDir } from "../../temp_dir.js";
+import { closeAll, party } from "../../transport/cluster_of_transports.js";
+import { cli } from "../cli_run.js";
+
+afterEach(closeAll);
+
+const diff = (...args: string[]) => cli(["config", "diff", ...args], [registerConfigCheck]);
+
+/** Sidecars that have read these files. */
+async function sidecars(of: Readonly<Record<string, string>>, ports: readonly number[]): Promise<void> {
+  for (const [i, [id, file]] of Object.entries(of).entries()) {
+    const read = await loadConfig({ file, env: {}, secrets: "skip" });
+    if (read.kind !== "loaded") throw new Error(JSON.stringify(read.problems));
+    const port = ports[i] ?? 0;
+    await party({ id, port, peers: [], configuration: () => configurationText(read.config, id) }).transport.start();
+  }
+}
+
+test("names what each sidecar runs with, and how the file gets there; it changes nothing", async () => {
+  const ports = await freePorts(3);
+  const folder = await tempDir();
+  const write = async (name: string, more: string) => {
+    const nodes = ports.map(
+      (port, i) => `  n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }`,
+    );
+    const file = join(folder, name);
+    await writeFile(file, `cluster: shop\nnodes:\n${nodes.join("\n")}\npolicy: majority\n${more}`);
+    return file;
+  };
+  const file = await write("quorate.yaml", "postgres: { settings: { work_mem: 8MB } }\n");
+  const old = await write("old.yaml", "postgres: { settings: { work_mem: 4MB } }\n");
+  await sidecars({ n1: file, n2: old }, ports);
+  const { code, stdout } = await diff("-c", file, "--json");
+  const { nodes, next } = configDiffShape.parse(JSON.parse(stdout));
+  expect([code, nodes[0]?.differs, nodes[2]?.reason === null]).toEqual([1, [], false]);
+  expect(nodes[1]?.differs).toContainEqual({
+    path: "postgres.settings.work_mem",
+    file: '"8MB"',
+    in_force: '"4MB"',
+  });
+  expect(next).toEqual([`sudo cp ${file} ${old} && sudo quorate reload -c ${old} --node n2`]);
+  const text = await diff("-c", file);
+  expect(text.stdout).toMatch(/^n1 .*\nn2 .*\n {2}postgres\.settings\.work_mem: .*"4MB".*"8MB"/);
+});
+
+test("the same text in another folder is no difference, nor is a password in it; a setting of an extension is one", async () => {
+  const ports = await freePorts(3);
+  const write = async (more = "") => {
+    const file = join(await tempDir(), "quorate.yaml");
+    const settings = `{ archive_command: "send %p password=sesame"${more} }`;
+    const node = `{ host: 127.0.0.1, port: ${ports[0]}, postgres: { data_dir: pgdata, settings: ${settings} } }`;
+    const others = [1, 2]
+      .map((i) => `n${i + 1}: { host: 127.0.0.1, port: ${ports[i]}, postgres: { port: ${50 + i} } }`)
+      .join(", ");
+    await writeFile(file, `cluster: shop\nnodes: { n1: ${node}, ${others} }\npolicy: majority\n`);
+    return file;
+  };
+  await sidecars({ n1: await write() }, ports);
+  const differs = async (file: string) =>
+    configDiffShape.parse(JSON.parse((await diff("-c", file, "--json")).stdout)).nodes[0];
+  expect(await differs(await write())).toMatchObject({ reason: null, differs: [] });
+  expect((await differs(await write(", auto_explain.log_analyze: on")))?.differs).toEqual([
+    { path: "nodes.n1.postgres.settings.auto_explain.log_analyze", file: '"on"', in_force: null },
+  ]);
+});

@@ -1,0 +1,259 @@
+import { describe, expect, test } from "vitest";
+import { explain } from "../../../src/admin/analysis/explanation.js";
+import { describeSets } from "../../../src/admin/analysis/what_if.js";
+import { explainShape } from "../../../src/api/inspection_schemas.js";
+import type { StatusJson } from "../../../src/api/schemas.js";
+import { registerExplain, renderExplanation } from "../../../src/cli/commands/explain.js";
+import { paintFor } from "../../../src/cli/output/terminal.js";
+import { cli, errorCode } from "../cli_run.js";
+import { servedCluster } from "../served_cluster.js";
+import { answersOf, type NodeJson, statusOf } from "../statuses.js";
+
+const plain = paintFor({}, false);
+const explained = (answers: ReturnType<typeof answersOf>) => explain({ cluster: "shop", answers, start: "start n1" });
+const text = (answers: ReturnType<typeof answersOf>) => renderExplanation(explained(answers), plain);
+
+const NO_QUORUM: StatusJson["blocked"] = {
+  code: "no_quorum",
+  reason: "n1 leads term 3, but its followers are too few for the policy: every commit waits",
+  missing: ["n2", "n3"],
+  next_step: "start n2 or n3",
+  enough: [["n2"], ["n3"]],
+};
+
+describe("the fields of the explanation", () => {
+  const lost = { leader: null, established: false, survives: [], spare: [] };
+  const gone = { n3: { reachable: false, why_not: "connection refused" } };
+  const nobody = { without_pause: [], with_failover: [] };
+
+  test.each([
+    [
+      "a healthy cluster",
+      answersOf(statusOf()),
+      {
+        state: "healthy",
+        writable: true,
+        next_step: null,
+        may_die: { without_pause: [["n2"], ["n3"]], with_failover: [["n1"]] },
+      },
+    ],
+    [
+      "a node that is down",
+      answersOf(statusOf({ survives: [], spare: [] }, gone), ["n1", "n2"]),
+      { state: "degraded", writable: true, reasons: ["n3: connection refused"], may_die: nobody },
+    ],
+    [
+      "paused elections",
+      answersOf(statusOf({ paused: true })),
+      { state: "degraded", writable: true, next_step: "quorate resume" },
+    ],
+    [
+      "a leader without a quorum",
+      answersOf(statusOf({ blocked: NO_QUORUM }), ["n1"]),
+      { writable: false, missing: ["n2", "n3"], next_step: "start n2 or n3", may_die: nobody },
+    ],
+    [
+      "no possible election",
+      answersOf(statusOf({ ...lost, blocked: { ...NO_QUORUM, code: "not_enough" } }), ["n1"]),
+      { state: "no_leader", writable: false, enough: [["n2"], ["n3"]] },
+    ],
+    [
+      "no reachable sidecar",
+      answersOf(statusOf(), []),
+      { state: "unreachable", missing: ["n1", "n2", "n3"], next_step: "start n1" },
+    ],
+  ])("%s", (_, answers, fields) => expect(explained(answers)).toMatchObject(fields));
+});
+
+describe("the text of the explanation", { tags: ["wording"] }, () => {
+  test("of a healthy cluster: which nodes may fail next, with a failover and without one", () => {
+    const all = text(answersOf(statusOf()));
+    expect(all).toMatch(/^shop: n1 leads term 3: writes are acknowledged$/m);
+    expect(all).toMatch(/^ {2}followers +n2 or n3$/m);
+    expect(all).toMatch(/with the leader +n1, after a failover$/m);
+    expect(all).toMatch(/^ {2}n1 +leads term 3; Postgres running$/m);
+    expect(all).toMatch(/^ {2}n2 +follows n1 in term 3; Postgres running, streams, 0 B behind$/m);
+    expect(all).not.toMatch(/next:|would be enough/);
+  });
+
+  test("without one node: degraded, with the reason, and no other node may fail", () => {
+    const gone: Partial<NodeJson> = { reachable: false, postgres: null, role: "none", seen_age_ms: 12_340 };
+    const status = statusOf({ survives: [], spare: [] }, { n3: { ...gone, why_not: "connection refused" } });
+    const told = explained(answersOf(status, ["n1", "n2"]));
+    expect(told.nodes[2]).toEqual({
+      id: "n3",
+      answers: false,
+      says: "does not answer (nothing listens there); last heard by n1 12.3 s ago",
+    });
+    const rendered = renderExplanation(told, plain);
+    expect(rendered).toMatch(/followers +none: if one more fails, commits wait$/m);
+    expect(rendered).toMatch(/with the leader +no: if n1 fails, no node can take over until it or others are back$/m);
+  });
+
+  test("of a pause", () => {
+    expect(explained(answersOf(statusOf({ paused: true }))).reasons).toEqual([
+      "elections are paused: a leader that dies is not replaced",
+    ]);
+  });
+
+  test("of a leader without a quorum: which nodes are missing, and which would be enough", () => {
+    const rendered = text(answersOf(statusOf({ blocked: NO_QUORUM }), ["n1"]));
+    expect(rendered).toMatch(/^shop: n1 leads term 3, but every commit waits$/m);
+    expect(rendered).toMatch(/^would be enough: n2 or n3$/m);
+    expect(rendered).toMatch(/^next: start n2 or n3$/m);
+    expect(rendered).not.toMatch(/may fail now/);
+  });
+
+  test("without a leader: no election possible, an election under way, and no cluster yet are told apart", () => {
+    const lost = { leader: null, established: false, survives: [], spare: [] };
+    const cannot = explained(answersOf(statusOf({ ...lost, blocked: { ...NO_QUORUM, code: "not_enough" } }), ["n1"]));
+    expect(cannot.summary).toBe("no leader is heard, and none can be elected");
+    expect(explained(answersOf(statusOf(lost))).summary).toBe("no leader is heard; one is being elected");
+    expect(explained(answersOf(statusOf({ ...lost, ruleset: null, system_identifier: null }))).summary).toBe(
+      "the cluster does not exist yet",
+    );
+    const told = { ...NO_QUORUM, code: "founded_already", reason: "the data is on n3" };
+    expect(explained(answersOf(statusOf({ ...lost, ruleset: null, blocked: told })))).toMatchObject({
+      summary: "the cluster exists, but no node that is heard has its data",
+      reasons: expect.arrayContaining(["the data is on n3"]),
+    });
+    const early = statusOf({ established: false });
+    expect(explained(answersOf(early)).summary).toMatch(/not established yet: it takes no writes/);
+  });
+
+  test("what a node says of itself comes from its own answer, not from the best-informed one", () => {
+    const behind = statusOf(
+      { term: 2, leader: "n2" },
+      { n3: { role: "none", promise: 4, term: 0, postgres: "stopped" } },
+    );
+    const [one, two] = answersOf(statusOf());
+    const answers = [one, two, { id: "n3", status: behind, reason: null, certificateUntilMs: null }].flatMap(
+      (answer) => answer ?? [],
+    );
+    const told = explained(answers);
+    expect(told.nodes[2]?.says).toBe("knows no leader; has promised term 4; Postgres stopped");
+    expect(told.reasons).toContain("n3 says that n2 leads term 2");
+  });
+
+  test("of nodes that are not ready yet: what they do", () => {
+    const cloning = { postgres: "cloning" as const, rejoin: { percent: 42 } };
+    const status = statusOf({}, { n2: cloning, n3: { streaming: false } });
+    expect(explained(answersOf(status)).reasons).toEqual([
+      "n2: its Postgres is cloning, 42 %",
+      "n3: it follows, but does not stream yet",
+    ]);
+  });
+
+  test("of a removed node that still streams: it is an observer, and will not vote by catching up", () => {
+    const removed = statusOf({}, { n3: { role: "observer", voter: false } });
+    expect(explained(answersOf(removed)).reasons).toEqual(["n3: it is an observer: its copy does not count"]);
+  });
+
+  test("of a witness that is no member yet: nothing of a Postgres, which it does not have", () => {
+    const joining = statusOf({}, { n3: { role: "observer", voter: false, wal_from: "0/1000000" } });
+    expect(explained(answersOf(joining)).nodes[2]?.says).toBe("observes term 3: its copy does not count; gets all WAL");
+  });
+
+  test("with a witness: two copies of the data, and one until the clone of a lost node is done", () => {
+    const n3 = { role: "witness", wal_from: "0/1000000" } as const;
+    const copies = (n2 = {}) => explained(answersOf(statusOf({}, { n2, n3 }))).copies;
+    expect(copies()).toBe("2, on n1 and n2; on n3 the end of the WAL alone");
+    for (const n2 of [{ reachable: false }, { postgres: "cloning" }, { member: false, streaming: false }])
+      expect(copies(n2)).toMatch(/^only 1 that runs, on n1;/);
+    expect(copies({ member: true, flush_lsn: "0/FFFFF8" })).toMatch(/alone, which is not enough for n2 to take over$/);
+    expect(explained(answersOf(statusOf())).copies).toBeUndefined();
+  });
+
+  test("if no sidecar answers", () => {
+    const told = explained(answersOf(statusOf(), []));
+    expect(told.nodes[0]?.says).toBe("does not answer (nothing listens there)");
+  });
+});
+
+describe("sets of nodes in words", { tags: ["wording"] }, () => {
+  test.each([
+    [[], "none"],
+    [[["n1"]], "n1"],
+    [[["n1"], ["n2"]], "n1 or n2"],
+    [[["n1", "n2"]], "n1 and n2"],
+    [
+      [
+        ["n1", "n2"],
+        ["n1", "n3"],
+        ["n2", "n3"],
+      ],
+      "any 2 of n1, n2, n3",
+    ],
+    [
+      [
+        ["n1", "n2"],
+        ["n1", "n3"],
+      ],
+      "n1 and n2, or n1 and n3",
+    ],
+    [[["n1", "n2"], ["n3"]], "n1 and n2, or n3"],
+  ])("%j", (sets, said) => expect(describeSets(sets)).toBe(said));
+});
+
+describe("colours", () => {
+  test.each([
+    [{}, true, true],
+    [{}, false, false],
+    [{ NO_COLOR: "1" }, true, false],
+    [{ NO_COLOR: "" }, true, true],
+    [{ TERM: "dumb" }, true, false],
+  ])("environment %j, terminal %s: %s", (env, isTty, coloured) => {
+    expect(paintFor(env, isTty).red("x") !== "x").toBe(coloured);
+  });
+});
+
+describe("quorate explain", () => {
+  test("prints JSON of its schema; exit code 0 whatever is wrong, 3 if no sidecar answers", async () => {
+    const { file, serve } = await servedCluster();
+    const silent = await cli(["explain", "-c", file, "-o", "json"], [registerExplain]);
+    expect(silent.code).toBe(3);
+    expect(explainShape.parse(JSON.parse(silent.stdout)).next_step).toMatch(/ run -c \S+ --node n1/);
+    await serve("n1", { snapshot: () => JSON.stringify(statusOf({ blocked: NO_QUORUM })) });
+    await serve("n2", { snapshot: () => "no JSON" });
+    const blocked = await cli(["explain", "-c", file, "-o", "json"], [registerExplain]);
+    expect(blocked.code).toBe(0);
+    const told = explainShape.parse(JSON.parse(blocked.stdout));
+    expect(told).toMatchObject({ writable: false, missing: ["n2", "n3"] });
+    expect(told.nodes.map(({ answers }) => answers)).toEqual([true, false, false]);
+  });
+
+  test("says why the leader was chosen, and what would happen without some nodes", async () => {
+    const { file, serve } = await servedCluster();
+    const led = {
+      term: 3,
+      leader: "n1",
+      at: "2026-12-01T10:00:00.000Z",
+      ended_at: null,
+      lsn: null,
+      established: true,
+      cause: "n2 is silent",
+      chosen: "its log is the newest",
+      founding: null,
+      coordinator: null,
+      recruited: null,
+      started_unix_ms: null,
+      phases: null,
+      changes: [],
+    };
+    const history = { schema: "quorate.history/1", cluster: "shop", node: "n1", terms: [led] };
+    await serve("n1", { snapshot: () => JSON.stringify(statusOf()), history: async () => JSON.stringify(history) });
+    const { stdout } = await cli(["explain", "-c", file], [registerExplain]);
+    expect(stdout).toMatch(/2026-12-01 10:00:00 UTC.*n2 is silent\n.*its log is the newest/);
+    const without = await cli(["explain", "--without", "n1", "-c", file, "--json"], [registerExplain]);
+    expect(explainShape.parse(JSON.parse(without.stdout)).what_if).toMatchObject({
+      writes: "after_failover",
+      leader: "n2",
+      electable: ["n2", "n3"],
+    });
+    const text = await cli(["explain", "--without", "n1", "-c", file], [registerExplain]);
+    expect(text.stdout).toContain(JSON.parse(without.stdout).what_if.says);
+    const unknown = await cli(["explain", "--without-zone", "b", "-c", file], [registerExplain]);
+    expect([unknown.code, errorCode(unknown)]).toEqual([64, "invalid_argument"]);
+    expect(unknown.stderr).toContain("zone=b");
+  });
+});

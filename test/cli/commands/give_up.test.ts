@@ -1,0 +1,146 @@
+import { EventEmitter } from "node:events";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, describe, expect, test } from "vitest";
+import { planGiveUp, planText } from "../../../src/admin/leadership/force_removal_plan.js";
+import { giveUpShape } from "../../../src/api/operation_schemas.js";
+import { registerGiveUp } from "../../../src/cli/commands/give_up.js";
+import type { RegisterCommand } from "../../../src/cli/context.js";
+import type { HandoverRequest, HandoverResult } from "../../../src/core/messages/operators.js";
+import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import { tempDir } from "../../temp_dir.js";
+import { closeAll, party } from "../../transport/cluster_of_transports.js";
+import { cli, errorCode } from "../cli_run.js";
+import { answersOf, type NodeJson, statusOf } from "../statuses.js";
+
+afterEach(closeAll);
+
+const GONE: Partial<NodeJson> = {
+  reachable: false,
+  role: "none",
+  postgres: null,
+  flush_lsn: "0/3000100",
+  seen_age_ms: 42_000,
+};
+/** As n3 sees it after n1, which led, and n2 were destroyed. */
+const LEFT = statusOf(
+  { leader: null, established: false, survives: [], spare: [] },
+  { n1: GONE, n2: { ...GONE, flush_lsn: null } },
+);
+const NAMED = { nodes: ["n1", "n2"], policy: null, configured: ["n1", "n2", "n3"], observers: [] };
+
+describe("what is said before nodes are given up", () => {
+  test("the remaining nodes, and the sets that may have had the only copies of a commit", () => {
+    const planned = planGiveUp(answersOf(LEFT, ["n3"]), NAMED);
+    if (!planned.ok) throw new Error(planned.refusal.reason);
+    expect(planned.plan).toMatchObject({ gone: ["n1", "n2"], json: { remaining: ["n3"], lost_with: [["n1", "n2"]] } });
+  });
+
+  test("the text gives the possible data loss and the last WAL position of each node", { tags: ["wording"] }, () => {
+    const planned = planGiveUp(answersOf(LEFT, ["n3"]), NAMED);
+    if (!planned.ok) throw new Error(planned.refusal.reason);
+    const text = planText(planned.plan);
+    expect(text).toContain("n3 goes on alone, with the policy majority");
+    expect(text).toContain("A commit was safe on n1 and n2 alone");
+    expect(text).toContain("n1: last heard 42 s ago, at 0/3000100, 160 bytes further");
+    expect(text).toContain("n2: no node that answers remembers where its log ended");
+    const { json } = planned.plan;
+    expect(planText({ ...planned.plan, json: { ...json, lost_with: [] } })).toContain("nothing can be missing");
+    expect(planText({ ...planned.plan, json: { ...json, newest: { ...json.newest, node: "n4" } } })).toContain(
+      "(an observer: the next leader takes it from there)",
+    );
+  });
+
+  test("a witness alone has no data, and cannot go on", () => {
+    const nodes = LEFT.nodes.map((node) => (node.id === "n3" ? { ...node, wal_from: "0/1000000" } : node));
+    const planned = planGiveUp(answersOf({ ...LEFT, nodes }, ["n3"]), NAMED);
+    expect(planned).toMatchObject({ ok: false, refusal: { code: "invalid_ruleset" } });
+  });
+
+  test("an observer may have the newest log, and a member is asked all the same", () => {
+    const nodes = LEFT.nodes.map((node) =>
+      node.id === "n2" ? { ...node, reachable: true, member: false, flush_lsn: "0/3000090" } : node,
+    );
+    const ruleset = { number: [3, 0] as [number, number], decided: true, policy: "majority", cohort: ["n1", "n3"] };
+    const named = { ...NAMED, nodes: ["n1"], configured: ["n1", "n3"], observers: ["n2"] };
+    const planned = planGiveUp(answersOf({ ...LEFT, nodes, ruleset }, ["n2", "n3"]), named);
+    expect(planned).toMatchObject({
+      ok: true,
+      plan: { asked: "n3", json: { remaining: ["n3"], newest: { node: "n2" } } },
+    });
+  });
+
+  test("nothing can be missing if no quorum fits into the nodes that are gone", () => {
+    const ruleset = { number: [3, 0] as [number, number], decided: true, policy: "all", cohort: ["n1", "n2", "n3"] };
+    const planned = planGiveUp(answersOf({ ...LEFT, ruleset }, ["n3"]), NAMED);
+    expect(planned).toMatchObject({ ok: true, plan: { json: { lost_with: [] } } });
+  });
+
+  test("a node that is heard refuses it, unless it was wiped; so does another one that does not answer", () => {
+    const heard = (n1: Partial<NodeJson>) => ({
+      ...LEFT,
+      nodes: LEFT.nodes.map((node) => (node.id === "n1" ? { ...node, reachable: true, ...n1 } : node)),
+    });
+    expect(planGiveUp(answersOf(heard({}), ["n3"]), NAMED)).toMatchObject({ ok: false, refusal: { code: "not_gone" } });
+    expect(planGiveUp(answersOf(heard({ member: false }), ["n1", "n3"]), NAMED).ok).toBe(true);
+    const one = planGiveUp(answersOf(LEFT, ["n3"]), { ...NAMED, nodes: ["n1"] });
+    expect(one).toMatchObject({ ok: false, refusal: { code: "not_possible", missing: ["n2"] } });
+  });
+});
+
+/** The sidecar of n3; nothing listens where n1 and n2 were. */
+async function cluster() {
+  const ports = await freePorts(3);
+  const nodes = ports.map(
+    (port, i) => `  n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }\n`,
+  );
+  const file = join(await tempDir(), "quorate.yaml");
+  await writeFile(file, `cluster: shop\nnodes:\n${nodes.join("")}policy: majority\n`);
+  const orders: HandoverRequest[] = [];
+  const done: HandoverResult = { kind: "done", leader: "n3", term: 4n };
+  const n3 = party({
+    id: "n3",
+    port: ports[2] ?? 0,
+    peers: [],
+    snapshot: () => JSON.stringify(LEFT),
+    deliver: (arrival) => {
+      if (arrival.kind !== "failover") return;
+      orders.push(arrival.request);
+      n3.transport.answer({ kind: "answer_handover", call: arrival.call, result: done });
+    },
+  });
+  await n3.transport.start();
+  return { file, orders };
+}
+
+const run = (typed: string | null, ...args: string[]) => {
+  const answerer = { isTty: typed !== null, yes: async () => false, said: async () => typed ?? "" };
+  const register: RegisterCommand = (program, context) =>
+    registerGiveUp(program, context, { interrupts: new EventEmitter(), answerer });
+  return cli(["give-up", ...args], [register]);
+};
+
+describe("quorate give-up", () => {
+  test("does nothing before the person has typed the same names again", async () => {
+    const { file, orders } = await cluster();
+    const script = await run(null, "n1", "n2", "-c", file);
+    expect([script.code, errorCode(script)]).toEqual([64, "confirmation_required"]);
+    const mistyped = await run("n1", "n1", "n2", "-c", file);
+    expect([mistyped.code, errorCode(mistyped)]).toEqual([4, "not_confirmed"]);
+    expect(await run("n1 n2", "n1", "n2", "--dry-run", "-c", file)).toMatchObject({ code: 0 });
+    expect(orders).toEqual([]);
+    const { code, stdout } = await run("n2, n1", "n1", "n2", "-c", file);
+    expect([code, stdout]).toEqual([0, expect.stringMatching(/^n3 .* 4\b/m)]);
+    expect(orders).toMatchObject([{ to: null, giveUp: { nodes: ["n1", "n2"], policy: null } }]);
+  });
+
+  test("a script says --yes, and reads JSON", async () => {
+    const { file, orders } = await cluster();
+    const { code, stdout } = await run(null, "n1", "n2", "--yes", "-o", "json", "--policy", "at_least:1", "-c", file);
+    expect(orders[0]?.giveUp?.policy).toEqual({ at_least: 1 });
+    expect(giveUpShape.parse(JSON.parse(stdout))).toMatchObject({ ok: true, asked: "n3", plan: { remaining: ["n3"] } });
+    expect(code).toBe(0);
+    const { stdout: refused } = await run(null, "n1", "--yes", "-o", "json", "-c", file);
+    expect(giveUpShape.parse(JSON.parse(refused))).toMatchObject({ ok: false, refusal: { missing: ["n2"] } });
+  });
+});

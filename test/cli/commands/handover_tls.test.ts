@@ -1,0 +1,81 @@
+import { appendFile, mkdir, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { expect, test } from "vitest";
+import { registerFailover, registerSwitchover } from "../../../src/cli/commands/handover.js";
+import { registerPause } from "../../../src/cli/commands/pause.js";
+import { fetchStatus } from "../../../src/transport/admin_client.js";
+import { ADMIN, authority, material, node, source } from "../../transport/certificates.js";
+import { type Party, party } from "../../transport/cluster_of_transports.js";
+import { cli, errorCode } from "../cli_run.js";
+import { servedCluster } from "../served_cluster.js";
+import { statusOf } from "../statuses.js";
+
+const run = (file: string, ...args: string[]) =>
+  cli([...args, "-c", file], [registerSwitchover, registerFailover, registerPause]);
+
+/** n1 leads, with a certificate of one authority. The commands' certificate is of the same authority, or of another one. */
+async function overTls(sameAuthority: boolean) {
+  const { file, portOf } = await servedCluster();
+  const by = await authority();
+  const orders: string[] = [];
+  let paused = false;
+  let led = { leader: "n1", term: 3 };
+  const n1: Party = party({
+    id: "n1",
+    port: portOf("n1"),
+    peers: [],
+    snapshot: () => JSON.stringify(statusOf({ paused, ...led })),
+    tls: source(await material({ by, identity: node("n1") })),
+    deliver: (arrival) => {
+      if (arrival.kind === "switchover" || arrival.kind === "failover") {
+        orders.push(arrival.kind);
+        led = { leader: "n2", term: 4 };
+        const result = { kind: "done", leader: "n2", term: 4n } as const;
+        n1.transport.answer({ kind: "answer_handover", call: arrival.call, result });
+      } else if (arrival.kind === "set_pause") {
+        orders.push("pause");
+        paused = arrival.paused;
+        const result = { pause: { paused, number: 1, by: "n1" } };
+        n1.transport.answer({ kind: "answer_pause", call: arrival.call, result });
+      }
+    },
+  });
+  await n1.transport.start();
+  const own = await material({ by: sameAuthority ? by : await authority(), identity: ADMIN });
+  const folder = join(dirname(file), "tls");
+  const install = async () => {
+    await appendFile(file, "tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }\n");
+    await mkdir(folder);
+    await writeFile(join(folder, "ca.crt"), own.ca);
+    await writeFile(join(folder, "tls.crt"), own.cert);
+    await writeFile(join(folder, "tls.key"), own.key, { mode: 0o600 });
+  };
+  const probe = () =>
+    fetchStatus({ node: "n1", host: "127.0.0.1", port: portOf("n1"), cluster: "shop", deadlineMs: 10_000, tls: own });
+  return { file, orders, install, probe };
+}
+
+test("orders with a certificate of the cluster are carried out, orders without TLS are not", async () => {
+  const { file, orders, install } = await overTls(true);
+  for (const verb of ["switchover", "failover", "pause"]) expect((await run(file, verb)).code).toBe(3);
+  expect(orders).toEqual([]);
+  await install();
+  expect(await run(file, "switchover", "--to", "n2")).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/^n2 .* 4\b/),
+  });
+  expect((await run(file, "failover", "--node", "n1")).code).toBe(0);
+  expect(await run(file, "pause")).toMatchObject({ code: 0, stdout: expect.stringMatching(/\bn1\b/) });
+  expect(orders).toEqual(["switchover", "failover", "pause"]);
+});
+
+test("orders with a certificate of another authority are not carried out", async () => {
+  const { file, orders, install, probe } = await overTls(false);
+  expect(await probe()).toMatchObject({ ok: false, refused: true });
+  await install();
+  for (const verb of ["switchover", "failover", "pause"]) {
+    const { code, stderr } = await run(file, verb);
+    expect([code, errorCode({ stderr })]).toEqual([3, "no_sidecar_answered"]);
+  }
+  expect(orders).toEqual([]);
+});

@@ -1,0 +1,94 @@
+import { appendFile, mkdir, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { expect, test } from "vitest";
+import { explainShape, historyShape, watchShape } from "../../../src/api/inspection_schemas.js";
+import { reportShape } from "../../../src/api/support_bundle_schemas.js";
+import { registerExplain } from "../../../src/cli/commands/explain.js";
+import { registerHistory } from "../../../src/cli/commands/history.js";
+import { registerReport } from "../../../src/cli/commands/report.js";
+import { registerWatch } from "../../../src/cli/commands/watch.js";
+import type { Terminal } from "../../../src/cli/output/terminal.js";
+import { ADMIN, authority, material, node, source } from "../../transport/certificates.js";
+import { cli, errorCode } from "../cli_run.js";
+import { servedCluster } from "../served_cluster.js";
+import { statusOf } from "../statuses.js";
+
+const PIPE: Terminal = {
+  isTty: false,
+  size: () => ({ columns: 80, rows: 24 }),
+  ready: () => true,
+  onResize: () => () => undefined,
+  onStop: () => () => undefined,
+};
+const HISTORY = JSON.stringify({ schema: "quorate.history/1", cluster: "shop", node: "n1", terms: [] });
+
+const run = (file: string, verb: string, ...args: string[]) =>
+  cli([verb, "-c", file, "-o", "json", ...args], [registerWatch(PIPE), registerHistory, registerExplain]);
+const watchOnce = (file: string) => run(file, "watch", "--count", "1");
+
+/** n1 has a certificate of one authority. The command's certificate is of the same authority, or of another one. */
+async function overTls(sameAuthority: boolean) {
+  const { file, serve } = await servedCluster();
+  const by = await authority();
+  const tls = source(await material({ by, identity: node("n1"), days: 12 }));
+  await serve("n1", { tls, snapshot: () => JSON.stringify(statusOf()), history: async () => HISTORY });
+  await appendFile(file, "tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }\n");
+  const folder = join(dirname(file), "tls");
+  const install = async () => {
+    const own = await material({ by: sameAuthority ? by : await authority(), identity: ADMIN });
+    await mkdir(folder);
+    await writeFile(join(folder, "ca.crt"), own.ca);
+    await writeFile(join(folder, "tls.crt"), own.cert);
+    await writeFile(join(folder, "tls.key"), own.key, { mode: 0o600 });
+  };
+  return { file, install };
+}
+
+test("without a certificate watch, history and explain end as status does; with one they get answers", async () => {
+  const { file, install } = await overTls(true);
+  for (const done of await Promise.all([watchOnce(file), run(file, "history"), run(file, "explain")]))
+    expect([done.code, done.stdout, errorCode(done)]).toEqual([78, "", "no_usable_certificate"]);
+  await install();
+  const watched = await watchOnce(file);
+  expect(watched.code).toBe(0);
+  const line = watchShape.parse(JSON.parse(watched.stdout));
+  expect(line.leader).toBe("n1");
+  expect(line.warnings).toEqual([expect.stringMatching(/n1 .*quorate tls init --renew/)]);
+  const told = await run(file, "history");
+  expect(historyShape.parse(JSON.parse(told.stdout)).node).toBe("n1");
+  const explained = await run(file, "explain");
+  expect(explainShape.parse(JSON.parse(explained.stdout)).nodes[0]).toMatchObject({ id: "n1", answers: true });
+});
+
+test("a report is written without a certificate too; with an administrator's it has what the nodes tell", async () => {
+  const { file, install } = await overTls(true);
+  const written = async (name: string) => {
+    const output = join(dirname(file), name);
+    const { code, stdout } = await cli(["report", "-c", file, "--json", "--output", output], [registerReport]);
+    expect(code).toBe(0);
+    return reportShape.parse(JSON.parse(stdout));
+  };
+  const [first] = (await written("without.tar.gz")).missing;
+  expect(first?.reason).toContain(join(dirname(file), "tls", "tls.key"));
+  await install();
+  expect((await written("with.tar.gz")).files).toContain("n1/history.json");
+});
+
+test("no data is shown from a node with an untrusted certificate", async () => {
+  const { file, install } = await overTls(false);
+  await install();
+  const told = await run(file, "history");
+  expect(told).toMatchObject({ code: 1, stdout: "" });
+  expect(errorCode(told)).toBe("history_unavailable");
+  const line = watchShape.parse(JSON.parse((await watchOnce(file)).stdout));
+  expect(line).toMatchObject({ leader: null, silent: [{ id: "n1" }, { id: "n2" }, { id: "n3" }] });
+});
+
+test("an untrusted certificate is reported as the reason", { tags: ["wording"] }, async () => {
+  const { file, install } = await overTls(false);
+  await install();
+  expect((await run(file, "history")).stderr).toMatch(
+    /^n1: not trusted: its certificate is signed by another authority/m,
+  );
+  expect(watchShape.parse(JSON.parse((await watchOnce(file)).stdout)).silent[0]?.reason).toMatch(/^not trusted/);
+});

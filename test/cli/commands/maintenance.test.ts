@@ -1,0 +1,115 @@
+import { EventEmitter } from "node:events";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, expect, test } from "vitest";
+import { maintenanceShape } from "../../../src/api/ruleset_schemas.js";
+import { registerMaintenance } from "../../../src/cli/commands/maintenance.js";
+import type { RegisterCommand } from "../../../src/cli/context.js";
+import type { HandoverResult, RulesOrder } from "../../../src/core/messages/operators.js";
+import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import { tempDir } from "../../temp_dir.js";
+import { closeAll, party } from "../../transport/cluster_of_transports.js";
+import { cli, errorCode } from "../cli_run.js";
+import { statusOf } from "../statuses.js";
+
+afterEach(closeAll);
+
+const register: RegisterCommand = (program, context) =>
+  registerMaintenance(program, context, {
+    interrupts: new EventEmitter(),
+    answerer: { isTty: false, yes: async () => false },
+  });
+const run = (...args: string[]) => cli(["maintenance", ...args], [register]);
+
+/** Sidecars n1 to n3, of which n1 leads until it hands over to n2. */
+async function cluster({ lead = "", away = [] as readonly string[], answer = null as HandoverResult | null } = {}) {
+  const ports = await freePorts(3);
+  const nodes = ports.map(
+    (port, i) =>
+      `  n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} }${i === 2 ? lead : ""} }\n`,
+  );
+  const file = join(await tempDir(), "quorate.yaml");
+  await writeFile(file, `cluster: shop\nnodes:\n${nodes.join("")}policy: majority\n`);
+  const orders: (RulesOrder | "switchover")[] = [];
+  let leader = "n1";
+  const status = () => {
+    const seen = statusOf({ leader });
+    const there = seen.nodes.map((node) => ({
+      ...node,
+      reachable: !away.includes(node.id),
+      voter: true,
+      postgres: "running",
+      streaming: true,
+      role: node.id === leader ? "leader" : "follower",
+    }));
+    return JSON.stringify({ ...seen, nodes: there });
+  };
+  for (const [i, port] of ports.entries()) {
+    const id = `n${i + 1}`;
+    const node = party({
+      id,
+      port,
+      peers: [],
+      snapshot: status,
+      deliver: (arrival) => {
+        if (arrival.kind === "switchover") {
+          orders.push(arrival.kind);
+          if (answer === null) leader = "n2";
+          const result = answer ?? { kind: "done", leader, term: 4n };
+          node.transport.answer({ kind: "answer_handover", call: arrival.call, result });
+        } else if (arrival.kind === "change_rules") {
+          orders.push(arrival.request);
+          const result = { kind: "done", number: { term: 4n, subterm: 1 } } as const;
+          node.transport.answer({ kind: "answer_change", call: arrival.call, result });
+        }
+      },
+    });
+    await node.transport.start();
+  }
+  return { file, orders };
+}
+
+const mayLead = (id: string, eligible: boolean) => ({ policy: null, members: [{ id, eligible, labels: null }] });
+
+test("a follower leads no more, until the end of its maintenance", async () => {
+  const { file, orders } = await cluster();
+  const begun = await run("n3", "-c", file, "--reason", "new disk");
+  expect([begun.code, begun.stdout]).toEqual([0, expect.stringContaining("quorate maintenance n3 --end")]);
+  const ended = await run("n3", "--end", "-c", file, "-o", "json");
+  expect(maintenanceShape.parse(JSON.parse(ended.stdout))).toMatchObject({ ok: true, node: "n3", may_lead: true });
+  expect(orders).toMatchObject([mayLead("n3", false), mayLead("n3", true)]);
+  expect(orders[0]).toMatchObject({ cause: expect.stringMatching(/n3.*new disk/) });
+});
+
+test("a leader hands over first; if it cannot, nothing is changed", async () => {
+  const { file, orders } = await cluster();
+  expect((await run("n1", "-c", file)).code).toBe(0);
+  expect(orders).toMatchObject(["switchover", mayLead("n1", false)]);
+  const refusal = { code: "target_lags", reason: "n2 lags", missing: ["n2"], nextStep: "wait for it" } as const;
+  const stuck = await cluster({ answer: { kind: "refused", refusal } });
+  const { code, stderr } = await run("n1", "-c", stuck.file);
+  expect([code, stderr]).toEqual([4, expect.stringMatching(/n2 lags.*wait for it/)]);
+  expect(stuck.orders).toEqual(["switchover"]);
+});
+
+test("refused while writes would stop without the node, unless that is wanted", async () => {
+  const { file, orders } = await cluster({ away: ["n2"] });
+  const { code, stdout } = await run("n3", "-c", file, "--json");
+  expect([code, maintenanceShape.parse(JSON.parse(stdout)).refusal?.code, orders]).toEqual([
+    4,
+    "writes_would_stop",
+    [],
+  ]);
+  expect((await run("n3", "--force", "-c", file)).code).toBe(0);
+});
+
+test("a node whose file lets it never lead has no maintenance to end, and an unknown node none at all", async () => {
+  const { file, orders } = await cluster({ lead: ", lead: false" });
+  expect(await run("n3", "-c", file)).toMatchObject({ code: 0, stdout: expect.not.stringContaining("--end") });
+  orders.length = 0;
+  const { code, stdout } = await run("n3", "--end", "-c", file, "-o", "json");
+  expect([code, orders]).toEqual([4, []]);
+  expect(maintenanceShape.parse(JSON.parse(stdout))).toMatchObject({ ok: false, refusal: { code: "never_leads" } });
+  const unknown = await run("n9", "-c", file);
+  expect([unknown.code, errorCode(unknown)]).toEqual([64, "unknown_node"]);
+});

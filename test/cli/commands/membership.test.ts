@@ -1,0 +1,205 @@
+import { EventEmitter } from "node:events";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import type { Person } from "../../../src/admin/context.js";
+import { cancelShape } from "../../../src/api/operation_schemas.js";
+import { cohortShape } from "../../../src/api/ruleset_schemas.js";
+import type { StatusJson } from "../../../src/api/schemas.js";
+import { registerCancel } from "../../../src/cli/commands/cancel.js";
+import { registerExplain } from "../../../src/cli/commands/explain.js";
+import { registerJoin, registerRemove } from "../../../src/cli/commands/membership.js";
+import { registerStatus } from "../../../src/cli/commands/status.js";
+import type { CliContext, RegisterCommand } from "../../../src/cli/context.js";
+import type { ChangeResult, CohortOrder } from "../../../src/core/messages/operators.js";
+import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import { tempDir } from "../../temp_dir.js";
+import { closeAll, party } from "../../transport/cluster_of_transports.js";
+import { cli, errorCode } from "../cli_run.js";
+import { statusOf } from "../statuses.js";
+
+afterEach(closeAll);
+
+const interrupts = new EventEmitter();
+let asked: string[] = [];
+let says = true;
+let isTty = false;
+beforeEach(() => {
+  [asked, says, isTty] = [[], true, false];
+});
+
+const person = (): Person => ({
+  interrupts,
+  answerer: {
+    isTty,
+    yes: async (question) => {
+      asked.push(question);
+      return says;
+    },
+  },
+});
+const as =
+  (register: (program: Parameters<RegisterCommand>[0], context: CliContext, person: Person) => void): RegisterCommand =>
+  (program, context) =>
+    register(program, context, person());
+const run = (...args: string[]) =>
+  cli(args, [as(registerJoin), as(registerRemove), registerCancel, registerStatus, registerExplain]);
+
+const WAITS = {
+  node: "n1",
+  order: "join n4: by ada on db1",
+  waits_for: "n4 is not heard",
+  left_ms: 250_000,
+  cancellable: true,
+};
+
+const DONE: ChangeResult = { kind: "done", number: { term: 3n, subterm: 1 } };
+const TAKEN_BACK: ChangeResult = {
+  kind: "refused",
+  refusal: { code: "cancelled", reason: "taken back", missing: [], nextStep: "" },
+};
+
+/** Sidecars n1 to n3, of which n1 leads. n1 leaves orders of `keeps` unanswered until they are taken back. */
+async function cluster(shown: Partial<StatusJson> = {}, keeps = false) {
+  const ports = await freePorts(3);
+  const nodes = ports.map(
+    (port, i) => `  n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }`,
+  );
+  const file = join(await tempDir(), "quorate.yaml");
+  await writeFile(file, `cluster: shop\nnodes:\n${nodes.join("\n")}\npolicy: majority\n`);
+  const orders: CohortOrder[] = [];
+  const cancelled: string[] = [];
+  for (const [i, port] of ports.entries()) {
+    const id = `n${i + 1}`;
+    let waiting: string | null = null;
+    const node = party({
+      id,
+      port,
+      peers: [],
+      snapshot: () => JSON.stringify({ ...statusOf(shown), orders: keeps && id === "n1" ? [WAITS] : [] }),
+      deliver: (arrival) => {
+        if (arrival.kind === "change_rules") {
+          const { call, request } = arrival;
+          orders.push(request);
+          if (!keeps) return node.transport.answer({ kind: "answer_change", call, result: DONE });
+          waiting = call;
+          interrupts.emit("SIGINT");
+        } else if (arrival.kind === "cancel_order") {
+          const { call } = arrival;
+          cancelled.push(id);
+          if (waiting !== null) node.transport.answer({ kind: "answer_change", call: waiting, result: TAKEN_BACK });
+          const order = { order: WAITS.order, takenBack: true, reason: "" };
+          node.transport.answer({ kind: "answer_cancel", call, result: { orders: [order] } });
+        }
+      },
+    });
+    await node.transport.start();
+  }
+  return { file, orders, cancelled };
+}
+
+describe("quorate join", () => {
+  test("a name that nobody has heard of is refused at once, and no leader is asked", async () => {
+    const { file, orders } = await cluster();
+    const { code, stdout } = await run("join", "n7", "-c", file, "-o", "json");
+    expect([code, orders]).toEqual([64, []]);
+    const { refusal } = cohortShape.parse(JSON.parse(stdout));
+    expect(refusal).toMatchObject({ code: "member_unknown", missing: ["n7"] });
+    expect(refusal?.reason).toContain("n1, n2, n3");
+  });
+
+  test("its node can be named by --node, and the answer asked for by --json", async () => {
+    const { file, orders } = await cluster();
+    const { code, stdout } = await run("join", "--node", "n7", "-c", file, "--json");
+    expect([code, orders, cohortShape.parse(JSON.parse(stdout)).refusal?.missing]).toEqual([64, [], ["n7"]]);
+  });
+
+  test("says how a witness is to be written into the other files", async () => {
+    const nodes = statusOf({}, { n3: { role: "witness", wal_from: "0/1000000" } }).nodes;
+    const { file } = await cluster({ nodes });
+    const { code, stdout } = await run("join", "n3", "-c", file);
+    expect([code, stdout]).toEqual([
+      0,
+      expect.stringMatching(/n2 \(10\.0\.0\.1\), n3 \(10\.0\.0\.1, witness: true\)$/m),
+    ]);
+  });
+
+  test("Ctrl-C takes the order back", async () => {
+    const { file, orders, cancelled } = await cluster({}, true);
+    const { code } = await run("join", "n3", "-c", file);
+    expect([code, orders.length, cancelled]).toEqual([130, 1, ["n1"]]);
+    expect(interrupts.listenerCount("SIGINT")).toBe(0);
+  });
+});
+
+describe("quorate remove", () => {
+  test("asks for confirmation on a terminal", async () => {
+    isTty = true;
+    says = false;
+    const { file, orders } = await cluster();
+    const no = await run("remove", "n1", "-c", file);
+    expect([no.code, orders]).toEqual([4, []]);
+    expect([errorCode(no), asked]).toEqual(["not_confirmed", [expect.stringContaining("n1")]]);
+    says = true;
+    expect((await run("remove", "n3", "-c", file)).code).toBe(0);
+    expect(orders).toMatchObject([{ remove: ["n3"] }]);
+  });
+
+  test("the prompt states which failures the remaining nodes tolerate", { tags: ["wording"] }, async () => {
+    isTty = true;
+    await run("remove", "n1", "-c", (await cluster()).file);
+    expect(asked).toEqual([
+      [
+        "n1 leads: its clients are cut off, and another member is elected",
+        "n2 and n3 are left: every commit needs both nodes: if one of them fails, writes stop",
+        "remove n1 from the cluster?",
+      ].join("\n"),
+    ]);
+  });
+
+  test("asks nothing with --yes, and nothing in a script", async () => {
+    const { file, orders } = await cluster();
+    expect((await run("remove", "n3", "-c", file)).code).toBe(0);
+    isTty = true;
+    expect((await run("remove", "n3", "--yes", "-c", file)).code).toBe(0);
+    expect([asked, orders.length]).toEqual([[], 2]);
+  });
+
+  test("twice is no error, and a name that nobody has heard of is one", async () => {
+    const { ruleset } = statusOf({});
+    const { file, orders } = await cluster({ ruleset: ruleset && { ...ruleset, cohort: ["n1", "n2"] } });
+    const { code } = await run("remove", "n3", "-c", file);
+    expect([code, orders.length]).toEqual([0, 1]);
+    const unknown = await run("remove", "nosuch", "-c", file, "--json");
+    expect([unknown.code, orders.length]).toEqual([64, 1]);
+    expect(cohortShape.parse(JSON.parse(unknown.stdout)).refusal).toMatchObject({
+      code: "member_unknown",
+      missing: ["nosuch"],
+    });
+  });
+});
+
+test("an order that waits stands in status and explain, with who gave it, and cancel takes it back", async () => {
+  const { file } = await cluster({}, true);
+  for (const command of ["status", "explain"])
+    expect((await run(command, "-c", file)).stdout).toMatch(
+      /join n4: by ada on db1.*5 min.*n4 is not heard.*quorate cancel/,
+    );
+  const { code, stdout } = await run("cancel", "-c", file, "-o", "json");
+  const json = cancelShape.parse(JSON.parse(stdout));
+  expect([code, json.orders]).toEqual([0, [{ node: "n1", order: WAITS.order, taken_back: true, reason: null }]]);
+  await closeAll();
+  const none = await cluster();
+  const idle = await run("cancel", "-c", none.file, "--json");
+  expect([idle.code, cancelShape.parse(JSON.parse(idle.stdout)).orders]).toEqual([0, []]);
+});
+
+test("reports that nothing changed after Ctrl-C, and after the removal of a non-member", {
+  tags: ["wording"],
+}, async () => {
+  const interrupted = await run("join", "n3", "-c", (await cluster({}, true)).file);
+  expect(interrupted.stderr).toContain("interrupted: the order was taken back: nothing was changed\n");
+  const { ruleset } = statusOf({});
+  const { file } = await cluster({ ruleset: ruleset && { ...ruleset, cohort: ["n1", "n2"] } });
+  expect((await run("remove", "n3", "-c", file)).stderr).toContain("n3 was no member: nothing was changed\n");
+});

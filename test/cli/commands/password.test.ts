@@ -1,0 +1,68 @@
+import { chmod, mkdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { registerPassword } from "../../../src/cli/commands/password.js";
+import { tempDir } from "../../temp_dir.js";
+import { cli, errorCode } from "../cli_run.js";
+
+test("prints the superuser's password from the file of this host, and says why it cannot", async () => {
+  const folder = await tempDir();
+  const file = join(folder, "quorate.yaml");
+  const nodes = `{ n1: { host: 10.0.0.1, data_dir: ${folder}/n1 }, n2: { host: 10.0.0.2 } }`;
+  await writeFile(file, `cluster: shop\nnodes: ${nodes}\npolicy: majority\ninsecure: true\n`);
+  const login = { letsIn: () => Promise.reject(new Error("Postgres does not run")), putInForce: async () => true };
+  const password = (...args: string[]) => cli(["password", "-c", file, ...args], [registerPassword(login)]);
+  const none = await password();
+  expect([none.code, none.stdout]).toEqual([1, ""]);
+  expect(errorCode(none)).toBe("credentials_not_found");
+  const kept = join(folder, "n1/state/credentials.json");
+  await mkdir(join(folder, "n1/state"), { recursive: true });
+  await writeFile(kept, JSON.stringify({ superuserPassword: "sesame", replicationPassword: "other" }), { mode: 0o600 });
+  expect(await password()).toMatchObject({ code: 0, stdout: "sesame\n" });
+  expect((await password()).stderr).not.toContain("--restore");
+  expect(JSON.parse((await password("-o", "json")).stdout)).toMatchObject({ user: "postgres", password: "sesame" });
+  await writeFile(
+    file,
+    (await readFile(file, "utf8")).replace("10.0.0.2", "10.0.0.1, port: 7433, postgres: { port: 5433 }"),
+  );
+  expect(await password()).toMatchObject({ code: 0, stdout: "sesame\n" });
+  expect(errorCode(await password("--restore"))).toBe("node_not_selected");
+  if (process.geteuid?.() === 0) return;
+  await chmod(kept, 0);
+  expect(errorCode(await password())).toBe("credentials_unreadable");
+});
+
+test("says that SQL has changed the password, and restores it where the leader is", async () => {
+  const folder = await tempDir();
+  const file = join(folder, "quorate.yaml");
+  const n1 = `{ host: 10.0.0.1, data_dir: ${folder}/n1, postgres: { port: 5433 } }`;
+  const nodes = `{ n1: ${n1}, n2: { host: 10.0.0.2 } }`;
+  await writeFile(file, `cluster: shop\nnodes: ${nodes}\npolicy: majority\ninsecure: true\n`);
+  await mkdir(join(folder, "n1/state"), { recursive: true });
+  await writeFile(join(folder, "n1/state/credentials.json"), JSON.stringify({ superuserPassword: "sesame" }));
+  const asked: unknown[] = [];
+  let leads = false;
+  const login = {
+    letsIn: async () => false,
+    putInForce: async (...all: unknown[]) => {
+      asked.push(all);
+      return leads;
+    },
+  };
+  const password = (...args: string[]) => cli(["password", "-c", file, ...args], [registerPassword(login)]);
+  const changed = await password();
+  expect(changed).toMatchObject({ code: 0, stdout: "sesame\n" });
+  expect(changed.stderr).toContain("quorate password --restore");
+  const follower = await password("--restore");
+  expect(follower).toMatchObject({ code: 4, stdout: "" });
+  expect(errorCode(follower)).toBe("not_leader");
+  leads = true;
+  const restored = await password("--restore");
+  expect(restored).toMatchObject({ code: 0, stdout: "sesame\n" });
+  expect(restored.stderr).not.toContain("--restore");
+  const place = { socketDir: join(folder, "n1/state/socket"), port: 5433, superuser: "postgres" };
+  expect(asked).toEqual([
+    [place, "sesame"],
+    [place, "sesame"],
+  ]);
+});

@@ -1,0 +1,87 @@
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { type PoolerParts, registerPooler } from "../../../src/cli/commands/pooler.js";
+import { tempDir } from "../../temp_dir.js";
+import { cli, errorCode } from "../cli_run.js";
+
+const refusing = (error: Error): PoolerParts => ({
+  check: () => Promise.reject(error),
+  start: () => {
+    throw error;
+  },
+});
+
+async function configuration() {
+  const folder = await tempDir();
+  const file = join(folder, "quorate.yaml");
+  await writeFile(
+    file,
+    "cluster: shop\nnodes: { n1: { host: 10.0.0.2 }, n2: { host: 10.0.0.3 }, n3: { host: 10.0.0.4 } }\npolicy: majority\ntls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }\n",
+  );
+  return { file };
+}
+
+test.each([
+  [
+    Object.assign(new Error("connect ENOENT"), { code: "ENOENT" }),
+    "pgbouncer_unreachable",
+    /\/run\/pg\/\.s\.PGSQL\.6432.*\[pgbouncer\]/,
+  ],
+  [new Error("not allowed"), "pgbouncer_login_failed", /not allowed.*runuser -u postgres/],
+])("--check that does not reach the console says what to do: %s", async (error, cause, said) => {
+  const { code, stderr } = await cli(["pooler", "--check", "--console", "/run/pg"], [registerPooler(refusing(error))]);
+  expect([code, errorCode({ stderr })]).toEqual([1, cause]);
+  expect(stderr).toMatch(said);
+});
+
+test("without a certificate it names the one for poolers", async () => {
+  const { file } = await configuration();
+  const parts = refusing(new Error("it started"));
+  const { code, stderr } = await cli(["pooler", "-c", file], [registerPooler(parts)]);
+  expect([code, errorCode({ stderr })]).toEqual([78, "no_usable_certificate"]);
+  expect(stderr).toMatch(/tls\.crt[\s\S]*quorate tls init --pooler/);
+  expect(stderr).not.toContain("admin");
+});
+
+test("tls init --pooler says where its certificate goes", async () => {
+  const { file } = await configuration();
+  const { code, stdout } = await cli(["tls", "init", "-c", file, "--pooler"]);
+  expect(code).toBe(0);
+  expect(stdout).toMatch(/PgBouncer/);
+});
+
+async function fromOf(written: string): Promise<string> {
+  const file = join(await tempDir(), "quorate.yaml");
+  await writeFile(
+    file,
+    "cluster: shop\nnodes: { n1: 10.0.0.2, n2: 10.0.0.3, n3: 10.0.0.4 }\npolicy: majority\ninsecure: true\n",
+  );
+  const parts: PoolerParts = {
+    check: () => Promise.reject(new Error("not asked")),
+    start: ({ from }) => {
+      throw new Error(`from ${from?.host} port ${from?.port}`);
+    },
+  };
+  return (await cli(["pooler", "-c", file, "--from", written], [registerPooler(parts)])).stderr;
+}
+
+test.each([
+  ["10.0.0.9", "10.0.0.9 port 5432"],
+  ["shop-db.example.com:6000", "shop-db.example.com port 6000"],
+  ["[fd00::9]:5433", "fd00::9 port 5433"],
+])("--from %s is a single Postgres", async (written, place) => {
+  expect(await fromOf(written)).toContain(`from ${place}`);
+});
+
+test.each([
+  "fd00::9",
+  "10.0.0.9:70000",
+  "10.0.0.9/shop",
+  "postgres@10.0.0.9",
+  "10.0.0.8,10.0.0.9",
+  "host=10.0.0.9 port=1",
+])("--from %s would spoil PgBouncer's configuration", async (wrong) => {
+  const stderr = await fromOf(wrong);
+  expect([errorCode({ stderr }), stderr]).toEqual(["invalid_argument", expect.stringContaining(`--from ${wrong}`)]);
+});

@@ -1,0 +1,13 @@
+import { expect, test } from "vitest";
+import { psqlWords } from "../../../src/cli/commands/psql.js";
+
+test.each([
+  ["-d shop -f dump.sql", { database: "shop", rest: ["-f", "dump.sql"] }],
+  ["-Atd shop", { database: "shop", rest: ["-At"] }],
+  ["-dshop -Uapp", { database: "shop", user: "app", rest: [] }],
+  ["--dbname=shop --username app -x", { database: "shop", user: "app", rest: ["-x"] }],
+  ["-c -d --set -U", { rest: ["-c", "-d", "--set", "-U"] }],
+  ["shop -v d=1", { rest: ["shop", "-v", "d=1"] }],
+])("after --, %s", (words, expected) => {
+  expect(psqlWords(words.split(" "))).toEqual(expected);
+});

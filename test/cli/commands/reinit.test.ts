@@ -1,0 +1,151 @@
+import { existsSync } from "node:fs";
+import { mkdir, readdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import type { NodeDataPorts } from "../../../src/admin/node/data_removal.js";
+import { mayRemoveData } from "../../../src/admin/node/reinit_safety.js";
+import { reinitShape } from "../../../src/api/operation_schemas.js";
+import type { StatusJson } from "../../../src/api/schemas.js";
+import { registerReinit } from "../../../src/cli/commands/reinit.js";
+import { lockDirectory } from "../../../src/store/lock.js";
+import { cli, errorCode } from "../cli_run.js";
+import { servedCluster } from "../served_cluster.js";
+import { answersOf, type NodeJson, statusOf } from "../statuses.js";
+
+const refusalOf = (status: StatusJson, node = "n2", ids?: readonly string[]) =>
+  mayRemoveData(answersOf(status, ids), node).refusal?.code ?? null;
+const trouble = (code: string) => ({ troubles: [{ code, text: "it is so", next: "mend it" }] });
+
+test.each<[string, string | null, Partial<StatusJson>, Readonly<Record<string, Partial<NodeJson>>>]>([
+  ["the others have everything", null, {}, {}],
+  [
+    "the node itself is broken",
+    null,
+    {},
+    { n2: { streaming: false, postgres: "failed", ...trouble("corrupt_pages") } },
+  ],
+  ["there is no leader", "no_leader", { leader: null, established: false }, {}],
+  ["the leader is not established", "no_leader", { established: false }, {}],
+  ["the node leads", "leads", { leader: "n2" }, {}],
+  ["elections are paused", "paused", { paused: true }, {}],
+  ["the rules change", "rules_change", { ruleset: { ...statusOf().ruleset, decided: false } as never }, {}],
+  ["another member is away", "others_amiss", {}, { n3: { reachable: false } }],
+  ["another member does not stream", "others_amiss", {}, { n3: { streaming: false } }],
+  ["another member has no vote", "others_amiss", {}, { n3: { voter: false } }],
+  ["the leader has corrupt pages", "others_amiss", {}, { n1: trouble("corrupt_pages") }],
+  ["an archive is behind", null, {}, { n1: trouble("archive_behind") }],
+  ["every copy is needed", "needed", { ruleset: { ...statusOf().ruleset, policy: { at_least: 3 } } as never }, {}],
+])("%s: %s", (_, code, change, nodes) => {
+  expect(refusalOf(statusOf(change, nodes))).toBe(code);
+});
+
+test("the leader must say itself that it leads, and the node's own word does not count", () => {
+  expect(refusalOf(statusOf(), "n2", ["n2", "n3"])).toBe("leader_silent");
+  expect(refusalOf(statusOf(), "n2", ["n2"])).toBe("no_leader");
+  expect(refusalOf(statusOf({ ruleset: { ...statusOf().ruleset, cohort: ["n1", "n3"] } as never }))).toBeNull();
+});
+
+const PORTS: NodeDataPorts = {
+  leaveRoot: async () => undefined,
+  lock: lockDirectory,
+  knownSystem: async () => 7n,
+  findPostmaster: async () => null,
+  outsideParts: async () => [],
+};
+const person = (yes: () => boolean) => ({ isTty: true, yes: async () => yes() });
+
+/** n2 has data here, and n1 and n3 answer. */
+async function stopped(status = statusOf(), witness?: string) {
+  const cluster = await servedCluster();
+  const dataDir = join(cluster.file, "..", "n2");
+  await mkdir(join(dataDir, "state"), { recursive: true });
+  await mkdir(join(dataDir, "pgdata/base"), { recursive: true });
+  await mkdir(join(dataDir, "pgdata.kept-1"));
+  const text = `cluster: shop\npolicy: majority\nnodes:\n`;
+  const nodes = ["n1", "n2", "n3"].map(
+    (id) =>
+      `  ${id}: { host: 127.0.0.1, port: ${cluster.portOf(id)}, data_dir: ${id}, postgres: { port: 5${id.slice(1)} }, witness: ${id === witness} }\n`,
+  );
+  await writeFile(cluster.file, text + nodes.join(""));
+  const now = { status };
+  for (const id of ["n1", "n3"]) await cluster.serve(id, { snapshot: () => JSON.stringify(now.status) });
+  const reinit = (args: readonly string[], ports: Partial<NodeDataPorts> = {}, yes = () => true) =>
+    cli(["reinit", "-c", cluster.file, ...args], [registerReinit({ ...PORTS, ...ports }, person(yes))]);
+  return { dataDir, reinit, now };
+}
+
+test("removes data and state of a stopped node, and nothing else", async () => {
+  const { dataDir, reinit } = await stopped();
+  const { code, stdout } = await reinit(["n2", "-o", "json"]);
+  const json = reinitShape.parse(JSON.parse(stdout));
+  expect(json).toMatchObject({ ok: true, leader: "n1", streams: false, refusal: null });
+  expect(json.next_step).toMatch(/ run -c .*quorate.yaml --node n2$/);
+  expect([code, await readdir(dataDir)]).toEqual([0, ["pgdata.kept-1"]]);
+  const again = await reinit(["n1"]);
+  expect([again.code, errorCode(again)]).toEqual([64, "data_dir_not_local"]);
+});
+
+test("removes the log of a witness, and no folder of that name beside a Postgres", async () => {
+  const { dataDir, reinit } = await stopped();
+  await mkdir(join(dataDir, "wal"));
+  expect([(await reinit(["n2"])).code, await readdir(dataDir)]).toEqual([0, ["pgdata.kept-1", "wal"]]);
+  const witness = await stopped(statusOf(), "n2");
+  await mkdir(join(witness.dataDir, "wal"));
+  expect([(await witness.reinit(["n2"])).code, await readdir(witness.dataDir)]).toEqual([0, ["pgdata.kept-1"]]);
+});
+
+test.each<[string, Partial<NodeDataPorts>, Partial<StatusJson>, object]>([
+  [
+    "a policy that needs it",
+    {},
+    { ruleset: { ...statusOf().ruleset, policy: { at_least: 3 } } as never },
+    { code: "needed" },
+  ],
+  [
+    "tablespaces",
+    { outsideParts: async () => [{ path: "/mnt/ts" }] },
+    {},
+    { code: "data_elsewhere", reason: expect.stringContaining("/mnt/ts") },
+  ],
+  [
+    "a sidecar that systemd does not run",
+    { lock: async () => ({ kind: "refused", ownerPid: process.pid, message: "" }) },
+    {},
+    { code: "sidecar_runs", reason: expect.stringContaining(String(process.pid)) },
+  ],
+])("touches nothing because of %s", async (_, ports, change, refusal) => {
+  const { dataDir, reinit } = await stopped(statusOf(change));
+  const { code, stdout } = await reinit(["n2", "--json"], ports);
+  expect([code, reinitShape.parse(JSON.parse(stdout)).refusal]).toMatchObject([4, refusal]);
+  expect(existsSync(join(dataDir, "pgdata/base"))).toBe(true);
+});
+
+test("speaks of no Postgres where the sidecar of a witness is to be stopped", async () => {
+  const runs: Partial<NodeDataPorts> = { lock: async () => ({ kind: "refused", ownerPid: process.pid, message: "" }) };
+  const { reinit } = await stopped(statusOf(), "n2");
+  const { stderr } = await reinit(["n2"], runs);
+  expect(stderr).toContain(`kill -TERM ${process.pid}`);
+});
+
+test("a dry run needs no yes, touches nothing, and is refused as the order would be", async () => {
+  const { dataDir, reinit, now } = await stopped();
+  const dry = await reinit(["n2", "--dry-run"], {}, () => false);
+  expect([dry.code, dry.stdout]).toEqual([0, expect.stringContaining(dataDir)]);
+  const json = reinitShape.parse(JSON.parse((await reinit(["n2", "--dry-run", "-o", "json"])).stdout));
+  expect(json).toMatchObject({ ok: true, dry_run: true, leader: "n1", removed: [], refusal: null });
+  now.status = statusOf({}, { n3: { streaming: false } });
+  expect((await reinit(["n2", "--dry-run"])).code).toBe(4);
+  expect(existsSync(join(dataDir, "pgdata/base"))).toBe(true);
+});
+
+test("asks before it removes anything, and looks once more after that", async () => {
+  const { dataDir, reinit, now } = await stopped();
+  const no = await reinit(["n2"], {}, () => false);
+  expect([no.code, no.stdout, errorCode(no)]).toEqual([4, "", "not_confirmed"]);
+  const late = await reinit(["n2", "--json"], {}, () => {
+    now.status = statusOf({}, { n3: { streaming: false } });
+    return true;
+  });
+  expect([late.code, JSON.parse(late.stdout).refusal]).toMatchObject([4, { code: "others_amiss", missing: ["n3"] }]);
+  expect(existsSync(join(dataDir, "pgdata/base"))).toBe(true);
+});

@@ -1,0 +1,56 @@
+import { Server, ServerCredentials, type sendUnaryData } from "@grpc/grpc-js";
+import { expect, onTestFinished, test } from "vitest";
+import { reloadAllShape } from "../../../src/api/operation_schemas.js";
+import { registerReload } from "../../../src/cli/commands/reload.js";
+import type { ReloadResult } from "../../../src/core/messages/operators.js";
+import { QUESTIONS } from "../../../src/transport/calls.js";
+import { PROTOCOL } from "../../../src/transport/envelope.js";
+import { cli, errorCode } from "../cli_run.js";
+import { servedCluster } from "../served_cluster.js";
+import { statusOf } from "../statuses.js";
+
+const STATUS = JSON.stringify(statusOf());
+const MISTAKE = "/etc/quorate/quorate.yaml:7:3 policy: 4 of 3 nodes; lower it to at most 3";
+const REFUSED: ReloadResult = {
+  kind: "refused",
+  refusal: { code: "configuration_refused", reason: MISTAKE, missing: [], nextStep: "mend it on 10.0.0.1" },
+};
+
+/** A sidecar of a version that knows the question alone. */
+async function serveOlder(port: number, node: string): Promise<void> {
+  const server = new Server();
+  onTestFinished(() => server.forceShutdown());
+  const sender = { node, incarnation: "i", systemIdentifier: null };
+  const answer = (_: unknown, reply: sendUnaryData<Buffer>) =>
+    reply(null, QUESTIONS.status.answer.encode({ cluster: "shop", protocol: PROTOCOL, sender, to: null }, STATUS));
+  server.addService({ call: QUESTIONS.status.method }, { call: answer });
+  await new Promise<void>((resolve, reject) =>
+    server.bindAsync(`127.0.0.1:${port}`, ServerCredentials.createInsecure(), (error) =>
+      error === null ? resolve() : reject(error),
+    ),
+  );
+}
+
+test("a refusal comes back in the node's own words, an older sidecar with the command for its host, a silent one with its reason", async () => {
+  const { file, serve, portOf } = await servedCluster();
+  await serve("n1", { snapshot: () => STATUS, reload: async () => REFUSED });
+  await serveOlder(portOf("n2"), "n2");
+  const run = (...more: string[]) => cli(["reload", "--all", "-c", file, ...more], [registerReload(async () => null)]);
+  const { code, stdout } = await run("--json");
+  const { ok, nodes } = reloadAllShape.parse(JSON.parse(stdout));
+  expect([code, ok, nodes.map(({ node }) => node)]).toEqual([4, false, ["n2", "n3", "n1"]]);
+  const [older, silent, leader] = nodes;
+  expect(older?.reason).toContain("sudo quorate reload --node n2");
+  expect([silent?.refusal, silent?.reason === null]).toEqual([null, false]);
+  expect(leader?.refusal).toMatchObject({ code: "configuration_refused", reason: MISTAKE });
+  const text = await run();
+  for (const value of [MISTAKE, "mend it on 10.0.0.1"]) expect(text.stdout).toContain(value);
+});
+
+test("no sidecar answers, and a node beside --all", async () => {
+  const { file } = await servedCluster();
+  const run = (...more: string[]) => cli(["reload", "--all", "-c", file, ...more], [registerReload(async () => null)]);
+  expect((await run()).code).toBe(3);
+  const both = await run("--node", "n1");
+  expect([both.code, errorCode(both)]).toEqual([64, "conflicting_arguments"]);
+});

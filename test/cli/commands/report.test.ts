@@ -1,0 +1,198 @@
+import { execFileSync } from "node:child_process";
+import { copyFile, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { reportShape } from "../../../src/api/support_bundle_schemas.js";
+import { registerReport } from "../../../src/cli/commands/report.js";
+import { loadConfig } from "../../../src/config/load.js";
+import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import { configurationText } from "../../../src/sidecar/configuration_answer.js";
+import { Lately } from "../../../src/sidecar/lately.js";
+import { nodeReport } from "../../../src/sidecar/node_report.js";
+import { RecentLines } from "../../../src/telemetry/recent_lines.js";
+import { term } from "../../drawing/pictures.js";
+import { tempDir } from "../../temp_dir.js";
+import { closeAll, party } from "../../transport/cluster_of_transports.js";
+import { cli, errorCode } from "../cli_run.js";
+import { statusOf } from "../statuses.js";
+
+afterEach(closeAll);
+
+const HTML = "<img src=x onerror=alert(1)>";
+/** Every secret has this in it. */
+const SECRET = /geheim/i;
+
+/** A configuration that is full of secrets, and of names that look like HTML. */
+async function secretive() {
+  const home = await tempDir();
+  const ports = await freePorts(2);
+  await writeFile(join(home, "superuser"), "geheim-of-a-file\n", { mode: 0o600 });
+  const file = join(home, "quorate.yaml");
+  const nodes = ports.map(
+    (port, i) =>
+      `  n${i + 1}: { host: 127.0.0.1, port: ${port}, data_dir: ${home}/n${i + 1}, labels: { zone: "${HTML}" }, postgres: { port: ${50 + i} } }`,
+  );
+  await writeFile(
+    file,
+    `cluster: shop
+nodes:
+${nodes.join("\n")}
+policy: majority
+callbacks: { on_start: "/opt/notify --token GeheimToken" }
+postgres:
+  superuser: { password_file: superuser }
+  hba: ["host all all 10.0.0.0/8 ldap ldapserver=x ldapbindpasswd=geheim-of-ldap"]
+  settings:
+    work_mem: 8MB
+    archive_command: "AWS_SECRET=geheim-of-s3 aws s3 cp %p s3://bucket/%f"
+    my.api_key: geheim-of-an-extension
+`,
+  );
+  return { home, file, ports };
+}
+
+const LOGGED = [
+  { msg: "archiving fails: AWS_SECRET=geheim-of-s3 aws s3 cp pg_wal/1 s3://bucket/1" },
+  { msg: "callbacks.on_start failed for leader: exit code 1: geheim; run it by hand: /opt/notify --token GeheimToken" },
+  { msg: "no connection to postgresql://app:geheim@db/shop" },
+  { msg: "it failed", err: { message: "duplicate key", detail: "Key (mail)=(geheim@example.org) already exists" } },
+  { msg: `${HTML} is no node, and geheim-of-a-file no password` },
+].map((line) => JSON.stringify({ level: "warn", time: new Date().toISOString(), node: "n1", ...line }));
+
+/** n1 answers as a sidecar does that has read this file, and has logged what it should not. */
+async function serveN1(file: string, port: number): Promise<void> {
+  const read = await loadConfig({ file, env: {}, secrets: "read" });
+  const node = read.kind === "loaded" ? read.config.nodes[0] : undefined;
+  if (read.kind !== "loaded" || node === undefined) throw new Error(JSON.stringify(read));
+  const { config } = read;
+  const lines = new RecentLines();
+  for (const line of LOGGED) lines.add(line);
+  const status = statusOf({}, { n1: { why_not: HTML } });
+  const lately = new Lately({
+    standing: () => "",
+    look: () => status as never,
+    terms: async () => [],
+    nowMs: () => Date.now(),
+  });
+  lately.look();
+  const ground = {
+    programs: { binaries: { version: "15.18", source: "path" } },
+    credentials: { current: () => ({ superuserPassword: "geheim-made", replicationPassword: "geheim-made-too" }) },
+  } as never;
+  const terms = [term(3, "n1", 0, { cause: HTML })].map((one) => ({ ...one, ...NOT_TOLD }));
+  await party({
+    id: "n1",
+    port,
+    peers: [],
+    snapshot: () => JSON.stringify(status),
+    history: async () => JSON.stringify({ schema: "quorate.history/1", cluster: "shop", node: "n1", terms }),
+    configuration: () => configurationText(config, "n1"),
+    report: () => nodeReport({ config, node, version: "1.2.3", ground, lately, lines }),
+  }).transport.start();
+}
+
+const NOT_TOLD = { ended_at: null, lsn: null, coordinator: null, recruited: null };
+
+const report = (file: string, ...args: string[]) =>
+  cli(["report", "-c", file, ...args], [registerReport], { SOME_TOKEN: "geheim-of-the-environment" });
+
+/** What `tar` of this machine finds in it. */
+async function unpacked(archive: string): Promise<ReadonlyMap<string, string>> {
+  const folder = `${archive}.d`;
+  await mkdir(folder);
+  execFileSync("tar", ["-xzf", archive, "-C", folder, "--strip-components=1"]);
+  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+  const files = entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
+  return new Map(
+    await Promise.all(
+      files.map(async (path) => [path.slice(folder.length + 1), await readFile(path, "utf8")] as const),
+    ),
+  );
+}
+
+test("one archive has all that is told and none of the secrets, and names what is missing", async () => {
+  const { home, file, ports } = await secretive();
+  await serveN1(file, ports[0] ?? 0);
+  const log = join(home, "n2.log");
+  await writeFile(log, `${LOGGED.join("\n").replaceAll('"n1"', '"n2"')}\nError: the end\n`);
+  const archive = join(home, "r.tar.gz");
+  const { code, stdout } = await report(file, "--output", archive, "--log", log, "--json");
+  expect(code).toBe(0);
+  const json = reportShape.parse(JSON.parse(stdout));
+  const files = await unpacked(archive);
+  expect([...files.keys()].sort()).toEqual([...json.files].sort());
+  for (const [path, text] of files) expect(text, path).not.toMatch(SECRET);
+  expect(json.missing).toContainEqual(
+    expect.objectContaining({
+      what: expect.stringMatching(/^n2\b/),
+      reason: expect.stringContaining(`127.0.0.1:${ports[1]}`),
+    }),
+  );
+  expect(files.get("n1/log.txt")).toContain("it failed: duplicate key");
+  expect(files.get("n2/log.txt")).toMatch(/Error: the end\n$/);
+  expect(files.get("configuration.json")).toContain('"work_mem": "8MB"');
+  expect(files.get("n1/machine.json")).toContain('"postgres": "15.18"');
+});
+
+test("its page is readable by itself: no script, no request, and names stay names", async () => {
+  const { home, file, ports } = await secretive();
+  await serveN1(file, ports[0] ?? 0);
+  const archive = join(home, "r.tar.gz");
+  await report(file, "--output", archive);
+  const page = (await unpacked(archive)).get("index.html") ?? "";
+  expect(page).toContain("default-src 'none'");
+  expect(page).not.toMatch(/<(script|img|link|iframe)|https?:|@import|\bsrc=(?!x )/);
+  expect(page).toContain("&#60;img src=x onerror=alert(1)&#62;");
+  expect(page.match(/class="drawing" width="100%"/g)?.length).toBeGreaterThan(2);
+});
+
+test("it is written while no sidecar answers, and where the configuration is refused", async () => {
+  const { home, file } = await secretive();
+  const silent = await report(file, "--output", join(home, "silent.tar.gz"), "--log", "/nowhere");
+  expect(silent.code).toBe(0);
+  expect(silent.stdout).toMatch(/n1: .*127\.0\.0\.1:\d+.*\n[\s\S]*\/nowhere/);
+  await writeFile(file, "cluster: shop\nnodes: { n1: geheim geheim }\n");
+  const refused = await report(file, "--output", join(home, "refused.tar.gz"), "--json");
+  const { cluster, missing } = reportShape.parse(JSON.parse(refused.stdout));
+  expect([refused.code, cluster, missing[0]?.next]).toEqual([0, null, `quorate config check ${file}`]);
+  for (const text of (await unpacked(join(home, "refused.tar.gz"))).values()) expect(text).not.toMatch(SECRET);
+});
+
+test("it replaces no file, and says what --output means here", async () => {
+  const { home, file } = await secretive();
+  const taken = join(home, "superuser");
+  const exists = await report(file, "--output", taken);
+  expect([exists.code, errorCode(exists)]).toEqual([1, "file_exists"]);
+  expect(await readFile(taken, "utf8")).toBe("geheim-of-a-file\n");
+  expect(await report(file, "-o", "json")).toMatchObject({ code: 64, stderr: expect.stringContaining("--json") });
+  expect(await report(join(home, "none.yaml"))).toMatchObject({ code: 78, stdout: "" });
+});
+
+test("of a witness only the disk of its log is looked at, since it has no data of a Postgres", async () => {
+  const folder = await tempDir();
+  const disksOf = async (witness: boolean) => {
+    const node = { id: "n3", data_dir: folder, witness, postgres: { data_dir: null, superuser: {}, replication: {} } };
+    const ground = { programs: null, credentials: { current: () => null } };
+    const lately = { seen: () => ({ sights: [] }) };
+    const parts = { config: { nodes: [node] }, node, version: "1.2.3", ground, lately, lines: new RecentLines() };
+    return JSON.parse(await nodeReport(parts as never)).machine.disks.map((disk: { folder: string }) => disk.folder);
+  };
+  expect([await disksOf(false), await disksOf(true)]).toEqual([[folder, join(folder, "pgdata")], [folder]]);
+});
+
+test("it collects the newest journal lines of its own cluster, and none of another", async () => {
+  const { home, file } = await secretive();
+  const line = (cluster: string, msg: string) =>
+    `${JSON.stringify({ level: "warn", time: new Date().toISOString(), cluster, node: "n1", msg })}\n`;
+  const filler = line("shop", "x".repeat(1000)).repeat(9000);
+  await writeFile(join(home, "quorate.journal"), `${line("other", "foreign line")}foreign stack trace\n`);
+  await writeFile(join(home, "quorate@new.journal"), `${line("shop", "oldest")}${filler}${line("shop", "newest")}`);
+  await writeFile(join(home, "journalctl"), `#!/bin/sh\nexec cat "${home}/$2.journal"\n`, { mode: 0o755 });
+  vi.stubEnv("PATH", `${home}:${process.env.PATH}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await copyFile(file, join(home, "new.yaml"));
+  const archive = join(home, "r.tar.gz");
+  expect((await report(join(home, "new.yaml"), "--output", archive)).code).toBe(0);
+  const log = (await unpacked(archive)).get("n1/log.txt") ?? "";
+  expect(["foreign", "oldest", "newest"].filter((word) => log.includes(word))).toEqual(["newest"]);
+});

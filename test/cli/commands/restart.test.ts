@@ -1,0 +1,218 @@
+import { EventEmitter } from "node:events";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, describe, expect, test } from "vitest";
+import { restartNext } from "../../../src/admin/analysis/pending_settings.js";
+import { NO_REASON } from "../../../src/admin/sidecars/requests.js";
+import { restartAllShape, restartShape } from "../../../src/api/operation_schemas.js";
+import { statusShape } from "../../../src/api/schemas.js";
+import { registerExplain } from "../../../src/cli/commands/explain.js";
+import { registerRestart } from "../../../src/cli/commands/restart.js";
+import { registerStatus } from "../../../src/cli/commands/status.js";
+import type { RestartRequest, RestartResult } from "../../../src/core/messages/operators.js";
+import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import { tempDir } from "../../temp_dir.js";
+import { closeAll, party } from "../../transport/cluster_of_transports.js";
+import { cli } from "../cli_run.js";
+import { statusOf } from "../statuses.js";
+
+afterEach(closeAll);
+
+const terminal = new EventEmitter();
+const run = (...args: string[]) => cli(args, [registerStatus, registerExplain, registerRestart(terminal)]);
+
+const PENDING = [{ name: "max_connections", from: "100", to: "200" }];
+const HELD = [{ name: "work_mem", wanted: "many", runs: "4MB", why: "Postgres refuses it: invalid value" }];
+
+interface Cluster {
+  readonly file: string;
+  readonly orders: (RestartRequest & { readonly id: string })[];
+}
+
+/** Two sidecars: n1 leads, and a setting of n2 needs a restart. With `null` they do not answer orders. */
+async function cluster(answer: RestartResult | null, streaming = true, more: readonly object[] = []): Promise<Cluster> {
+  const ports = await freePorts(2);
+  const nodes = ports.map(
+    (port, i) => `  n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }`,
+  );
+  const file = join(await tempDir(), "quorate.yaml");
+  await writeFile(file, `cluster: shop\nnodes:\n${nodes.join("\n")}\npolicy: majority\n`);
+  const empty = statusShape.parse(JSON.parse((await run("status", "-c", file, "-o", "json")).stdout));
+  const [n1, n2] = empty.nodes;
+  const follower = { ...n2, role: "follower", reachable: true, postgres: "running", streaming, why_not: null };
+  const leader = { ...n1, role: "leader", reachable: true, postgres: "running", why_not: null };
+  const rows = [
+    leader,
+    { ...follower, pending_restart: PENDING, held_settings: HELD },
+    ...more.map((row) => ({ ...follower, ...row })),
+  ];
+  const orders: Cluster["orders"] = [];
+  for (const [i, port] of ports.entries()) {
+    const id = `n${i + 1}`;
+    const node = party({
+      id,
+      port,
+      peers: [],
+      snapshot: () => JSON.stringify({ ...empty, term: 2, leader: "n1", established: true, nodes: rows }),
+      deliver: (arrival) => {
+        if (arrival.kind === "restart") {
+          orders.push({ id, ...arrival.request });
+          if (answer !== null) node.transport.answer({ kind: "answer_restart", call: arrival.call, result: answer });
+          else terminal.emit("SIGINT");
+        } else if (arrival.kind === "cancel_order") {
+          const order = { order: "restart of n2", takenBack: false, reason: "Postgres is stopped" };
+          node.transport.answer({ kind: "answer_cancel", call: arrival.call, result: { orders: [order] } });
+        }
+      },
+    });
+    await node.transport.start();
+  }
+  return { file, orders };
+}
+
+const DONE: RestartResult = { kind: "done", leader: "n1", term: 2n, handedOver: false };
+
+describe("quorate restart --all", () => {
+  test("leaves out a witness, which has no Postgres", async () => {
+    const { file, orders } = await cluster(DONE, true, [
+      { id: "n0", role: "witness", wal_from: "0/1000000" },
+      { id: "n3", role: "observer", wal_from: "0/1000000" },
+    ]);
+    const { code } = await run("restart", "--all", "-c", file);
+    expect([code, orders.map(({ id }) => id)]).toEqual([0, ["n2", "n1"]]);
+  });
+
+  test("restarts the followers first and the leader last, and with --pending only those that need it", async () => {
+    const { file, orders } = await cluster(DONE);
+    const { code, stdout } = await run("restart", "--all", "-c", file);
+    expect([code, orders.map(({ id }) => id)]).toEqual([0, ["n2", "n1"]]);
+    expect(stdout).toContain("n2, n1");
+    const pending = await run("restart", "--all", "--pending", "-c", file, "--json");
+    expect(restartAllShape.parse(JSON.parse(pending.stdout))).toMatchObject({
+      ok: true,
+      nodes: [{ node: "n2" }],
+      left: [],
+    });
+    expect(orders.slice(2)).toMatchObject([{ id: "n2", pendingOnly: true }]);
+  });
+
+  test("stops where a node does not stream, or does not come back, and names those that are left", async () => {
+    const away = await cluster(DONE, false);
+    const refused = await run("restart", "--all", "-c", away.file, "--json");
+    expect([refused.code, away.orders]).toEqual([4, []]);
+    expect(JSON.parse(refused.stdout)).toMatchObject({
+      left: ["n2", "n1"],
+      refusal: { code: "nodes_away", missing: ["n2"] },
+    });
+    const late = await cluster({ kind: "unknown", reason: "n2 does not stream yet", nextStep: "look" });
+    const { code, stderr } = await run("restart", "--all", "-c", late.file);
+    expect([code, late.orders.length]).toEqual([1, 1]);
+    expect(stderr).toMatch(/n2, n1.*n2 does not stream yet.*look/);
+  });
+
+  test("does not say that no setting waits on a node that is not heard", async () => {
+    const silent = { id: "n3", reachable: false, postgres: null, streaming: false };
+    const { file } = await cluster(DONE, true, [silent]);
+    const { code, stdout, stderr } = await run(
+      ..."restart --all --pending --force --deadline 1s --json -c".split(" "),
+      file,
+    );
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/\b1 s\b/);
+    expect(JSON.parse(stdout)).toMatchObject({
+      ok: false,
+      nodes: [{ node: "n2", ok: true }],
+      left: ["n3"],
+      refusal: null,
+    });
+  });
+
+  test("Ctrl-C ends it, and a single node beside it is a mistake", async () => {
+    const { file, orders } = await cluster(null);
+    const { code, stdout } = await run("restart", "--all", "-c", file, "--json");
+    expect([code, orders.length, restartAllShape.parse(JSON.parse(stdout)).left]).toEqual([130, 1, ["n2", "n1"]]);
+    expect((await run("restart", "n2", "--all", "-c", file)).code).toBe(64);
+  });
+});
+
+describe("quorate restart", () => {
+  test("asks the node itself, and prints its pending settings and the outcome", async () => {
+    const { file, orders } = await cluster(DONE);
+    const { code, stdout, stderr } = await run("restart", "n2", "-c", file);
+    expect(code).toBe(0);
+    expect(orders).toEqual([{ id: "n2", force: false, pendingOnly: false, deadlineMs: 60_000, cause: NO_REASON }]);
+    expect(stdout).toMatch(/^n2 .* n1 .* 2\b.*\n$/);
+    expect(stderr).toContain("max_connections 100 -> 200");
+  });
+
+  test("announces the switchover before the restart of a leader", { tags: ["wording"] }, async () => {
+    const { stderr } = await run("restart", "n1", "-c", (await cluster(DONE)).file);
+    expect(stderr).toContain("n1 leads: it hands over to another node first, and comes back as a follower\n");
+  });
+
+  test("a leader hands over first; with -o json stdout holds JSON alone", async () => {
+    const { file, orders } = await cluster({ kind: "done", leader: "n2", term: 3n, handedOver: true });
+    const { code, stdout } = await run("restart", "n1", "--pending", "--force", "-c", file, "-o", "json");
+    expect([code, orders[0]]).toMatchObject([0, { id: "n1", force: true, pendingOnly: true }]);
+    const json = restartShape.parse(JSON.parse(stdout));
+    expect(json).toMatchObject({ ok: true, node: "n1", restarted: true, handed_over: true, leader: "n2", term: 3 });
+  });
+
+  test("a refusal: exit code 4, with the reason, the missing nodes and the next step", async () => {
+    const refusal = { code: "commits_would_wait", reason: "n3 is away", missing: ["n3"], nextStep: "wait" } as const;
+    const { file } = await cluster({ kind: "refused", refusal });
+    const text = await run("restart", "n2", "-c", file);
+    expect([text.code, text.stdout]).toEqual([4, ""]);
+    expect(text.stderr).toMatch(/n3 is away.*wait/);
+    const json = restartShape.parse(JSON.parse((await run("restart", "n2", "-c", file, "-o", "json")).stdout));
+    expect(json).toMatchObject({ ok: false, restarted: false, pending: PENDING, refusal: { missing: ["n3"] } });
+  });
+
+  test("no setting needs a restart: exit code 0; the node does not stream again in time: 1", async () => {
+    const none = await cluster({ kind: "not_needed" });
+    const not = await run("restart", "n2", "--pending", "-c", none.file, "-o", "json");
+    expect([not.code, restartShape.parse(JSON.parse(not.stdout)).restarted]).toEqual([0, false]);
+    const late = await cluster({ kind: "unknown", reason: "n2 does not stream yet", nextStep: "look" });
+    const { code, stdout, stderr } = await run("restart", "n2", "-c", late.file);
+    expect([code, stdout]).toEqual([1, ""]);
+    expect(stderr).toMatch(/n2 does not stream yet.*look/);
+  });
+
+  test("Ctrl-C: exit code 130, and a message that the order goes on", async () => {
+    const { file, orders } = await cluster(null);
+    const { code, stdout, stderr } = await run("restart", "n2", "-c", file);
+    expect([code, stdout, orders.length]).toEqual([130, "", 1]);
+    expect(stderr).toMatch(/Postgres is stopped.*quorate status/);
+    expect(terminal.listenerCount("SIGINT")).toBe(0);
+  });
+
+  test("mistakes of usage: exit code 64; the sidecar does not answer: 3", async () => {
+    const { file, orders } = await cluster(DONE);
+    expect((await run("restart", "n9", "-c", file)).code).toBe(64);
+    expect((await run("restart", "n1", "--node", "n2", "-c", file)).code).toBe(64);
+    expect((await run("restart", "n2", "--deadline", "5", "-c", file)).code).toBe(64);
+    await closeAll();
+    expect((await run("restart", "n2", "-c", file)).code).toBe(3);
+    expect(orders).toEqual([]);
+  });
+});
+
+test("status and explain show settings that need a restart, settings that a restart would not help, and the next step", async () => {
+  const { file } = await cluster(DONE);
+  const { stdout } = await run("status", "-c", file);
+  expect(stdout).toMatch(/n2 .*max_connections 100 -> 200/);
+  expect(stdout).toMatch(/n2 .*work_mem.*4MB.*many.*Postgres refuses it: invalid value/);
+  expect(stdout).toContain("quorate restart n2 --pending");
+  const json = statusShape.parse(JSON.parse((await run("status", "-c", file, "-o", "json")).stdout));
+  expect(json.nodes.map((node) => node.pending_restart ?? null)).toEqual([null, PENDING]);
+  expect((await run("explain", "-c", file)).stdout).toMatch(/n2 .*max_connections 100 -> 200/);
+});
+
+test("while a member is away, no restart of another one is advised", () => {
+  const waits = { n2: { pending_restart: PENDING } };
+  expect(restartNext(statusOf({}, waits))).toBe("quorate restart n2 --pending");
+  expect(restartNext(statusOf({}, { ...waits, n3: waits.n2 }))).toBe("quorate restart --all --pending");
+  const advice = restartNext(statusOf({}, { ...waits, n3: { postgres: "failed" } }));
+  expect(advice).toContain("n3");
+  expect(advice).not.toContain("quorate restart");
+});

@@ -1,0 +1,74 @@
+import { chmod, mkdir, stat, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { registerRun } from "../../../src/cli/commands/run.js";
+import { NEEDS_ROOT } from "../../setup/skip.js";
+import { tempDir } from "../../temp_dir.js";
+import { cli, errorCode } from "../cli_run.js";
+
+const ORDINARY_USER = 65_534;
+const isRoot = process.geteuid?.() === 0;
+
+/** `quorate run` of n1 with this data_dir, up to where the sidecar would be started. */
+async function run(directory: string, dataDir: string) {
+  const file = join(directory, "quorate.yaml");
+  const n2 = "n2: { host: 127.0.0.1, port: 7433, data_dir: other, postgres: { port: 5433 } }";
+  await writeFile(
+    file,
+    `cluster: shop\nnodes:\n  n1: { host: 127.0.0.1, data_dir: ${dataDir} }\n  ${n2}\npolicy: majority\n`,
+  );
+  // Root may write anywhere, so a test that runs as root changes to another user meanwhile.
+  if (isRoot) process.seteuid?.(ORDINARY_USER);
+  const prepare = async () => () => Promise.reject(new Error("started"));
+  try {
+    return await cli(["run", "-c", file, "--node", "n1"], [registerRun(prepare)]);
+  } finally {
+    if (isRoot) process.seteuid?.(0);
+  }
+}
+
+/** A directory with a folder `lib` that only root may write in. */
+async function closed(): Promise<string> {
+  const directory = await tempDir();
+  await chmod(directory, 0o755);
+  await mkdir(join(directory, "lib"), { mode: isRoot ? 0o755 : 0o555 });
+  return directory;
+}
+
+describe("the data directory of quorate run", () => {
+  test("is made, with its parents", async () => {
+    const directory = await tempDir();
+    await chmod(directory, 0o777);
+    expect((await run(directory, "a/n1")).stderr).toMatch(/^started$/m);
+    expect((await stat(join(directory, "a/n1"))).isDirectory()).toBe(true);
+  });
+
+  test("if the user may not make it: the message names the key, the user and the command that helps", async () => {
+    const directory = await closed();
+    const { code, stderr } = await run(directory, "lib/shop/n1");
+    const path = join(directory, "lib/shop/n1");
+    expect(code).toBe(1);
+    expect(errorCode({ stderr })).toBe("data_dir_unusable");
+    expect(stderr).toContain(`data_dir: ${path}`);
+    expect(stderr).toContain(String(isRoot ? ORDINARY_USER : process.geteuid?.()));
+    expect(stderr).toMatch(/sudo install -d -o \S+ \S+lib\/shop\/n1/);
+  });
+
+  test("if it holds another user's data: the advice is not to create it anew", NEEDS_ROOT, async () => {
+    const directory = await closed();
+    await mkdir(join(directory, "lib/pgdata"));
+    const { code, stderr } = await run(directory, "lib");
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/sudo chown -R \S+ \S+lib/);
+    expect(stderr).not.toContain("sudo install");
+  });
+
+  test("if it is below a file: the message gives the system's error and the key", async () => {
+    const directory = await tempDir();
+    await chmod(directory, 0o777);
+    await writeFile(join(directory, "file"), "");
+    const { code, stderr } = await run(directory, "file/n1");
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/data_dir: \S+file\/n1 .*ENOTDIR/);
+  });
+});

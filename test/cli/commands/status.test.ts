@@ -1,0 +1,182 @@
+import { appendFile, mkdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, describe, expect, test } from "vitest";
+import { shownOf } from "../../../src/admin/analysis/warnings.js";
+import { type StatusJson, statusShape } from "../../../src/api/schemas.js";
+import { registerStatus } from "../../../src/cli/commands/status.js";
+import { render } from "../../../src/cli/output/status_text.js";
+import { paintFor } from "../../../src/cli/output/terminal.js";
+import type { ClusterConfig } from "../../../src/config/cluster_config.js";
+import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import { tempDir } from "../../temp_dir.js";
+import { ADMIN, authority, material, node, source } from "../../transport/certificates.js";
+import { closeAll, party } from "../../transport/cluster_of_transports.js";
+import { cli, errorCode } from "../cli_run.js";
+import { answersOf, type NodeJson, statusOf } from "../statuses.js";
+
+afterEach(closeAll);
+
+interface Cluster {
+  readonly file: string;
+  readonly ports: readonly number[];
+}
+
+async function cluster(): Promise<Cluster> {
+  const ports = await freePorts(2);
+  const nodes = ports.map(
+    (port, i) => `  n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }`,
+  );
+  const file = join(await tempDir(), "quorate.yaml");
+  await writeFile(file, `cluster: shop\nnodes:\n${nodes.join("\n")}\npolicy: majority\n`);
+  return { file, ports };
+}
+
+const status = (...args: string[]) => cli(["status", ...args], [registerStatus]);
+
+describe("quorate status", () => {
+  test("no sidecar answers: the reason of each node, and the next step", async () => {
+    const { file, ports } = await cluster();
+    const { code, stdout } = await status("-c", file);
+    expect(code).toBe(3);
+    for (const port of ports) expect(stdout).toContain(`127.0.0.1:${port}`);
+    expect(stdout).toMatch(/ run -c \S+quorate.yaml --node n1/);
+    expect(JSON.parse((await status("-c", file, "-o", "json")).stdout)).toMatchObject({ leader: null });
+  });
+
+  test("a leader that is not established yet is shown as leader; the exit code is that of no leader", async () => {
+    const { file, ports } = await cluster();
+    const answer: StatusJson = {
+      ...JSON.parse((await status("-c", file, "-o", "json")).stdout),
+      leader: "n1",
+      term: 2,
+    };
+    const n1 = party({ id: "n1", port: ports[0] ?? 0, peers: [], snapshot: () => JSON.stringify(answer) });
+    await n1.transport.start();
+    const { code, stdout } = await status("-c", file, "--json");
+    expect([code, JSON.parse(stdout)]).toMatchObject([2, { leader: "n1", term: 2, established: false }]);
+  });
+
+  test("describes a cluster without a reachable sidecar, and one whose leader is not established", {
+    tags: ["wording"],
+  }, async () => {
+    const { file, ports } = await cluster();
+    expect((await status("-c", file)).stdout).toMatch(/cluster +shop {2}no sidecar answers/);
+    const answer = { ...JSON.parse((await status("-c", file, "--json")).stdout), leader: "n1", term: 2 };
+    await party({ id: "n1", port: ports[0] ?? 0, peers: [], snapshot: () => JSON.stringify(answer) }).transport.start();
+    const { stdout } = await status("-c", file);
+    expect(stdout).toMatch(/cluster +shop {2}no writes yet\nleader +n1, term 2, not established yet\n/);
+    expect(stdout).not.toMatch(/no leader|next: start/);
+    expect(stdout).toContain("next: wait until n1 has founded the cluster");
+  });
+
+  test("shows replay lag, the expected failover time, and the progress of the next primary's replay", {
+    tags: ["wording"],
+  }, () => {
+    const replay_bytes = 600 * 2 ** 20;
+    const shown = (total_ms: number, replay_percent: number | null, rate_measured: boolean) => {
+      const failover_estimate = {
+        candidate: "n2",
+        total_ms,
+        replay_ms: 6000,
+        replay_bytes,
+        replay_percent,
+        rate_measured,
+      };
+      return render(
+        statusOf({ failover_estimate }, { n2: { replay_lag_bytes: replay_bytes } }),
+        [],
+        paintFor({}, false),
+      );
+    };
+    expect(shown(7500, null, true)).toMatch(/^n2 .* 0 B +600 MB /m);
+    expect(shown(7500, null, true)).toMatch(/^expected failover +about 7.5 s, n2 has 600 MB to replay$/m);
+    expect(shown(7500, null, false)).toContain("replay rate not measured yet");
+    expect(shown(6000, 40, true)).toMatch(/^failover +n2 is replaying WAL: 40 %, 600 MB and about 6.0 s left$/m);
+  });
+
+  test("shows the leader's lease, and the followers that did not renew it", { tags: ["wording"] }, () => {
+    const shown = (lease: StatusJson["lease"]) => render(statusOf({ lease }), [], paintFor({}, false));
+    expect(shown({ left_ms: 812, lacks: ["n3"] })).toMatch(
+      /^lease +valid for 812 ms without renewal; not renewed lately by n3$/m,
+    );
+    expect(shown({ left_ms: null, lacks: [] })).toMatch(/^lease +needs no follower$/m);
+    expect(shown(null)).not.toMatch(/^lease/m);
+  });
+
+  test("shows no Postgres of a witness, whether it is a member or not", { tags: ["wording"] }, () => {
+    const shown = (role: "witness" | "observer" | "none") =>
+      render(statusOf({}, { n3: { role, wal_from: "0/1000000" } }), [], paintFor({}, false));
+    for (const role of ["witness", "observer", "none"] as const)
+      expect(shown(role)).toMatch(new RegExp(`^n3 +${role} +- `, "m"));
+    expect(shown("witness")).toMatch(/^copies of the data +2, on n1 and n2; /m);
+  });
+
+  test("over TLS: warns of a certificate that expires soon, and ends if the command has none", async () => {
+    const { file, ports } = await cluster();
+    const answer: StatusJson = JSON.parse((await status("-c", file, "-o", "json")).stdout);
+    const by = await authority();
+    const tls = source(await material({ by, identity: node("n1"), days: 12 }));
+    const snapshot = () => JSON.stringify(answer);
+    const n1 = party({ id: "n1", port: ports[0] ?? 0, peers: [], tls, snapshot });
+    await n1.transport.start();
+    await appendFile(file, "tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }\n");
+    const without = await status("-c", file);
+    expect(without).toMatchObject({ code: 78, stdout: "" });
+    expect(errorCode(without)).toBe("no_usable_certificate");
+    expect(without.stderr).toContain(join(file, "../tls/tls.key"));
+
+    const folder = join(file, "../tls");
+    const { ca, cert, key } = await material({ by, identity: ADMIN });
+    await mkdir(folder);
+    await writeFile(join(folder, "ca.crt"), ca);
+    await writeFile(join(folder, "tls.crt"), cert);
+    await writeFile(join(folder, "tls.key"), key, { mode: 0o600 });
+    const { stdout } = await status("-c", file);
+    expect(stdout).toMatch(/^warning: .*n1 .*\b1[12]\b/m);
+    const json = statusShape.parse(JSON.parse((await status("-c", file, "-o", "json")).stdout));
+    expect(json.warnings).toEqual([expect.stringMatching(/n1 .*quorate tls init --renew/)]);
+  });
+
+  test("warns of a configuration file that lacks a member, and of no other file", () => {
+    const nodes = ["n1", "n2", "n3"].map((id) => ({ id }));
+    const config = { nodes, policy: "majority" } as unknown as ClusterConfig;
+    const cohort = ["n1", "n2", "n3"];
+    const warned = (founds: NodeJson["founds"], decided = true) => {
+      const rules = { number: [3, 1] as [number, number], decided, policy: "majority" as const, cohort };
+      return shownOf(config, answersOf(statusOf({ ruleset: rules }, { n1: { founds } })), null).warnings;
+    };
+    expect(warned(["n1", "n2"])).toEqual([expect.stringMatching(/n1 .*n3.*`founded: true`.*n1, n2, n3/)]);
+    expect(warned(["n1", "n2"], false)).toEqual([]);
+    expect(warned(["n1", "n2", "n3", "n4"])).toEqual([]);
+    expect(warned(null)).toEqual([]);
+  });
+
+  test("says which policy and which nodes of its own file are not in force, and what to do", () => {
+    const nodes = ["n1", "n2", "n3", "n4"].map((id) => ({ id }));
+    const config = { file: "q.yaml", nodes, policy: { at_least: 3 } } as unknown as ClusterConfig;
+    const warned = (status: StatusJson) => shownOf(config, answersOf(status), null).warnings;
+    expect(warned(statusOf())).toEqual([
+      expect.stringMatching(/at_least: 3.*majority.*quorate policy set q\.yaml/),
+      expect.stringContaining("quorate join n4"),
+    ]);
+    const troubles = [{ code: "policy_ignored", text: "its file says", next: "write" }];
+    expect(warned(statusOf({}, { n1: { troubles } }))).toHaveLength(1);
+  });
+
+  test("says where no sidecar can tell the users of the machine apart", () => {
+    const nodes = ["n1", "n2", "n3"].map((id) => ({ id }));
+    const alone = { nodes, policy: "majority", insecure: false } as unknown as ClusterConfig;
+    const warned = (config: ClusterConfig, platform: NodeJS.Platform) =>
+      shownOf(config, answersOf(statusOf()), null, platform).warnings;
+    expect(warned(alone, "darwin")).toEqual([expect.stringMatching(/darwin.*quorate tls init/)]);
+    expect(warned(alone, "linux")).toEqual([]);
+    expect(warned({ ...alone, insecure: true }, "darwin")).toEqual([]);
+  });
+
+  test("a node that is not in the file is a wrong command line, as for all commands", async () => {
+    const { file } = await cluster();
+    const { code, stdout, stderr } = await status("-c", file, "--node", "n9");
+    expect({ code, stdout }).toEqual({ code: 64, stdout: "" });
+    expect(errorCode({ stderr })).toBe("unknown_node");
+  });
+});

@@ -1,0 +1,45 @@
+import { chown, mkdir } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { registerUri } from "../../../src/cli/commands/uri.js";
+import { ANOTHER_USER, listenAsAnotherUser } from "../../another_user.js";
+import { NEEDS_ROOT } from "../../setup/skip.js";
+import { cli } from "../cli_run.js";
+import { servedCluster } from "../served_cluster.js";
+
+/** Listens in the place of a sidecar. It speaks as a server of gRPC does, and hangs up on the first question. */
+const SQUATS = `
+require("node:net").createServer((socket) => {
+  socket.on("error", () => undefined).on("data", () => {
+    console.log("asked");
+    socket.destroy();
+  });
+  socket.write(Buffer.from("000000040000000000", "hex"));
+}).listen(Number(process.argv[1]), "127.0.0.1", () => console.log("listens"));`;
+
+describe("a command on loopback without TLS", NEEDS_ROOT, () => {
+  async function askWhere(owner: number | null) {
+    const { file, portOf } = await servedCluster();
+    const folder = join(dirname(file), "n1");
+    if (owner !== null) {
+      await mkdir(folder);
+      await chown(folder, owner, owner);
+    }
+    const said = await listenAsAnotherUser(SQUATS, portOf("n1"));
+    const { code, stderr } = await cli(["uri", "-c", file], [registerUri]);
+    expect(code).toBe(3);
+    return { said: said(), stderr };
+  }
+
+  test.each([null, 0])("asks nobody else in the place of a sidecar whose data_dir belongs to %s", async (owner) => {
+    const { said, stderr } = await askWhere(owner);
+    expect(stderr).toMatch(/n1: [^;]*\b65534\b/);
+    expect(said).toBe("listens\n");
+  });
+
+  test("asks the user to whom the data_dir of the node belongs", async () => {
+    const { said, stderr } = await askWhere(ANOTHER_USER);
+    expect(stderr).not.toMatch(/\b65534\b/);
+    expect(said).toContain("asked");
+  });
+});

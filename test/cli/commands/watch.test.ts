@@ -1,0 +1,230 @@
+import { createServer, type Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import { describe, expect, test } from "vitest";
+import { Polling } from "../../../src/admin/sidecars/status_polling.js";
+import { watchShape } from "../../../src/api/inspection_schemas.js";
+import { registerWatch } from "../../../src/cli/commands/watch.js";
+import { fitLines, frameOver, paintFor, type StopReason, type Terminal } from "../../../src/cli/output/terminal.js";
+import { changesBetween, renderPicture } from "../../../src/cli/output/watch_screen.js";
+import { headline } from "../../../src/core/status/cluster_state.js";
+import { cli } from "../cli_run.js";
+import { servedCluster } from "../served_cluster.js";
+import { answersOf, statusOf } from "../statuses.js";
+
+const ESC = "\u001b";
+
+class FakeTerminal implements Terminal {
+  columns = 200;
+  stop: (reason: StopReason) => void = () => undefined;
+  resize: () => void = () => undefined;
+  readonly isTty: boolean;
+
+  constructor(isTty: boolean) {
+    this.isTty = isTty;
+  }
+
+  size() {
+    return { columns: this.columns, rows: 50 };
+  }
+
+  ready() {
+    return true;
+  }
+
+  onResize(callback: () => void) {
+    this.resize = callback;
+    return () => undefined;
+  }
+
+  onStop(callback: (reason: StopReason) => void) {
+    this.stop = callback;
+    return () => undefined;
+  }
+}
+
+describe("what changed", () => {
+  test("positions and ages are no change, and the first status is a change of everything", () => {
+    expect(changesBetween(statusOf(), statusOf({ quorum_lsn: "0/9000000" }, { n2: { lag_bytes: 4711 } }))).toEqual([]);
+    expect(changesBetween(null, null)).toEqual([]);
+    expect(changesBetween(null, statusOf())).toHaveLength(5);
+  });
+
+  test("a witness has no Postgres that could change", { tags: ["wording"] }, () => {
+    const witness = (role: "witness" | "none") => statusOf({}, { n3: { role, wal_from: "0/1000000" } });
+    expect(changesBetween(witness("none"), witness("witness"))).toContain("n3 is witness");
+  });
+
+  test("one line for the leader, the state and each node", { tags: ["wording"] }, () => {
+    const before = statusOf();
+    const after = statusOf(
+      { leader: "n2", term: 4, established: false },
+      { n1: { reachable: false }, n3: { postgres: "cloning" } },
+    );
+    expect(changesBetween(before, after)).toEqual([
+      "n2 leads term 4, not established yet",
+      "no writes yet",
+      "n1 is not reachable",
+      "n2 is leader, Postgres running",
+      "n3 is follower, Postgres cloning",
+    ]);
+    expect(changesBetween(before, null)).toEqual(["no sidecar answers"]);
+  });
+});
+
+describe("a picture", () => {
+  const common = { at: "12:00:00", paint: paintFor({}, false), everyMs: 200, events: [] };
+
+  test("shows the state, the nodes and the recent changes, the newest first", { tags: ["wording"] }, () => {
+    const status = statusOf();
+    const picture = renderPicture({ ...common, status, answers: answersOf(status), events: ["a", "b"] });
+    expect(picture).toMatch(/^shop: healthy\nnode .*\nn1 +leader +running/);
+    expect(picture).toMatch(/\nchanged lately\n {2}b\n {2}a\n\n12:00:00 {2}every 200 ms, Ctrl-C ends$/);
+  });
+
+  test("on 80 columns and 10 rows: every node, and what to do, in whole sentences", () => {
+    const blocked = {
+      code: "not_sufficient",
+      missing: ["n2", "n3"],
+      enough: [["n2"], ["n3"]],
+      reason: "n2 and n3 are not heard, and a commit needs a copy on one of them: every commit waits until then",
+      next_step: "bring n2 or n3 back: see on its host why the sidecar does not run",
+    };
+    const status = statusOf({ blocked, survives: [] }, { n2: { reachable: false }, n3: { reachable: false } });
+    const picture = renderPicture({ ...common, status, answers: answersOf(status) }, 80);
+    const lines = fitLines(picture, { columns: 80, rows: 10 });
+    expect(lines).toEqual(picture.split("\n").slice(0, 10));
+    expect(lines[0]).toBe(`shop: ${headline(status)}`);
+    for (const id of ["n1", "n2", "n3"]) expect(lines.some((line) => line.startsWith(`${id} `))).toBe(true);
+    for (const sentence of [blocked.reason, blocked.next_step])
+      expect(lines.join(" ").replaceAll(/ +/g, " ")).toContain(sentence);
+  });
+
+  test("is cut to the screen; colours take no room and do not run on", () => {
+    expect(fitLines("abcdef\nx\ny", { columns: 4, rows: 2 })).toEqual(["abc", "x"]);
+    const red = `${ESC}[31mabcdef${ESC}[39m`;
+    expect(fitLines(red, { columns: 7, rows: 1 })).toEqual([red]);
+    expect(fitLines(red, { columns: 4, rows: 1 })).toEqual([`${ESC}[31mabc${ESC}[39m${ESC}[0m`]);
+    expect(frameOver(["a", "b"])).toBe(`${ESC}[Ha${ESC}[K\nb${ESC}[K${ESC}[J`);
+  });
+});
+
+describe("polling", () => {
+  test("a node that does not answer delays no other; a node that stops answering becomes silent", async () => {
+    const stop = new AbortController();
+    const asked = { n1: 0, n2: 0, n3: 0 };
+    const status = statusOf();
+    const polling = new Polling({
+      ids: ["n1", "n2", "n3"],
+      everyMs: 5,
+      signal: stop.signal,
+      ask: async (id, signal) => {
+        asked[id as keyof typeof asked] += 1;
+        const hangs = id === "n2" || (id === "n3" && asked.n3 > 1);
+        if (hangs) await new Promise((resolve) => signal.addEventListener("abort", resolve));
+        return { id, status, reason: null, certificateUntilMs: null };
+      },
+    });
+    while (asked.n1 < 10) await sleep(1);
+    expect(polling.answers().map((answer) => answer.reason)).toEqual([null, expect.any(String), null]);
+    expect([asked.n2, asked.n3]).toEqual([1, 2]);
+    const last = () => polling.answers().map(({ id, status: told }) => (told === null ? id : ""));
+    while (last()[2] === "") await sleep(10);
+    expect(polling.answers()[2]?.reason).toMatch(/\b1(\.\d)? s\b/);
+    stop.abort();
+    await polling.complete;
+    expect(polling.answers()[1]?.status).toBeNull();
+  });
+});
+
+describe("quorate watch", () => {
+  const run = (terminal: Terminal, ...args: string[]) => cli(["watch", ...args], [registerWatch(terminal)]);
+
+  test("-o json: one object a line, without delay by a node that accepts the connection and never answers", async () => {
+    const { file, portOf, serve } = await servedCluster();
+    await serve("n1", { snapshot: () => JSON.stringify(statusOf()) });
+    const taken: Socket[] = [];
+    const hole = createServer((socket) => taken.push(socket));
+    await new Promise<void>((resolve) => hole.listen(portOf("n2"), "127.0.0.1", resolve));
+    const startedMs = performance.now();
+    const { code, stdout } = await run(
+      new FakeTerminal(false),
+      "-c",
+      file,
+      "-o",
+      "json",
+      "--interval",
+      "100ms",
+      "--count",
+      "3",
+    );
+    expect(performance.now() - startedMs).toBeLessThan(2500);
+    expect(taken.length).toBeGreaterThan(0);
+    for (const socket of taken) socket.destroy();
+    hole.close();
+    expect(code).toBe(0);
+    const lines = stdout
+      .trimEnd()
+      .split("\n")
+      .map((line) => watchShape.parse(JSON.parse(line)));
+    expect(lines).toHaveLength(3);
+    expect(lines[2]).toMatchObject({ leader: "n1", silent: [{ id: "n2" }, { id: "n3" }] });
+  });
+
+  test("on a terminal: the alternate screen, redrawn when its size changes; the last picture stays; 130 at Ctrl-C", async () => {
+    const { file, serve } = await servedCluster();
+    const terminal = new FakeTerminal(true);
+    let asked = 0;
+    await serve("n1", {
+      snapshot: () => {
+        asked += 1;
+        if (asked === 3) {
+          terminal.columns = 10;
+          terminal.resize();
+        }
+        if (asked === 4) terminal.stop("SIGINT");
+        return JSON.stringify(statusOf());
+      },
+    });
+    const { code, stdout } = await run(terminal, "-c", file, "--interval", "100ms");
+    expect(code).toBe(130);
+    expect(stdout.startsWith(`${ESC}[?1049h`)).toBe(true);
+    const [screen = "", after = ""] = stdout.split(`${ESC}[?1049l`);
+    const pictures = screen.split(`${ESC}[H`).slice(1);
+    expect(pictures[0]).toMatch(/n1 +leader +running/);
+    expect(pictures.at(-1)).not.toMatch(/leader +running/);
+    expect(after).toMatch(/n1 +leader +running/);
+  });
+
+  test("into a pipe: a line for each change; ends when the pipe is closed", async () => {
+    const { file, serve } = await servedCluster();
+    const terminal = new FakeTerminal(false);
+    let asked = 0;
+    await serve("n1", {
+      snapshot: () => {
+        asked += 1;
+        if (asked === 5) terminal.stop("closed");
+        return JSON.stringify(asked < 3 ? statusOf() : statusOf({ leader: "n3", term: 4 }));
+      },
+    });
+    const { code, stdout } = await run(terminal, "-c", file, "--interval", "100ms");
+    expect(code).toBe(0);
+    const lines = stdout
+      .trimEnd()
+      .split("\n")
+      .map((line) => line.replace(/^\S+Z /, ""));
+    const leaders = [statusOf(), statusOf({ leader: "n3", term: 4 })].map((status) => changesBetween(null, status)[0]);
+    expect(lines.filter((line) => leaders.includes(line))).toEqual([
+      expect.stringMatching(/n1.*3/),
+      expect.stringMatching(/n3.*4/),
+    ]);
+    expect(stdout).not.toContain(ESC);
+  });
+
+  test.each([
+    ["--interval", "10ms"],
+    ["--interval", "soon"],
+    ["--count", "0"],
+  ])("%s %s is a mistake of usage", async (...args) => {
+    expect(await run(new FakeTerminal(false), ...args)).toMatchObject({ code: 64, stdout: "" });
+  });
+});

@@ -1,0 +1,22 @@
+import type { Command } from "commander";
+import { expect, test } from "vitest";
+import { CommandFailed, EXIT } from "../../../src/admin/errors.js";
+import type { CliContext } from "../../../src/cli/context.js";
+import { cli } from "../cli_run.js";
+
+const ESC = "\u001b";
+
+function says(text: string) {
+  return (program: Command, context: CliContext) =>
+    void program.command("say").action(() => {
+      context.stdout.write(`${text}\n`);
+      throw new CommandFailed(EXIT.failed, "example", text);
+    });
+}
+
+test("what other nodes say cannot steer the terminal; colours, line ends and tabs pass", async () => {
+  const hostile = `${ESC}]0;title\u0007 ${ESC}[2J ${ESC}[31mred${ESC}[0m\r\t\u009b1A \u202ename\n\u00e9`;
+  const shown = `\\u001b]0;title\\u0007 \\u001b[2J ${ESC}[31mred${ESC}[0m\\u000d\t\\u009b1A \\u202ename\n\u00e9\n`;
+  const { stdout, stderr } = await cli(["say"], [says(hostile)]);
+  expect([stdout, stderr]).toEqual([shown, `${shown}error code: example\n`]);
+});
