@@ -97,7 +97,7 @@ const MAY_IMPORT = {
     "local_cluster",
     "no_debugger",
     "pooler/agent",
-    "config/(duration|load)",
+    "config/(units|load)",
     "core/(messages/operators|ruleset/policy)",
     "platform/os_user",
     "postgres/programs/binaries",

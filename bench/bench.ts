@@ -2,7 +2,7 @@ import { availableParallelism } from "node:os";
 import { resolve } from "node:path";
 import { DETECT_DEFAULT_MS } from "../src/config/derive.js";
 import type { Policy } from "../src/core/ruleset/policy.js";
-import { catchInterruption } from "../src/demo/interrupt.js";
+import { catchInterruption } from "../src/demo/run_demo.js";
 import { LocalCluster } from "../src/local_cluster/cluster.js";
 import { endDemo } from "../src/local_cluster/ending.js";
 import { freePorts } from "../src/local_cluster/free_ports.js";

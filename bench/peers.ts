@@ -6,8 +6,7 @@ import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../src/local_cluster/clie
 import { FAULTS, type Fault } from "../src/local_cluster/fault.js";
 import { Ledger } from "../src/local_cluster/ledger.js";
 import { HOST } from "../src/local_cluster/plan.js";
-import { judge } from "../src/local_cluster/verdict.js";
-import { readAllNodes } from "../src/local_cluster/verify.js";
+import { judge, readAllNodes } from "../src/local_cluster/verify.js";
 import { pause, until } from "../src/local_cluster/waiting.js";
 import { CLIENTS, RETRY_MS, Writer } from "../src/local_cluster/writer.js";
 import { type Bench, describeMachine, runBench } from "./bench.js";

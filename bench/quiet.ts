@@ -1,7 +1,7 @@
 import { mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DETECT_DEFAULT_MS } from "../src/config/derive.js";
-import { parseDuration } from "../src/config/duration.js";
+import { parseDuration } from "../src/config/units.js";
 import { endDemo } from "../src/local_cluster/ending.js";
 import { leaderOf } from "../src/local_cluster/failover.js";
 import { makeHome } from "../src/local_cluster/home.js";

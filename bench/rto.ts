@@ -1,5 +1,5 @@
 import { join, resolve } from "node:path";
-import { parseKilobytes } from "../src/config/size.js";
+import { parseKilobytes } from "../src/config/units.js";
 import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { type Bench, describeMachine, runBench } from "./bench.js";
 import { type Flags, flag, UsageError, wholeNumber } from "./options.js";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { freePorts } from "../src/local_cluster/free_ports.js";
-import { HealthQuestion } from "../src/local_cluster/health_question.js";
+import { HealthQuestion } from "../src/local_cluster/leader_finder.js";
 import {
   type BouncerPlace,
   endChild,

@@ -40,7 +40,7 @@ function ownHosts(): readonly string[] {
 async function trials() {
   const [{ tryNode }, { whyStartsAnew }] = await Promise.all([
     import("./sidecar/reload/dry_run.js"),
-    import("./sidecar/would_restart.js"),
+    import("./sidecar/reload/dry_run.js"),
   ]);
   return { tryNode, whyStartsAnew };
 }

@@ -1,4 +1,4 @@
-import { kilobytesText } from "../../src/config/size.js";
+import { kilobytesText } from "../../src/config/units.js";
 import { quantile } from "../statistics.js";
 
 /** The values of `--rows`, and their titles. */

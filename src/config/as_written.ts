@@ -6,7 +6,7 @@ import type { Problem } from "./problems.js";
 import { resolvePath } from "./resolve.js";
 import { KNOWN_KEYS } from "./schema.js";
 import type { ConfigSource, Path } from "./source.js";
-import { type Environment, expandVariables, showVariables } from "./variables.js";
+import { type Environment, expandVariables, showVariables } from "./text.js";
 
 /** The values of a file with their variables, home folders and texts, ready to be checked. */
 export interface Written {

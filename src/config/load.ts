@@ -1,18 +1,19 @@
+import { access } from "node:fs/promises";
+import { join } from "node:path";
 import type * as z from "zod";
 import { lookUp } from "../core/look_up.js";
 import { nearestWord } from "../core/nearest_word.js";
 import { readWritten, type Written } from "./as_written.js";
-import { checkInput } from "./check_input.js";
+import { type CheckInput, checkInput } from "./check_input.js";
 import type { ClusterConfig } from "./cluster_config.js";
 import { crossCheck, findWarnings, tooManyNodes } from "./cross_checks.js";
-import { missingPrograms } from "./missing_programs.js";
+import { isOnThisHost } from "./hosts.js";
 import { readPasswords } from "./passwords.js";
-import { findPasted } from "./pasted.js";
 import { judgePolicy, policyWarnings } from "./policy.js";
 import { type Problem, sortProblems } from "./problems.js";
 import { resolveCluster } from "./resolve.js";
 import { type FileConfig, fileSchema, KNOWN_KEYS } from "./schema.js";
-import { ConfigSource, type Path } from "./source.js";
+import { ConfigSource, type Path, written } from "./source.js";
 import { readText } from "./text.js";
 import { checkCertificates } from "./tls_checks.js";
 
@@ -176,4 +177,57 @@ function remove(root: unknown, path: Path): void {
       return;
     }
   }
+}
+
+/** Warns of a `postgres.bin_dir` without a `postgres` in it. It can look only at the nodes of this host. */
+async function missingPrograms(
+  { source, nodes }: CheckInput,
+  ownHosts: readonly string[],
+): Promise<readonly Problem[]> {
+  const warnings: Problem[] = [];
+  if (ownHosts.length === 0) return warnings;
+  for (const { id, host, postgres } of nodes) {
+    if (postgres.bin_dir === null || !isOnThisHost(host, ownHosts)) continue;
+    const found = await access(join(postgres.bin_dir, "postgres")).then(
+      () => true,
+      () => false,
+    );
+    if (found) continue;
+    const message = `there is no ${join(postgres.bin_dir, "postgres")} on this host, where ${id} runs; name the folder that holds postgres and initdb, or leave it out`;
+    warnings.push(source.problem(written(source, id, ["postgres", "bin_dir"]), message));
+  }
+  return warnings;
+}
+
+/** What other programs leave in a file, and what is hard to see in it: a pattern for a line, and what to say. */
+type Leftover = readonly [RegExp, string];
+
+const SPACE: Leftover = [
+  /^\s*[\u00a0\u2000-\u200b\u202f\u3000]|[:,[{-][\u00a0\u2000-\u200b\u202f\u3000]/,
+  "no ordinary space, but one that web pages and word processors write; type a space there",
+];
+const LEFTOVERS: readonly Leftover[] = [
+  SPACE,
+  [/^\s*```/, "the fence of a code block, copied along; remove this line"],
+  [/^\s*\{[{%]|[:,]\s*\{\{/, "a template that was not filled in; run the program that it is for, or write the value"],
+];
+const QUOTES = /[\u201c\u201d\u201e\u2018\u2019]/;
+
+/** If a leftover is on the line of a problem, it is the cause, and explains problems on other lines too. */
+function findPasted(source: ConfigSource, problems: readonly Problem[]): readonly Problem[] {
+  const causes = problems.flatMap((problem) => {
+    // A line that is indented by such spaces only shows in the error of the next one.
+    const above = problem.path === "" && SPACE[0].test(source.line(problem.line - 1)) ? problem.line - 1 : problem.line;
+    const line = source.line(above);
+    const found = LEFTOVERS.find(([pattern]) => pattern.test(line));
+    if (found === undefined) return [];
+    const [pattern, message] = found;
+    return [{ ...problem, line: above, column: line.search(pattern) + 1, path: "", message }];
+  });
+  if (causes.length > 0) return causes;
+  return problems.map((problem) => {
+    // The quotes are part of the refused value.
+    if (!QUOTES.test(problem.message)) return problem;
+    return { ...problem, message: `${problem.message.split("; ")[0]}; type " or no quotes at all` };
+  });
 }

@@ -1,7 +1,7 @@
 import { stat } from "node:fs/promises";
 import { lookUp } from "../core/look_up.js";
 import { shellWord } from "../core/shell_word.js";
-import { readAtMost } from "../tls/read_at_most.js";
+import { readAtMost } from "../tls/files.js";
 import type { Problem } from "./problems.js";
 import { type Passwords, passwordKey, type RoleName, resolvePath } from "./resolve.js";
 import type { FileConfig } from "./schema.js";

@@ -1,9 +1,7 @@
 import * as z from "zod";
 import { DETECT_MAX_MS, DETECT_MIN_MS } from "./derive.js";
-import { parseDuration } from "./duration.js";
 import { readHost } from "./hosts.js";
-import { readBoolean, readWhole } from "./scalars.js";
-import { kilobytesText, parseKilobytes } from "./size.js";
+import { kilobytesText, parseDuration, parseKilobytes, readBoolean, readWhole } from "./units.js";
 
 /*
  * The schema of quorate.yaml checks each value by itself. Every key is optional here: cross_checks.ts asks for the required

@@ -11,8 +11,7 @@ import {
   type YAMLMap,
 } from "yaml";
 import type { Problem } from "./problems.js";
-import { readText } from "./text.js";
-import { hideVariables, showVariables } from "./variables.js";
+import { hideVariables, readText, showVariables } from "./text.js";
 
 export type Path = readonly (string | number)[];
 

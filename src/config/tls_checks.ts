@@ -1,5 +1,4 @@
-import { expirySoon } from "../tls/expiry.js";
-import { readMaterial } from "../tls/material.js";
+import { expirySoon, readMaterial } from "../tls/material.js";
 import { type CheckInput, isKeyRefused } from "./check_input.js";
 import { isOnThisHost } from "./hosts.js";
 import type { Problem } from "./problems.js";

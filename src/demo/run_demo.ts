@@ -18,7 +18,6 @@ import {
   portsNeeded,
   SMALL,
 } from "../local_cluster/plan.js";
-import { catchInterruption, type Interruption } from "./interrupt.js";
 import { blankReport, type DemoReport, play, type Stage } from "./play.js";
 import { count, Progress, shortMs } from "./progress.js";
 
@@ -141,4 +140,37 @@ function reasonOf(report: DemoReport, failure: unknown, kept: boolean): string {
     return `the demo failed: ${failure instanceof Error ? failure.message : String(failure)}${hint}`;
   if (report.left_behind.length > 0) return `left behind: ${report.left_behind.join("; ")}; end these by hand`;
   return `the rows of the nodes contradict the ledger; please report this, with the ledger and the logs of a demo with --keep${hint}`;
+}
+
+const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+
+export interface Interruption {
+  /** Aborts at the first signal, and with it every wait of the demo. */
+  readonly signal: AbortSignal;
+  /** Restores the default: a signal ends the process at once. */
+  release(): void;
+}
+
+/**
+ * Turns Ctrl-C, SIGTERM and a closed terminal into an abort, so that the demo can end the processes that it started. More
+ * signals change nothing: the cleanup is under way, and has deadlines.
+ */
+export function catchInterruption(announce: (name: string, first: boolean) => void): Interruption {
+  const controller = new AbortController();
+  const heard = (name: NodeJS.Signals) => {
+    const first = !controller.signal.aborted;
+    controller.abort(new Error(`interrupted by ${name}`));
+    announce(name, first);
+  };
+  // After the terminal is closed every write fails. That must not stop the cleanup.
+  const ignore = () => undefined;
+  for (const name of SIGNALS) process.on(name, heard);
+  process.stderr.on("error", ignore);
+  return {
+    signal: controller.signal,
+    release: () => {
+      for (const name of SIGNALS) process.off(name, heard);
+      process.stderr.off("error", ignore);
+    },
+  };
 }

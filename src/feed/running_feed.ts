@@ -1,12 +1,12 @@
-import { parseLsn } from "../core/log/lsn.js";
-import type { Feed, FeedOptions, Progress, Transaction } from "./api.js";
+import { formatLsn, parseLsn } from "../core/log/lsn.js";
+import type { Change, Feed, FeedOptions, Progress, Transaction } from "./api.js";
 import { FeedError } from "./feed_error.js";
 import { textOf } from "./leader.js";
 import type { Logins } from "./login.js";
+import type { Message } from "./pgoutput.js";
 import { addressesOf } from "./sessions.js";
 import { Source, type SourceOptions } from "./source.js";
 import { beginNow, beginWithCopy } from "./start.js";
-import { transactionOf } from "./transaction.js";
 
 /** Names of slots, by the rules of Postgres. */
 const SLOT = /^[a-z0-9_]{1,63}$/;
@@ -87,5 +87,26 @@ function given<Value>(read: () => Value, next?: string): Value {
     return read();
   } catch (error) {
     throw new FeedError("refused", `${textOf(error)}${next === undefined ? "" : `; next: ${next}`}`);
+  }
+}
+
+/** The transaction that begins with this message. The messages that follow are its changes, and the commit. */
+function transactionOf(source: Source, begin: Extract<Message, { kind: "begin" }>): Transaction {
+  return {
+    lsn: formatLsn(begin.lsn),
+    snapshot: false,
+    committedAt: begin.committedAt,
+    changes: changesUntilCommit(source),
+    ack: () => source.ack(begin.lsn),
+  };
+}
+
+async function* changesUntilCommit(source: Source): AsyncGenerator<Change, void, undefined> {
+  for (;;) {
+    const message = await source.next();
+    if (message.kind === "commit") return;
+    // Another transaction begins only if this one was left behind, and is read after the next.
+    if (message.kind === "begin") throw new Error("read the changes of a transaction before you ask for the next one");
+    yield message;
   }
 }

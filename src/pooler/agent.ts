@@ -1,5 +1,6 @@
 /** The agent beside one PgBouncer: hears from all sidecars where clients may go, and has them held while the leader changes. */
 import { randomUUID } from "node:crypto";
+import { createConnection } from "node:net";
 import type { ClusterConfig } from "../config/cluster_config.js";
 import { lookUp } from "../core/look_up.js";
 import { NO_ANSWER } from "../core/messages/poolers.js";
@@ -15,7 +16,6 @@ import { LeavingFollowers } from "./leaving_followers.js";
 import { Monitor, type MonitorOptions } from "./monitor.js";
 import { nodesOfClusters } from "./node_addresses.js";
 import { singleAt } from "./single_postgres.js";
-import { answers } from "./try_postgres.js";
 
 export interface ClusterHeard {
   readonly config: ClusterConfig;
@@ -206,4 +206,22 @@ function readersOf({ nodes, leader }: Holder): Targets["readers"] {
       ? [{ host, port: route.port }]
       : [],
   );
+}
+
+/** The question whether the server speaks TLS. A postmaster that takes connections answers it with one letter, before any login. */
+const SSL_REQUEST = Buffer.from([0, 0, 0, 8, 4, 210, 22, 47]);
+
+export function answers({ host, port }: Place, withinMs: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = createConnection({ host, port }, () => socket.write(SSL_REQUEST));
+    const end = (yes: boolean) => {
+      clearTimeout(late);
+      socket.destroy();
+      resolve(yes);
+    };
+    const late = setTimeout(() => end(false), withinMs);
+    socket.on("error", () => end(false));
+    socket.on("close", () => end(false));
+    socket.on("data", () => end(true));
+  });
 }

@@ -2,18 +2,16 @@
  * Brings one PgBouncer to the state that `holder.ts` decides on: PAUSE, then the new hosts, RELOAD and RESUME. If the console breaks,
  * everything is done again from the beginning, since PgBouncer may have been restarted meanwhile.
  */
-import { Console, type ConsolePlace, namesOf, refusalOf, socketOf } from "./console.js";
+import { Console, type ConsolePlace, namesOf, refusalOf, SpareConsole, socketOf } from "./console.js";
 import type { DatabaseLine } from "./database_lines.js";
 import { type Finding, messageOf, wrong } from "./finding.js";
-import { FIRST_LOGINS_MS } from "./first_logins.js";
 import { Guard } from "./guard.js";
 import type { Place } from "./heard.js";
 import type { ReadName, Targets } from "./hosts_file.js";
 import type { Inspection } from "./inspect.js";
 import { listenerOn } from "./listener.js";
-import { Pause, resumeLeftovers, type Scope, serversInUse } from "./pause.js";
+import { FIRST_LOGINS_MS, Pause, resumeLeftovers, type Scope, serversInUse } from "./pause.js";
 import { RouteLoader } from "./route_loader.js";
-import { SpareConsole } from "./spare_console.js";
 
 export interface Wish {
   readonly hold: boolean;

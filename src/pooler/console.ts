@@ -2,6 +2,7 @@
  * The console of one PgBouncer, by its Unix socket: it lets in the operating system's user that it runs as, without a password.
  * It knows only simple queries.
  */
+
 import { join } from "node:path";
 import pg from "pg";
 
@@ -69,4 +70,37 @@ export function refusalOf(console: Console, command: string): Promise<string | n
 export function namesOf(clients: readonly Row[]): string {
   const names = clients.slice(0, 3).map(({ user, addr, port }) => `${String(user)} at ${String(addr)}:${String(port)}`);
   return names.join(", ") + (clients.length > 3 ? `, and ${clients.length - 3} more` : "");
+}
+
+/** A console that has logged in before it is needed: clients meet the errors of a dead leader until PAUSE has reached PgBouncer. */
+export class SpareConsole {
+  private opened: Promise<Console> | null = null;
+
+  constructor(private readonly place: ConsolePlace) {}
+
+  /** Opens one, beside everything else. */
+  keep(): void {
+    this.close();
+    const opened = Console.open(this.place);
+    this.opened = opened;
+    const forget = () => {
+      if (this.opened === opened) this.opened = null;
+    };
+    opened.then(({ ended }) => ended).then(forget, forget);
+  }
+
+  /** @throws if PgBouncer does not run, or lets this user not in. */
+  take(): Promise<Console> {
+    const { opened } = this;
+    this.opened = null;
+    return opened ?? Console.open(this.place);
+  }
+
+  close(): void {
+    this.opened?.then(
+      (console) => console.close(),
+      () => undefined,
+    );
+    this.opened = null;
+  }
 }

@@ -6,13 +6,11 @@
  * clients in session mode, which keep their server until they disconnect, and for readers on followers.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Console, namesOf, type Row, refusalOf } from "./console.js";
+import { type Console, namesOf, type Row, refusalOf, type SpareConsole } from "./console.js";
 import { messageOf } from "./finding.js";
-import { awaitFirstLogins, FIRST_LOGINS_MS, FIRST_LOGINS_SHARED_MS, lacksServers } from "./first_logins.js";
 import type { Guard } from "./guard.js";
 import type { Place } from "./heard.js";
 import { MARKER } from "./hosts_file.js";
-import type { SpareConsole } from "./spare_console.js";
 
 /** What distinguishes the cluster's databases from those on other servers. */
 export interface Scope {
@@ -26,7 +24,7 @@ export interface Scope {
 }
 
 /** @param databases of SHOW DATABASES. @returns those of the cluster, the marker first. */
-export function clusterDatabases(databases: readonly Row[], { leader, reads }: Scope): readonly Row[] {
+function clusterDatabases(databases: readonly Row[], { leader, reads }: Scope): readonly Row[] {
   const marker = databases.filter(({ name }) => name === MARKER);
   const leaders = [...marker, ...(leader === null ? [] : [leader])];
   const isOfCluster = ({ name, host, port }: Row) =>
@@ -102,7 +100,7 @@ export class Pause {
   }
 
   /**
-   * @param logInFirst whether waiting clients get their servers before others may begin: see first_logins.ts.
+   * @param logInFirst whether waiting clients get their servers before others may begin: see `awaitFirstLogins`.
    * @returns false if PgBouncer stays paused, because it has begun to shut down.
    */
   async end(logInFirst: boolean): Promise<boolean> {
@@ -230,4 +228,34 @@ export async function resumeLeftovers(console: Console, scope: Scope, paused: Se
   const own = clusterDatabases(await console.ask("SHOW DATABASES"), scope).filter((row) => Number(row.paused) !== 0);
   if (paused.size === 0 && own[0]?.name === MARKER) for (const { name } of own) paused.add(String(name));
   await resumeDatabases(console, paused);
+}
+
+/*
+ * PgBouncer remembers a login that has failed, also one that PAUSE has cut short. Until the next one succeeds, it sends away each
+ * client that begins a transaction, and it tries none while it is paused. Under SUSPEND it logs in for the clients that wait, and
+ * reads nothing of the others.
+ */
+
+/** Far below `suspend_timeout`, after which PgBouncer ends clients. */
+export const FIRST_LOGINS_MS = 1_000;
+/** SUSPEND also delays the databases on other servers. */
+const FIRST_LOGINS_SHARED_MS = 100;
+const LOOK_EVERY_MS = 2;
+
+/** @param paused whether this database was paused. */
+async function lacksServers(orders: Console, paused: (database: string) => boolean): Promise<boolean> {
+  // A server that is being tested may be one of a frozen leader.
+  const lacks = ({ cl_waiting, sv_active, sv_idle, sv_used }: Row) =>
+    Number(cl_waiting) > 0 && Number(sv_active) + Number(sv_idle) + Number(sv_used) === 0;
+  return (await orders.ask("SHOW POOLS")).some((pool) => paused(String(pool.database)) && lacks(pool));
+}
+
+/** Call it right after RESUME, and give RESUME again afterwards. @param spare waits for an answer that may never come. */
+async function awaitFirstLogins(spare: Console, lacks: () => Promise<boolean>, withinMs: number): Promise<void> {
+  // A PgBouncer that refuses it simply goes on.
+  spare.ask("SUSPEND").catch(() => undefined);
+  const untilMs = performance.now() + withinMs;
+  // PgBouncer reads its connections in any order. Once it has answered a later question, no RESUME can overtake SUSPEND.
+  do await sleep(LOOK_EVERY_MS);
+  while ((await lacks()) && performance.now() < untilMs);
 }

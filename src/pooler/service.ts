@@ -1,7 +1,6 @@
 /** The agent as a service of systemd, which ends and restarts one that hangs. */
 import { isJournal } from "../platform/systemd/journal.js";
-import { ServiceManager } from "../platform/systemd/notify.js";
-import { Watchdog } from "../platform/systemd/watchdog.js";
+import { ServiceManager, Watchdog } from "../platform/systemd/notify.js";
 import { createLog } from "../telemetry/log.js";
 import { Agent, type AgentOptions } from "./agent.js";
 

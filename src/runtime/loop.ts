@@ -7,18 +7,20 @@
  */
 import { InvariantBroken } from "../core/assert.js";
 import { TERM_NONE } from "../core/log/position.js";
+import { lookUp } from "../core/look_up.js";
 import type { Effect, Reply, Request } from "../core/messages/effects.js";
 import type { Event, Stamp } from "../core/messages/events.js";
 import type { FoundPostgres } from "../core/messages/postgres.js";
+import { PASSWORD_NOT_KNOWN } from "../core/messages/unadopted.js";
 import { nextTickMs } from "../core/next_tick.js";
+import type { NodeId } from "../core/ruleset/ruleset.js";
+import type { Durable } from "../core/state/durable.js";
 import type { State } from "../core/state/state.js";
 import { step } from "../core/step.js";
 import { mustFenceWithinMs } from "../core/term/lease_limits.js";
-import { earlyOperation, type PostgresEffect } from "./early_operation.js";
-import type { FatalCode, Ports } from "./ports.js";
+import type { Credentials, FatalCode, Ports } from "./ports.js";
 import type { Recorder } from "./record.js";
 import { ReplayMeter } from "./replay_meter.js";
-import { passwordsFor } from "./sent_passwords.js";
 
 /** A timer that is later than this means that the process was held up, and not only busy. */
 const HELD_UP_MS = 100;
@@ -279,3 +281,25 @@ function mayServe(...states: readonly State[]): boolean {
 
 /** How the calls of this node to itself begin; the nonce of the attempt follows. */
 const SELF = "self/";
+
+export type PostgresEffect = Extract<Effect, { kind: "postgres" }>;
+
+/**
+ * The operation of a step that begins while its state file is written: a standstill, or the preparation of a promotion. It
+ * takes power from this node alone, and no node hears of it before the file is on disk.
+ *
+ * None begins early if the file says for the first time that the data may be touched: when a Postgres is adopted, and when a
+ * founder replaces its data directory. A fence of the same step comes first.
+ */
+export function earlyOperation(persist: Durable, effects: readonly Effect[]): PostgresEffect | undefined {
+  const operations = effects.filter((effect) => effect.kind === "postgres");
+  const fences = operations.some(({ action }) => action.kind === "emergency_fence");
+  if (fences || persist.adopting != null) return undefined;
+  return operations.find(({ action }) => action.kind === "revoke" || (action.kind === "promote" && !action.founding));
+}
+
+/** What travels to this node with `Follow`. A witness replicates, and never logs in as the superuser. */
+function passwordsFor({ volatile }: State, to: NodeId, known: Credentials | null): Credentials | null {
+  const isWitness = lookUp(volatile.peers, to)?.status?.witness !== undefined;
+  return known === null || !isWitness ? known : { ...known, superuserPassword: PASSWORD_NOT_KNOWN };
+}

@@ -13,8 +13,7 @@ import { answer, type RouteOptions } from "../http/routes.js";
 import { HttpServer } from "../http/server.js";
 import { Turns } from "../http/turns.js";
 import type { Look, View } from "../http/view.js";
-import { ServiceManager } from "../platform/systemd/notify.js";
-import { Watchdog } from "../platform/systemd/watchdog.js";
+import { ServiceManager, Watchdog } from "../platform/systemd/notify.js";
 import type { Loop } from "../runtime/loop.js";
 import type { ClockPort, StorePort } from "../runtime/ports.js";
 import type { Logger } from "../telemetry/log.js";
@@ -23,8 +22,7 @@ import type { Callback } from "./callbacks/callback.js";
 import { callbacksOf } from "./callbacks/events.js";
 import type { Lately } from "./lately.js";
 import type { OpenPorts } from "./privileges/open_ports.js";
-import { snapshotOptions } from "./snapshot_options.js";
-import { LoopSource } from "./status_source.js";
+import { LoopSource, snapshotOptions } from "./status_source.js";
 
 /** Each rejects if Postgres cannot be asked now, and may take as long as Postgres hangs. */
 interface AskedPostgres {

@@ -2,11 +2,14 @@
  * Before a restart of the sidecar: whether Postgres may go on alone, and until when
  * (docs/protocol.md#sidecar-restarts).
  */
+
+import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { LEAVE_WITHIN_MS } from "../core/lease_bounds.js";
 import { leaveStageOf } from "../core/sidecar_restart/leave.js";
 import { restartRecordOf } from "../core/sidecar_restart/restart_record.js";
 import { mustFenceWithinMs } from "../core/term/lease_limits.js";
+import { hasSuccessor } from "../core/view/successor.js";
 import type { OsUser } from "../platform/os_user.js";
 import type { Fuse } from "../postgres/fuse/fuse.js";
 import { writeRestartRecord } from "../postgres/fuse/restart_record.js";
@@ -50,4 +53,67 @@ export async function mayLeave({ loop, clock, fuse, ground, warn }: Leaving): Pr
     );
   fuse.leave(untilMs - leaseFenceMs);
   return true;
+}
+
+/* A leader that is stopped for good, with its Postgres, hands over first: so no commit has an unknown outcome. */
+
+/** How long the target may take to get the whole log. After that Postgres is fenced, and the others elect. */
+const CAUGHT_UP_WITHIN_MS = 5_000;
+const LOOK_MS = 5;
+/** How long the fenced Postgres of the former leader may take to stand as a standby: a killed one has WAL to replay. */
+const STANDS_WITHIN_MS = 5_000;
+/**
+ * After this many consecutive polls without a possible successor (about 300 ms), the sidecar stops waiting: all nodes are being
+ * stopped, as with `docker compose stop`. Polls are counted instead of time, because a stalled process receives no heartbeats.
+ */
+const ALONE_POLLS = 60;
+
+/**
+ * Gives the core the same order as `quorate switchover`. If no other node can lead, or the order is not carried out in
+ * time, the sidecar ends without a handover, and the core logs the reason.
+ */
+export async function handOverFirst({
+  loop,
+  clock,
+}: {
+  readonly loop: Loop;
+  readonly clock: SystemClock;
+}): Promise<void> {
+  const { timings, self } = loop.state.config;
+  const { leading, leaderTransfer } = loop.state.volatile;
+  if (leading?.stage !== "established") return;
+  // An operator's order may wait for minutes, as for a transaction behind a pooler. This host does not.
+  if (leaderTransfer?.stage === "waiting")
+    loop.deliver({ kind: "cancel_order", call: randomUUID(), request: { cause: leaderTransfer.cause } });
+  const call = randomUUID();
+  const request = {
+    to: null,
+    deadlineMs: CAUGHT_UP_WITHIN_MS,
+    cause: shutdownCause(self),
+    force: true,
+  };
+  loop.deliver({ kind: "switchover", call, request });
+  const giveUpMs = clock.nowMs() + CAUGHT_UP_WITHIN_MS + timings.establishMs;
+  // An order that was already under way is waited for as well. It ends when the next leader is established.
+  const isUnderWay = () => !loop.settled || loop.state.volatile.leaderTransfer !== null;
+  for (let alone = 0; isUnderWay() && clock.nowMs() < giveUpMs && alone < ALONE_POLLS; ) {
+    alone = hasSuccessor(loop.state) ? 0 : alone + 1;
+    await delay(LOOK_MS);
+  }
+  if (loop.state.volatile.leading === null) await standsAgain(loop, clock);
+}
+
+/** A handover fences Postgres. Only one that has started again since, as a standby, can be stopped cleanly. */
+async function standsAgain(loop: Loop, clock: SystemClock): Promise<void> {
+  const giveUpMs = clock.nowMs() + STANDS_WITHIN_MS;
+  const stands = () => {
+    const { process, op } = loop.state.volatile.postgres;
+    return process === "running" && op === null;
+  };
+  while (!stands() && clock.nowMs() < giveUpMs) await delay(LOOK_MS);
+}
+
+/** The cause of the next term, as `quorate history` reports it. */
+export function shutdownCause(node: string): string {
+  return `the sidecar and the Postgres of ${node} are being stopped`;
 }

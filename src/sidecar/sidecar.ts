@@ -28,9 +28,8 @@ import { ClientsRoute } from "./clients_route.js";
 import { dataNode, renewFuse } from "./data_node.js";
 import { Endpoints, timedStore } from "./endpoints.js";
 import { type Ground, logStart, takeGround } from "./ground.js";
-import { handOverFirst } from "./hand_over.js";
 import { Lately } from "./lately.js";
-import type { LocalNode } from "./local_node.js";
+import type { Ending, LocalNode, Sidecar } from "./local_node.js";
 import { nodeReport } from "./node_report.js";
 import { refuseOthersPlace } from "./own_data.js";
 import { type Link, rewindFromBytes } from "./postgres.js";
@@ -38,9 +37,9 @@ import { type FromRoot, forNext, leaveRoot } from "./privileges/drop_privileges.
 import type { OpenPorts } from "./privileges/open_ports.js";
 import { type Configured, readAgain } from "./reload/read_configuration.js";
 import { type Reading, type Reload, startReloadable } from "./reload/reloadable.js";
-import type { Ending, Sidecar } from "./running.js";
+import { handOverFirst } from "./shutdown.js";
 import { Slowness, timedPorts } from "./slowness.js";
-import { snapshotOptions } from "./snapshot_options.js";
+import { snapshotOptions } from "./status_source.js";
 import { openCertificates, transportOf } from "./transport.js";
 import { witnessNode } from "./witness_node.js";
 

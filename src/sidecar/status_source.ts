@@ -1,4 +1,5 @@
-import type { Snapshot } from "../api/status_snapshot.js";
+import type { Snapshot, SnapshotOptions } from "../api/status_snapshot.js";
+import type { ClusterConfig } from "../config/cluster_config.js";
 import type { State } from "../core/state/state.js";
 import type { Turns } from "../http/turns.js";
 import { type Look, type StatusSource, viewOf } from "../http/view.js";
@@ -59,4 +60,18 @@ export class LoopSource implements StatusSource {
     if (clock.nowMs() - loop.state.volatile.nowMs > FRESH_MS) loop.deliver({ kind: "tick" });
     return loop.settled && clock.nowMs() - loop.state.volatile.nowMs <= FRESH_MS;
   }
+}
+
+export function snapshotOptions(config: ClusterConfig): SnapshotOptions {
+  return {
+    cluster: config.cluster,
+    superuser: config.nodes[0]?.postgres.superuser.user ?? "postgres",
+    places: config.nodes.map((n) => ({
+      id: n.id,
+      host: n.host,
+      postgresPort: n.postgres.port,
+      labels: n.labels,
+      dataDir: n.data_dir,
+    })),
+  };
 }

@@ -2,7 +2,7 @@ import { constants, existsSync, fsync, open as openFile } from "node:fs";
 import { type FileHandle, mkdir, open, readFile, realpath, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import type { StateIdentity } from "./identity.js";
+import type { StateIdentity } from "./state_format.js";
 import { parseState, refuse, type StateCodec, type StateRefusal, serializeState } from "./state_format.js";
 
 const openDescriptor = promisify(openFile);

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { parseDuration } from "../config/duration.js";
+import { parseDuration } from "../config/units.js";
 import type { Policy } from "../core/ruleset/policy.js";
 import type { DemoHome } from "../local_cluster/home.js";
 import { type ClusterPlan, parsePolicy, planNodes, SMALL } from "../local_cluster/plan.js";

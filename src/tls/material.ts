@@ -1,9 +1,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
-import { expirySoon } from "./expiry.js";
 import { DISK, type TlsFile, type TlsFiles } from "./files.js";
-import type { Identity } from "./identity.js";
-import { identityOf, notNode, notOfCluster } from "./identity.js";
+import { type Identity, identityOf, notNode, notOfCluster } from "./identity.js";
 
 /** The three files, as absolute paths. */
 export interface TlsPaths {
@@ -219,4 +217,18 @@ function looseMode(path: string, { uid, mode }: TlsFile): string | undefined {
 
 function hidden(shown: Omit<TlsMaterial, "key">, key: string): TlsMaterial {
   return Object.freeze(Object.defineProperty({ ...shown }, "key", { value: key, enumerable: false })) as TlsMaterial;
+}
+
+const DAY_MS = 86_400_000;
+/** Time enough to renew in working hours. */
+const EXPIRY_WARNING_MS = 30 * DAY_MS;
+
+/** The rest of a sentence that begins with the certificate: "expires in 12 days (2027-01-31)". Null if it is valid longer. */
+export function expirySoon(notAfterMs: number, nowMs: number): string | null {
+  const leftMs = notAfterMs - nowMs;
+  if (leftMs >= EXPIRY_WARNING_MS) return null;
+  const day = new Date(notAfterMs).toISOString().slice(0, 10);
+  if (leftMs <= 0) return `expired on ${day}`;
+  const days = Math.floor(leftMs / DAY_MS);
+  return `expires ${days === 0 ? "within a day" : `in ${days} ${days === 1 ? "day" : "days"}`} (${day})`;
 }

@@ -1,7 +1,6 @@
-import { expirySoon } from "./expiry.js";
 import type { TlsFiles } from "./files.js";
 import type { Expected, TlsMaterial, TlsPaths, TlsProblem } from "./material.js";
-import { readMaterial } from "./material.js";
+import { expirySoon, readMaterial } from "./material.js";
 
 /** The certificates of one end of a connection. They change when the operator renews them. */
 export interface TlsSource {

@@ -1,12 +1,36 @@
 /** The files of a witness's log, named as in `pg_wal`. */
-import { constants } from "node:fs";
+import { constants, writevSync } from "node:fs";
 import { type FileHandle, open, readdir, rename, rm, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { Lsn } from "../core/log/lsn.js";
 import type { Term } from "../core/log/position.js";
 import { syncDirectory } from "../platform/durable_files.js";
 import { type Segment, segmentName, segmentOf } from "../postgres/data_directory/segment_name.js";
-import { QuickWrites } from "./quick_writes.js";
+
+/*
+ * The way through Node's threads takes as long as a write to a quick disk, and a commit waits for both. A write that blocks spares
+ * that way, but a disk that stalls then silences the whole witness.
+ */
+
+/** On a slower disk the way through a thread does not matter. */
+const QUICK_MS = 2;
+/** More than a few commits have. */
+const SMALL_BYTES = 2 ** 16;
+
+export class QuickWrites {
+  /** Whether another node renews the leader's lease, so that a silent witness costs the leader nothing. */
+  mayBlock = false;
+  private lastMs = Number.POSITIVE_INFINITY;
+
+  /** @returns how many bytes were written. */
+  async write(handle: Pick<FileHandle, "fd" | "writev">, chunks: Buffer[], bytes: number, at: number): Promise<number> {
+    const blocks = this.mayBlock && bytes <= SMALL_BYTES && this.lastMs < QUICK_MS;
+    const beganMs = performance.now();
+    const written = blocks ? writevSync(handle.fd, chunks, at) : (await handle.writev(chunks, at)).bytesWritten;
+    this.lastMs = performance.now() - beganMs;
+    return written;
+  }
+}
 
 const SPARE = "spare";
 const ZEROS = Buffer.alloc(2 ** 20);

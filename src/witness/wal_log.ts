@@ -192,7 +192,7 @@ export class WalLog {
     this.end = this.walk.end ?? this.end;
   }
 
-  /** Whether small writes may block this process from now on: quick_writes.ts */
+  /** Whether small writes may block this process from now on: `QuickWrites` in segment_files.ts */
   letWritesBlock(may: boolean): void {
     this.files.writes.mayBlock = may;
   }

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { DemoStatus } from "../../src/local_cluster/cluster_status.js";
-import { cutOutage, mergePhases } from "../../src/local_cluster/phases.js";
+import { cutOutage, mergePhases } from "../../src/local_cluster/failover.js";
 
 const NONE = { recruit_ms: 0, promote_ms: 0, establish_ms: 0, detect_ms: 0 };
 

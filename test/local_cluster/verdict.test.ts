@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { Outcome } from "../../src/local_cluster/ledger.js";
-import { isClean, judge, missing } from "../../src/local_cluster/verdict.js";
+import { isClean, judge, missing } from "../../src/local_cluster/verify.js";
 
 function told(numbers: Partial<Record<Outcome, readonly number[]>>) {
   return { get: (outcome: Outcome) => numbers[outcome] ?? [] };

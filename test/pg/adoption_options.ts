@@ -1,4 +1,4 @@
-import type { AdoptionOptions } from "../../src/postgres/adoption/options.js";
+import type { AdoptionOptions } from "../../src/postgres/adoption/session.js";
 import { type Node, SUPERUSER } from "./replication_node.js";
 
 export const FOLLOWERS_ROLE = "quorate_replication";

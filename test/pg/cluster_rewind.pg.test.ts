@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
-import { rewindMarkerPath } from "../../src/postgres/data_directory/rewind_marker.js";
+import { rewindMarkerPath } from "../../src/postgres/data_directory/data_dir.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { diverge } from "./cluster/diverge.js";

@@ -3,7 +3,7 @@ import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { addressesOf, connected, hangUp } from "../../src/feed/sessions.js";
 import { LeaderSession } from "../../src/postgres/session/leader_session.js";
-import { ADOPTION_FACTS, type AdoptionFactsRow } from "../../src/postgres/sql/adoption_facts.js";
+import { ADOPTION_FACTS, type AdoptionFactsRow } from "../../src/postgres/sql/adoption.js";
 import { binaries, Instance, SUPERUSER } from "./harness/instance.js";
 
 const LIMITS = ["statement_timeout", "lock_timeout", "idle_session_timeout"];

@@ -5,7 +5,7 @@
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Insert } from "../../src/feed/api.js";
-import { refusedUpdates } from "../../src/feed/replica_identity.js";
+import { refusedUpdates } from "../../src/feed/place.js";
 import { rowsOf } from "../../src/feed/snapshot.js";
 import { binaries, Instance, SUPERUSER } from "./harness/instance.js";
 

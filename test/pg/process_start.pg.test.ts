@@ -8,7 +8,7 @@ import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { readControlData } from "../../src/postgres/data_directory/control_data.js";
-import { clearRewindMarker, markRewindBegun } from "../../src/postgres/data_directory/rewind_marker.js";
+import { clearRewindMarker, markRewindBegun } from "../../src/postgres/data_directory/data_dir.js";
 import { stopFast } from "../../src/postgres/server/fence.js";
 import { replaceByNewCluster } from "../../src/postgres/server/founding.js";
 import { initdb } from "../../src/postgres/server/initdb.js";

@@ -10,9 +10,8 @@ import { doorOf } from "../../src/postgres/server/door_of.js";
 import { openDoor } from "../../src/postgres/server/doors.js";
 import type { Instance as RunningInstance } from "../../src/postgres/server/instance.js";
 import { AcceptedHba } from "../../src/postgres/trial/accepted_hba.js";
-import { AcceptedSettings } from "../../src/postgres/trial/accepted_settings.js";
+import { AcceptedSettings, startAccepted } from "../../src/postgres/trial/accepted_settings.js";
 import { dryStart } from "../../src/postgres/trial/dry_start.js";
-import { startAccepted } from "../../src/postgres/trial/start_accepted.js";
 import { binaries, Instance, testUser } from "./harness/instance.js";
 
 vi.mock("../../src/postgres/trial/dry_start.js", { spy: true });

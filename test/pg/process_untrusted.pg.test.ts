@@ -26,7 +26,7 @@ import {
 import { doorOf } from "../../src/postgres/server/door_of.js";
 import { openDoor } from "../../src/postgres/server/doors.js";
 import { Instance as Postgres } from "../../src/postgres/server/instance.js";
-import { type FactsRow, ROLE_FACTS } from "../../src/postgres/sql/role_facts.js";
+import { type FactsRow, ROLE_FACTS } from "../../src/postgres/sql/roles.js";
 import { MoveWatch } from "../../src/postgres/watch/move_watch.js";
 import { binaries, Instance, SUPERUSER, until } from "./harness/instance.js";
 

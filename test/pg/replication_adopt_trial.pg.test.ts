@@ -1,7 +1,7 @@
 /** @module-tag gate */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { tryFirstRecord } from "../../src/postgres/adoption/first_record_trial.js";
-import type { AdoptionOptions } from "../../src/postgres/adoption/options.js";
+import type { AdoptionOptions } from "../../src/postgres/adoption/session.js";
 import { takeOver } from "../../src/postgres/adoption/take_over.js";
 import { readPostmasterPid } from "../../src/postgres/data_directory/postmaster_pid.js";
 import { FOLLOWERS_ROLE, optionsOf } from "./adoption_options.js";

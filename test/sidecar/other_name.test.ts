@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { freshDurable } from "../../src/core/state/durable.js";
-import { otherNameOf } from "../../src/sidecar/other_name.js";
+import { otherNameOf } from "../../src/sidecar/ground.js";
 import { durableCodec } from "../../src/store/durable_codec.js";
 import { lockDirectory } from "../../src/store/lock.js";
 import { StateFile } from "../../src/store/state_file.js";

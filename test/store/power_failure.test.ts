@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
 import { writeHosts } from "../../src/pooler/hosts_file.js";
 import { writeAutoConf } from "../../src/postgres/data_directory/auto_conf.js";
-import { isRewindIncomplete, markRewindBegun } from "../../src/postgres/data_directory/rewind_marker.js";
+import { isRewindIncomplete, markRewindBegun } from "../../src/postgres/data_directory/data_dir.js";
 import { previousFuse } from "../../src/postgres/fuse/fuse.js";
 import { takeRestartRecord } from "../../src/postgres/fuse/restart_record.js";
 import { locateNpmBinaries } from "../../src/postgres/programs/npm_binaries.js";

@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { tellWhileItStarts } from "../../src/testing/progress.js";
+import { tellWhileItStarts } from "../../src/testing/index.js";
 
 afterEach(() => vi.useRealTimers());
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { expirySoon } from "../../src/tls/expiry.js";
 import { identityOf, notNode, urisOf } from "../../src/tls/identity.js";
+import { expirySoon } from "../../src/tls/material.js";
 
 const DAY_MS = 86_400_000;
 

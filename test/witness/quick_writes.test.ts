@@ -1,7 +1,7 @@
 import { open, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { QuickWrites } from "../../src/witness/quick_writes.js";
+import { QuickWrites } from "../../src/witness/segment_files.js";
 import { tempDir } from "../temp_dir.js";
 
 test("a write blocks only if it may, is small, and follows a quick one", async () => {

@@ -7,7 +7,7 @@ import { type ClusterConfig, membersOf, type NodeConfig, type RejoinConfig } fro
 import { foundingRules, toleranceOf } from "../../config/policy.js";
 import { formatProblem, type Problem } from "../../config/problems.js";
 import { selectNode } from "../../config/select_node.js";
-import { kilobytesText } from "../../config/size.js";
+import { kilobytesText } from "../../config/units.js";
 import { lossesOf, survivalOf } from "../../core/quorum/survival.js";
 import { policyWritten } from "../../core/status/configured.js";
 import { addCommonOptions, type CommonOptions, loadNamed } from "../arguments/options.js";

@@ -9,7 +9,7 @@ import { causeOf, exitCodeOf, NO_REASON } from "../../admin/sidecars/requests.js
 import { ask, best } from "../../admin/sidecars/status_query.js";
 import type { CohortJson } from "../../api/ruleset_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
-import { parseDuration } from "../../config/duration.js";
+import { parseDuration } from "../../config/units.js";
 import { isNodeName, NAME_RULE } from "../../core/ruleset/node_names.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
 import { giveOrder, ORDERS } from "../../transport/order_client.js";

@@ -6,7 +6,7 @@ import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { requireMaterial } from "../../admin/sidecars/certificates.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
-import { parseDuration } from "../../config/duration.js";
+import { parseDuration } from "../../config/units.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";

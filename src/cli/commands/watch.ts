@@ -7,7 +7,7 @@ import { type Answer, askNode, best } from "../../admin/sidecars/status_query.js
 import type { WatchJson } from "../../api/inspection_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
-import { parseDuration } from "../../config/duration.js";
+import { parseDuration } from "../../config/units.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../arguments/options.js";
 import type { CliContext, RegisterCommand } from "../context.js";

@@ -7,7 +7,7 @@ import { letLead, successors } from "../../admin/ruleset/migration_guard.js";
 import { requireMaterialOf } from "../../admin/sidecars/certificates.js";
 import { ask, best } from "../../admin/sidecars/status_query.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
-import { parseDuration } from "../../config/duration.js";
+import { parseDuration } from "../../config/units.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
 import type {
   CheckRequest,

@@ -15,7 +15,7 @@ import type { OpId, PostgresAction } from "./postgres.js";
 
 /**
  * What the loop of the sidecar does for the core. Every effect waits until the state file of its step is on disk, but for what
- * takes power from this node alone: `runtime/early_operation.ts`.
+ * takes power from this node alone: `runtime/loop.ts`.
  */
 export type Effect =
   | Request

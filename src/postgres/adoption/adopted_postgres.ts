@@ -9,7 +9,7 @@ import type { NodeIdentity } from "../../core/ruleset/members.js";
 import { explain } from "../../platform/errors.js";
 import type { PostgresPort } from "../../runtime/ports.js";
 import { UnadoptedLook } from "./look.js";
-import type { AdoptionOptions } from "./options.js";
+import type { AdoptionOptions } from "./session.js";
 import { runsForeign, takeOver } from "./take_over.js";
 
 const LOOK_EVERY_MS = 1_000;

@@ -1,15 +1,15 @@
 /** What the files of a Postgres say against its adoption, whether it runs or not. */
 import { existsSync } from "node:fs";
-import { readdir } from "node:fs/promises";
+import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Objection } from "../../core/messages/unadopted.js";
+import { hasCode } from "../../platform/errors.js";
 import { readAutoConf } from "../data_directory/auto_conf.js";
 import type { ControlData } from "../data_directory/control_data.js";
-import { isRewindIncomplete } from "../data_directory/rewind_marker.js";
+import { isRewindIncomplete } from "../data_directory/data_dir.js";
 import { archiveCommandOf } from "../server/archiving.js";
 import { NAMES_NOBODY } from "../server/settings.js";
 import type { SafeStartOptions } from "../server/start_options.js";
-import { hasLogicalSlot } from "./logical_slot.js";
 import { oldArchive } from "./old_archive.js";
 
 /** `max_replication_slots` of a start by the sidecar (server/settings.ts). */
@@ -77,4 +77,30 @@ export async function highestTimeline(dataDir: string): Promise<bigint> {
   const names = await readdir(join(dataDir, "pg_wal"));
   const named = names.flatMap((name) => NAMED.exec(name)?.[1] ?? []).map((digits) => BigInt(`0x${digits}`));
   return named.reduce((highest, timeline) => (timeline > highest ? timeline : highest), 0n);
+}
+
+/** Where the state file of a slot names its database, which only a logical slot has (replication/slot.c). */
+const SLOT_DATABASE_OFFSET = 80;
+
+export async function hasLogicalSlot(dataDir: string): Promise<boolean> {
+  for (const slot of await readdir(join(dataDir, "pg_replslot")))
+    if ((await databaseOf(join(dataDir, "pg_replslot", slot, "state"))) !== 0) return true;
+  return false;
+}
+
+async function databaseOf(path: string): Promise<number> {
+  try {
+    const handle = await open(path, "r");
+    try {
+      const bytes = Buffer.alloc(4);
+      await handle.read(bytes, 0, bytes.length, SLOT_DATABASE_OFFSET);
+      return bytes.readUInt32LE(0);
+    } finally {
+      await handle.close();
+    }
+  } catch (error) {
+    // The slot was dropped meanwhile.
+    if (hasCode(error, "ENOENT", "ENOTDIR")) return 0;
+    throw error;
+  }
 }

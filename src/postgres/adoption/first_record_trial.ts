@@ -15,9 +15,9 @@ import { triedTransaction, writeFounding } from "../rulesets/ruleset_table.js";
 import { rolesToMake } from "../rulesets/write_record.js";
 import { SIDECAR_ROLE } from "../session/entrance.js";
 import type { SqlRunner } from "../session/runner.js";
-import { type FactsRow, ROLE_FACTS } from "../sql/role_facts.js";
-import { openForeign } from "./foreign_session.js";
-import type { AdoptionOptions } from "./options.js";
+import { type FactsRow, ROLE_FACTS } from "../sql/roles.js";
+import type { AdoptionOptions } from "./session.js";
+import { openForeign } from "./session.js";
 
 const CAUSE = "a trial, which is undone";
 

@@ -17,12 +17,12 @@ import { endOfRecordAt } from "../data_directory/wal_records.js";
 import { DATABASE_REFUSED, HOME_DATABASE } from "../session/entrance.js";
 import { oneRow } from "../session/runner.js";
 import type { Session } from "../session/session.js";
-import { ADOPTION_FACTS, type AdoptionFactsRow } from "../sql/adoption_facts.js";
+import { ADOPTION_FACTS, type AdoptionFactsRow } from "../sql/adoption.js";
 import { highestTimeline, objectionsOfFiles } from "./files_seen.js";
 import { tryFirstRecord } from "./first_record_trial.js";
-import { openForeign } from "./foreign_session.js";
-import type { AdoptionOptions } from "./options.js";
 import { objectionsOfRunning } from "./running_seen.js";
+import type { AdoptionOptions } from "./session.js";
+import { openForeign } from "./session.js";
 import { compare, sampleOf } from "./wal_sample.js";
 
 /** Between two whole looks only the position is read. */

@@ -4,12 +4,11 @@ import { explain, hasCode } from "../../platform/errors.js";
 import { findPostmaster, readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { refuseSetting } from "../managed_settings.js";
 import { isRaised } from "../server/settings.js";
+import { passwordFileOf } from "../session/conninfo.js";
 import { nameDatabase } from "../session/database_of_uri.js";
 import { DATABASE_REFUSED, SPARE_DATABASE } from "../session/entrance.js";
-import { passwordFileOf } from "../session/password_file.js";
 import { foreignOptions } from "../session/startup_options.js";
-import { PLAN_FACTS, type PlanFactsRow } from "../sql/plan_facts.js";
-import { PLAN_SETTINGS, type PlanSettingRow } from "../sql/plan_settings.js";
+import { PLAN_FACTS, PLAN_SETTINGS, type PlanFactsRow, type PlanSettingRow } from "../sql/adoption.js";
 import { lookAtFiles } from "./plan_stopped.js";
 
 export interface CarryPlan {

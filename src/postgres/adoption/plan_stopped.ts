@@ -8,11 +8,10 @@ import { readAutoConf } from "../data_directory/auto_conf.js";
 import { holdsData } from "../data_directory/data_dir.js";
 import { findFitting, majorOfData } from "../programs/fitting.js";
 import { type ConfigOf, shownSetting } from "../programs/shown_setting.js";
-import type { PlanFactsRow } from "../sql/plan_facts.js";
-import type { PlanSettingRow } from "../sql/plan_settings.js";
+import type { PlanFactsRow, PlanSettingRow } from "../sql/adoption.js";
 import { partsOf, settingValue } from "../trial/parts.js";
+import { hasLogicalSlot } from "./files_seen.js";
 import { lastCommandLine } from "./last_command_line.js";
-import { hasLogicalSlot } from "./logical_slot.js";
 import { configBeside, usualConfig } from "./usual_config.js";
 
 export interface FilesTell {

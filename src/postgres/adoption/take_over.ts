@@ -16,10 +16,10 @@ import { ensureSlots } from "../replication/slots.js";
 import { stopFast } from "../server/fence.js";
 import { wasStartedHere } from "../server/postmaster_record.js";
 import { oneRow } from "../session/runner.js";
-import { IN_RECOVERY, type InRecoveryRow } from "../sql/in_recovery.js";
+import { IN_RECOVERY, type InRecoveryRow } from "../sql/replication.js";
 import { tryFirstRecord } from "./first_record_trial.js";
-import { openForeign } from "./foreign_session.js";
-import type { AdoptionOptions } from "./options.js";
+import type { AdoptionOptions } from "./session.js";
+import { openForeign } from "./session.js";
 
 /** What stood in postgresql.auto.conf before. A start by the sidecar replaces some of it. */
 export const AUTO_CONF_BEFORE = "postgresql.auto.conf.before-quorate";

@@ -1,7 +1,7 @@
 /** Clones a running Postgres by BASE_BACKUP, in a child process: docs/postgres.md#clones */
 import { type ChildProcess, fork } from "node:child_process";
 import { constants } from "node:fs";
-import { access, mkdir, rm } from "node:fs/promises";
+import { access, mkdir, rename, rm, symlink } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { dirname, extname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -11,8 +11,9 @@ import { exists } from "../../platform/exists.js";
 import { giveTo, type OsUser } from "../../platform/os_user.js";
 import { programEnvironment } from "../../platform/program_environment.js";
 import { isMountPoint } from "../data_directory/data_dir.js";
-import { outsideParts } from "../data_directory/outside_parts.js";
+import { otherLinks, outsideParts } from "../data_directory/outside_parts.js";
 import { MEND_NAMES } from "../session/place.js";
+import { isData } from "./backup_notices.js";
 import type { BackupProgress, BackupSource, FromChild, StartBackup } from "./base_backup_protocol.js";
 import {
   type BackupEnds,
@@ -25,7 +26,6 @@ import {
   removeCloneMarker,
 } from "./clone_marker.js";
 import { copySource, DATA_CORRUPTED } from "./copy_source.js";
-import { keepLinks } from "./keep_links.js";
 import { discardStaged, removeIfEmpty } from "./part_exchange.js";
 
 export interface BaseBackupOptions {
@@ -280,4 +280,23 @@ function failure(
   if (last.reason.startsWith("getaddrinfo "))
     return `${host}:${port} cannot be cloned: the name is not resolved here (${last.reason}); ${MEND_NAMES}`;
   return `cloning ${host}:${port} failed: ${last.reason}; check that it runs and lets ${options.source.user} replicate, then try again`;
+}
+
+/** Files that Postgres or the sidecar replaces as a whole. */
+const NEVER_LINKS = /^(postgresql\.auto\.conf|PG_VERSION|backup_|tablespace_map|postmaster\.|.*\.signal$)/;
+
+/**
+ * Gives a clone the links that the node's own data directory has for logs, statistics and configuration files: they lead
+ * to disks and files of this host. Links to the data itself cannot be kept, since Postgres does not copy through them.
+ */
+async function keepLinks(from: string, cloneDir: string): Promise<void> {
+  for (const [name, target] of await otherLinks(from)) {
+    if (isData(name) || NEVER_LINKS.test(name)) continue;
+    const path = join(cloneDir, name);
+    const temporary = `${path}.tmp`;
+    await symlink(target, temporary);
+    await rm(path, { recursive: true, force: true });
+    await rename(temporary, path);
+  }
+  await syncDirectory(cloneDir);
 }

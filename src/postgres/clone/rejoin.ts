@@ -11,7 +11,7 @@ import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js
 import { hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
-import { clearRewindMarker } from "../data_directory/rewind_marker.js";
+import { clearRewindMarker } from "../data_directory/data_dir.js";
 import { readCloneMarker, removeCloneMarker } from "./clone_marker.js";
 import { discardOldParts, exchange, OLD_PART, refuseStrangers, stagedName, stagedParts } from "./part_exchange.js";
 

@@ -6,7 +6,10 @@
  * start streams from the source, under a name and through a slot that no commit counts.
  */
 import { spawn } from "node:child_process";
-import { join } from "node:path";
+import { constants } from "node:fs";
+import { access } from "node:fs/promises";
+import { setPriority } from "node:os";
+import { delimiter, join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Term } from "../../core/log/position.js";
@@ -15,7 +18,7 @@ import type { NodeIdentity } from "../../core/ruleset/members.js";
 import { spawnIdentity } from "../../platform/os_user.js";
 import { programEnvironment } from "../../platform/program_environment.js";
 import { readControlData } from "../data_directory/control_data.js";
-import { clearRewindMarker, markRewindBegun } from "../data_directory/rewind_marker.js";
+import { clearRewindMarker, markRewindBegun } from "../data_directory/data_dir.js";
 import { slotName } from "../replication/slots.js";
 import { localTransaction } from "../rulesets/ruleset_table.js";
 import { fence } from "../server/fence.js";
@@ -28,10 +31,9 @@ import { oneRow, type SqlRunner } from "../session/runner.js";
 import { ScramClient, scramOnly } from "../session/scram_client.js";
 import type { Source } from "../session/sources.js";
 import { roleOptions } from "../session/startup_options.js";
-import { grantExecute } from "../sql/role_statements.js";
+import { grantExecute } from "../sql/roles.js";
 import { CopyPace, type Told } from "./copy_pace.js";
 import { guardKeptWal } from "./damaged_data.js";
-import { lowerPriority, withLowDiskPriority } from "./low_priority.js";
 
 export interface RewindOptions {
   readonly self: NodeIdentity;
@@ -231,4 +233,35 @@ async function watchSource(
     await giveUp();
     return;
   }
+}
+
+/** At nice 10 the program yields to Postgres, and still runs on an idle machine. */
+const NICENESS = 10;
+/** The lowest priority of the ordinary class: in the idle class it could wait for ever. `-t` ignores a refusal. */
+const IONICE = ["-t", "-c", "2", "-n", "7"];
+
+/** The command line of a program at a low disk priority. Unchanged if `ionice` is not installed. */
+async function withLowDiskPriority(program: string, args: readonly string[]): Promise<[string, ...string[]]> {
+  for (const folder of (process.env.PATH ?? "").split(delimiter)) {
+    const ionice = join(folder, "ionice");
+    if (folder !== "" && (await isExecutable(ionice))) return [ionice, ...IONICE, program, ...args];
+  }
+  return [program, ...args];
+}
+
+/** Lowers the processor priority of a running process. Reports a refusal to `said`. */
+function lowerPriority(pid: number | undefined, said: (line: string) => void): void {
+  if (pid === undefined) return;
+  try {
+    setPriority(pid, NICENESS);
+  } catch (error) {
+    said(`pg_rewind runs at normal priority: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}
+
+function isExecutable(path: string): Promise<boolean> {
+  return access(path, constants.X_OK).then(
+    () => true,
+    () => false,
+  );
 }

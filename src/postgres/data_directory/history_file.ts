@@ -1,11 +1,9 @@
 /** Reads and writes timeline history files, which say where each timeline branched off its parent. */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Ancestor, History } from "../../core/log/history.js";
-import { historyFault } from "../../core/log/history.js";
+import { type Ancestor, type History, historyFault } from "../../core/log/history.js";
 import { formatLsn, type Lsn, parseLsn } from "../../core/log/lsn.js";
-import type { Term } from "../../core/log/position.js";
-import { TERM_MAX } from "../../core/log/position.js";
+import { TERM_MAX, type Term } from "../../core/log/position.js";
 import { hasCode } from "../../platform/errors.js";
 
 /** The content of a timeline history file. Bytes that are no history give `refused`, and never an exception. */
@@ -121,4 +119,31 @@ export async function realHistoriesAbove(dataDir: string, held: Term): Promise<r
     if (kind === "history" || kind === "refused") found.push(timeline);
   }
   return found;
+}
+
+export interface TimelineFile {
+  readonly name: string;
+  readonly text: string;
+}
+
+/**
+ * The history files below a timeline that the archive may lack. A recovery to the timeline `latest` counts upwards until
+ * a file is missing, so there has to be one for each number: docs/postgres.md#latest
+ *
+ * For a number that no leader used, the file says what Postgres would have written if it had branched off where the next
+ * used one did. So it is valid for every tool, and all later leaders write the same text: the history of an established
+ * leader is part of theirs. The file of an ancestor is missing here if this node was cloned after that term.
+ *
+ * @param present whether pg_wal has the real file of an ancestor, which Postgres archives itself.
+ */
+export function timelineFiles(history: History, present: (name: string) => boolean): readonly TimelineFile[] {
+  const used = new Set(history.ancestors.map(({ timeline }) => timeline));
+  const files: TimelineFile[] = [];
+  for (let timeline = TIMELINE_FIRST + 1n; timeline < history.timeline; timeline++) {
+    const name = historyFileName(timeline);
+    const ancestors = history.ancestors.filter((ancestor) => ancestor.timeline < timeline);
+    if (ancestors.length === 0 || (used.has(timeline) && present(name))) continue;
+    files.push({ name, text: formatHistoryFile({ timeline, ancestors }) });
+  }
+  return files;
 }

@@ -12,8 +12,7 @@ import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { HAS_PROC, identify, isRunning, type ProcessId, signal } from "../../platform/proc_table.js";
 import { programEnvironment } from "../../platform/program_environment.js";
-import { knownPostmaster } from "../server/known_postmaster.js";
-import { bootId } from "../server/postmaster_record.js";
+import { bootId, knownPostmaster } from "../server/postmaster_record.js";
 import { FUSE_ARGUMENTS } from "./fuse_script.js";
 import { restartRecordPath, restartRecordText } from "./restart_record.js";
 

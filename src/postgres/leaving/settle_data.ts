@@ -14,8 +14,7 @@ import { archiveCommandOf } from "../server/archiving.js";
 import type { Instance } from "../server/instance.js";
 import { NAMES_NOBODY } from "../server/settings.js";
 import type { SafeStartOptions } from "../server/start_options.js";
-import { AcceptedSettings } from "../trial/accepted_settings.js";
-import { startAccepted } from "../trial/start_accepted.js";
+import { AcceptedSettings, startAccepted } from "../trial/accepted_settings.js";
 import { type Cleaned, cleanDatabase } from "./clean_database.js";
 
 const STILL_WITHIN_MS = 60_000;

@@ -24,9 +24,8 @@ import { findOurPostmaster } from "../server/postmaster_record.js";
 import { settingOf } from "../session/conninfo.js";
 import { hostIn } from "../session/place.js";
 import { oneRow } from "../session/runner.js";
-import { FLUSH_LSN, type FlushLsnRow } from "../sql/flush_lsn.js";
-import { IN_RECOVERY, type InRecoveryRow } from "../sql/in_recovery.js";
-import { RULESET_LOCK } from "../sql/ruleset_lock.js";
+import { FLUSH_LSN, type FlushLsnRow, IN_RECOVERY, type InRecoveryRow } from "../sql/replication.js";
+import { RULESET_LOCK } from "../sql/ruleset_schema.js";
 import { sendersOf, standbyFlushLsn } from "../watch/observer.js";
 
 /** A Postgres that an earlier sidecar of this node started. This sidecar leaves it as it is until the core decides. */

@@ -3,8 +3,10 @@ import { REWIND_FROM_BYTES } from "../../core/limits.js";
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
 import type { FoundPostgres } from "../../core/messages/postgres.js";
+import { followerName } from "../../core/quorum/sync_standby_names.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
+import type { Credentials } from "../../runtime/ports.js";
 import { RejoinCheck } from "../clone/rejoin_check.js";
 import { makeFirstSegment } from "../data_directory/first_segment.js";
 import { cutPartialRecord } from "../data_directory/partial_record.js";
@@ -13,17 +15,19 @@ import { catchUp } from "../replication/catch_up.js";
 import { controlOf } from "../replication/connections.js";
 import { observeStandby } from "../replication/observe.js";
 import { despiteReplay } from "../replication/revoke.js";
-import { ensureSlots } from "../replication/slots.js";
+import { ensureSlots, slotName } from "../replication/slots.js";
 import { lookBeyond, type StoodStill, standStill } from "../replication/stand_still.js";
 import { listRulesets } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
-import type { Place } from "../session/place.js";
+import { walsenderOptions } from "../server/timeouts.js";
+import { conninfo, NOTICED_WHEN_GONE } from "../session/conninfo.js";
+import { libpqTarget, type Place } from "../session/place.js";
+import { scramOnly } from "../session/scram_client.js";
 import type { Sources } from "../session/sources.js";
 import type { Door } from "./door.js";
 import type { Lifetime } from "./lifetime.js";
 import type { Names } from "./names.js";
 import type { ReplayBacklog } from "./replay_backlog.js";
-import { upstream } from "./upstream.js";
 
 /** Replay may take long, and a failover waits for it: this deadline catches a hang, and does not bound the work. */
 export const REVOKE_DEADLINE_MS = 600_000;
@@ -202,4 +206,31 @@ export class Following {
       this.options.warn("followers may lack a slot", error),
     );
   }
+}
+
+/**
+ * The settings by which a standby streams from the leader of a term. Its application name carries the term, so a leader
+ * of another term never counts it. The slot is its own, so no second connection counts either.
+ */
+export function upstream(
+  { self, incarnation, start }: LocalPostgresOptions,
+  term: Term,
+  place: Place,
+  { replicationPassword }: Credentials,
+): Record<"primary_conninfo" | "primary_slot_name", string> {
+  return {
+    primary_conninfo: conninfo({
+      ...libpqTarget(place),
+      user: start.hba.replicationUser,
+      password: replicationPassword,
+      application_name: followerName(self, term),
+      connect_timeout: "3",
+      // Streaming needs none: Postgres reads the leader's logical slots there, from version 17 on.
+      ...(start.binaries.major >= 17 ? { dbname: "postgres" } : {}),
+      options: walsenderOptions(start.userSettings),
+      ...NOTICED_WHEN_GONE,
+      ...scramOnly(start.binaries.major),
+    }),
+    primary_slot_name: slotName({ id: self, incarnation }),
+  };
 }

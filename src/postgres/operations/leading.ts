@@ -17,7 +17,7 @@ import { beginArchiving } from "../server/archiving.js";
 import { replaceByNewCluster } from "../server/founding.js";
 import { NOT_ASKED, newLocale } from "../server/letters.js";
 import { LEADER_TIMEOUTS } from "../server/timeouts.js";
-import { WAL_MARK } from "../sql/wal_mark.js";
+import { WAL_MARK } from "../sql/replication.js";
 import type { Door } from "./door.js";
 import type { Following } from "./following.js";
 import type { Lifetime } from "./lifetime.js";

@@ -2,7 +2,7 @@ import { writeAutoConf } from "../data_directory/auto_conf.js";
 import type { Instance } from "../server/instance.js";
 import { oneRow } from "../session/runner.js";
 import { walsenderOptions } from "../session/startup_options.js";
-import { SYNC_NAMES, type SyncNamesRow } from "../sql/sync_names.js";
+import { SYNC_NAMES, type SyncNamesRow } from "../sql/replication.js";
 import { type Identifier, identifySystem, openIdentifier, type ReplicationTarget, shownNames } from "./connection.js";
 import type { PostgresControl } from "./revoke.js";
 import type { LoadedNames } from "./sync_names.js";

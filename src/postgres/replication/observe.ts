@@ -3,9 +3,14 @@ import type { Lsn } from "../../core/log/lsn.js";
 import { parseLsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
-import { IN_RECOVERY, type InRecoveryRow } from "../sql/in_recovery.js";
-import { OBSERVE_LEADER, type ObserveLeaderRow } from "../sql/observe_leader.js";
-import { OBSERVE_STANDBY, type ObserveStandbyRow } from "../sql/observe_standby.js";
+import {
+  IN_RECOVERY,
+  type InRecoveryRow,
+  OBSERVE_LEADER,
+  OBSERVE_STANDBY,
+  type ObserveLeaderRow,
+  type ObserveStandbyRow,
+} from "../sql/replication.js";
 
 /** A row of pg_stat_replication. LSNs are null until the walsender has heard from its standby. */
 export interface WalsenderRow {

@@ -16,7 +16,7 @@ import { readHistory, realHistoriesAbove } from "../data_directory/history_file.
 import { writePlaceholders } from "../data_directory/placeholders.js";
 import { renameRecycled } from "../data_directory/recycled_segments.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
-import { IN_RECOVERY, type InRecoveryRow } from "../sql/in_recovery.js";
+import { IN_RECOVERY, type InRecoveryRow } from "../sql/replication.js";
 import type { PostgresControl } from "./revoke.js";
 import { serveOnly } from "./slots.js";
 import { type LoadedNames, putNamesBeforePromotion } from "./sync_names.js";

@@ -10,7 +10,7 @@ import { hasCode } from "../../platform/errors.js";
 import { type Deadline, deadlineAfter, poll } from "../../platform/polling.js";
 import { readHistory } from "../data_directory/history_file.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
-import { REVOCATION_STATE, type RevocationStateRow } from "../sql/revocation_state.js";
+import { REVOCATION_STATE, type RevocationStateRow } from "../sql/replication.js";
 import { ReplayConflicts } from "./replay_conflicts.js";
 
 /** The answer of IDENTIFY_SYSTEM. */

@@ -1,5 +1,5 @@
 import type { Trouble } from "../../core/messages/postgres_facts.js";
-import type { UserSlot } from "../sql/user_slots.js";
+import type { UserSlot } from "../sql/slots.js";
 import { ARCHIVE_SLOT } from "./slots.js";
 
 /** From this version on Postgres copies a logical slot to followers, if it is marked for failover. */

@@ -9,8 +9,8 @@ import type { KeptSlot } from "../../core/status/kept_slots.js";
 import { hasCode } from "../../platform/errors.js";
 import { deadlineAfter, poll } from "../../platform/polling.js";
 import type { SqlRunner } from "../session/runner.js";
+import { TERMINATE_BACKENDS } from "../sql/replication.js";
 import { SLOT_CREATE, SLOT_DROP, SLOTS_ADVANCE, SLOTS_OURS, type SlotRow } from "../sql/slots.js";
-import { TERMINATE_BACKENDS } from "../sql/terminate_backends.js";
 
 const SLOT_PREFIX = "quorate_";
 /**

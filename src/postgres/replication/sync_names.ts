@@ -5,10 +5,14 @@
 import { randomBytes } from "node:crypto";
 import { type Deadline, deadlineAfter, poll } from "../../platform/polling.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
-import { SYNC_NAMES, type SyncNamesRow } from "../sql/sync_names.js";
-import { TERMINATE_BACKENDS } from "../sql/terminate_backends.js";
-import { WAL_MARK } from "../sql/wal_mark.js";
-import { WALSENDERS_COUNTED, type WalsenderCountedRow } from "../sql/walsenders_counted.js";
+import {
+  SYNC_NAMES,
+  type SyncNamesRow,
+  TERMINATE_BACKENDS,
+  WAL_MARK,
+  WALSENDERS_COUNTED,
+  type WalsenderCountedRow,
+} from "../sql/replication.js";
 import type { PostgresControl } from "./revoke.js";
 
 export interface LoadedNames {

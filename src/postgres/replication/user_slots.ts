@@ -5,8 +5,8 @@
  */
 import { parseLsn } from "../../core/log/lsn.js";
 import type { SqlRunner } from "../session/runner.js";
+import type { UserSlot } from "../sql/slots.js";
 import { SLOT_CREATE, SLOT_DROP, SLOTS_ADVANCE } from "../sql/slots.js";
-import type { UserSlot } from "../sql/user_slots.js";
 
 export interface SlotPlan {
   readonly drop: readonly string[];

@@ -1,6 +1,6 @@
 import { SIDECAR_ROLE } from "../session/entrance.js";
 import { ITERATIONS, ITERATIONS_RANDOM, scramVerifier, verifies } from "../session/scram_verifier.js";
-import type { RoleFactsRow } from "../sql/role_facts.js";
+import type { RoleFactsRow } from "../sql/roles.js";
 import {
   alterRolePassword,
   createFeedRole,
@@ -10,7 +10,7 @@ import {
   neverExpire,
   resetRole,
   restoreRole,
-} from "../sql/role_statements.js";
+} from "../sql/roles.js";
 import { FEED_ROLE, FEED_ROLE_COMMENT, feedPassword } from "./feed_role.js";
 
 /** Something that an administrator changed and that the next failover needs. */

@@ -10,7 +10,7 @@ import type { Credentials } from "../../runtime/ports.js";
 import { localTransaction } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
 import { SIDECAR_ROLE } from "../session/entrance.js";
-import { type FactsRow, ROLE_FACTS } from "../sql/role_facts.js";
+import { type FactsRow, ROLE_FACTS } from "../sql/roles.js";
 import { FEED_ROLE } from "./feed_role.js";
 import {
   RENAME_ROLE,

@@ -4,8 +4,7 @@
  */
 import { Entrance } from "../session/entrance.js";
 import { ITERATIONS, refutes, scramVerifier } from "../session/scram_verifier.js";
-import { type FactsRow, ROLE_FACTS } from "../sql/role_facts.js";
-import { alterRolePassword, neverExpire, permitLogin } from "../sql/role_statements.js";
+import { alterRolePassword, type FactsRow, neverExpire, permitLogin, ROLE_FACTS } from "../sql/roles.js";
 
 /** A node of this machine. */
 export interface SuperuserPlace {

@@ -8,10 +8,9 @@ import { compareNumbers, type NodeId, type Ruleset, type RulesetRecord } from ".
 import { hasCode } from "../../platform/errors.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { ITERATIONS, ITERATIONS_RANDOM, scramVerifier } from "../session/scram_verifier.js";
-import { FLUSH_LSN, type FlushLsnRow } from "../sql/flush_lsn.js";
-import { alterRolePassword, createReplicationRole } from "../sql/role_statements.js";
-import { RULESET_LOCK } from "../sql/ruleset_lock.js";
-import { TERMINATE_BACKENDS } from "../sql/terminate_backends.js";
+import { FLUSH_LSN, type FlushLsnRow, TERMINATE_BACKENDS } from "../sql/replication.js";
+import { alterRolePassword, createReplicationRole } from "../sql/roles.js";
+import { RULESET_LOCK } from "../sql/ruleset_schema.js";
 import { agrees, lastForeignRow, removeUpTo } from "./foreign_rows.js";
 import { insertGivenUp, withGivenUp } from "./given_up_table.js";
 import { formatRuleset, parseRuleset } from "./ruleset_json.js";

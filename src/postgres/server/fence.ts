@@ -11,7 +11,7 @@ import { CodedError } from "../../platform/errors.js";
 import type { DataDirProcess, ProcessId } from "../../platform/proc_table.js";
 import { isRunning, listByDataDir, listChildren, signal } from "../../platform/proc_table.js";
 import { findPostmaster, PID_FILE, readPostmasterPid } from "../data_directory/postmaster_pid.js";
-import { knownPostmaster } from "./known_postmaster.js";
+import { knownPostmaster } from "./postmaster_record.js";
 
 const run = promisify(execFile);
 

@@ -7,10 +7,10 @@ import { holdsData } from "../data_directory/data_dir.js";
 import { outsideParts } from "../data_directory/outside_parts.js";
 import { releaseSharedMemory } from "./fence.js";
 import { type InitdbOptions, initdb } from "./initdb.js";
-import { placesOf } from "./places.js";
 import { commandLine } from "./settings.js";
 import { settingsFileOf } from "./settings_file.js";
 import type { SafeStartOptions } from "./start_options.js";
+import { placesOf } from "./start_options.js";
 
 /**
  * Makes a new cluster. A directory that is in its place is removed if this node founded it: the caller has made sure

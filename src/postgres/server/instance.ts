@@ -9,10 +9,10 @@ import { Entrance, HOME_DATABASE } from "../session/entrance.js";
 import type { Session } from "../session/session.js";
 import { checkSocketDir, holdSocket } from "../session/socket_dir.js";
 import { fence, stopFast } from "./fence.js";
-import { placesOf } from "./places.js";
 import type { Running } from "./safe_start.js";
 import { safeStart } from "./safe_start.js";
 import type { SafeStartOptions } from "./start_options.js";
+import { placesOf } from "./start_options.js";
 
 export interface InstanceOptions {
   readonly start: SafeStartOptions;

@@ -4,13 +4,12 @@
  */
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import { listByDataDir, type ProcessId } from "../../platform/proc_table.js";
 import { findPostmaster, readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { archiveCommandOf } from "./archiving.js";
-import { rememberPostmaster } from "./known_postmaster.js";
 import type { SafeStartOptions } from "./start_options.js";
 
 interface PostmasterRecord {
@@ -106,4 +105,21 @@ function digestWithLines({ binaries, port, listenAddresses, hba, userSettings }:
 
 function hash(said: object): string {
   return createHash("sha256").update(JSON.stringify(said)).digest("hex");
+}
+
+/*
+ * The postmaster that this process last started or adopted, by data directory. Fencing begins with this process and its
+ * children: they are found in /proc alone, whereas any access to the data directory can fail or hang with its disk.
+ */
+
+const postmasters = new Map<string, ProcessId>();
+
+export function rememberPostmaster(dataDir: string, postmaster: ProcessId): void {
+  // Without a start time, a later process with the same pid would be killed in its place.
+  if (postmaster.startTicks !== null) postmasters.set(resolve(dataDir), postmaster);
+}
+
+/** The process may have exited since. */
+export function knownPostmaster(dataDir: string): ProcessId | undefined {
+  return postmasters.get(resolve(dataDir));
 }

@@ -4,16 +4,13 @@ import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { CodedError } from "../../platform/errors.js";
-import type { OsUser } from "../../platform/os_user.js";
-import { closedDirectory, giveTo } from "../../platform/os_user.js";
-import type { ProcessId } from "../../platform/proc_table.js";
-import { identify } from "../../platform/proc_table.js";
+import { closedDirectory, giveTo, type OsUser } from "../../platform/os_user.js";
+import { identify, listChildren, type ProcessId, title } from "../../platform/proc_table.js";
 import { type AutoConfChanges, writeAutoConf } from "../data_directory/auto_conf.js";
+import { isRewindIncomplete } from "../data_directory/data_dir.js";
 import { makeMissingTablespace, refuseMissingDisks } from "../data_directory/missing_disks.js";
-import type { NormalizeReport } from "../data_directory/normalize.js";
-import { normalize } from "../data_directory/normalize.js";
+import { type NormalizeReport, normalize } from "../data_directory/normalize.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
-import { isRewindIncomplete } from "../data_directory/rewind_marker.js";
 import { checkpointDamage, DamagedWal, recoveryRangeDamage } from "../data_directory/wal_damage.js";
 import type { Binaries } from "../programs/binaries.js";
 import { clearSockets, holdSocket, makeSocketDir, type SocketOwner } from "../session/socket_dir.js";
@@ -22,17 +19,50 @@ import { NOT_ARCHIVING } from "./archiving.js";
 import { writeHba } from "./doors.js";
 import { fence, sweepOrphans } from "./fence.js";
 import { complaintSince, logSize } from "./log_files.js";
-import { makeFolder, type Places, placesOf } from "./places.js";
 import { portTaken } from "./port_taken.js";
 import { recordPostmaster } from "./postmaster_record.js";
-import type { PostgresChild } from "./process.js";
-import { spawnPostgres } from "./process.js";
+import { type PostgresChild, spawnPostgres } from "./process.js";
 import { inFile, NAMES_NOBODY } from "./settings.js";
-import { writeSettingsFile } from "./settings_file.js";
-import { startArguments } from "./start_arguments.js";
-import { StartDeadline } from "./start_deadline.js";
-import type { SafeStartOptions } from "./start_options.js";
+import { startArguments, writeSettingsFile } from "./settings_file.js";
+import { makeFolder, type Places, placesOf, type SafeStartOptions } from "./start_options.js";
 import { standbyTimeouts } from "./timeouts.js";
+
+const CHECK_MS = 1_000;
+/** The title of the startup process names the segment that it reads, in every language. */
+const RECOVERING = /\bstartup\s+recovering [0-9A-F]{8}([0-9A-F]{16})\b/;
+
+/** Bounds a start that makes no progress. Crash recovery takes as long as its WAL needs, and would start over if it were ended. */
+export class StartDeadline {
+  private segment = "";
+  private checkedMs: number;
+  private progressMs: number;
+
+  /** @param titles those of the postmaster's children. */
+  constructor(
+    private readonly ms: number,
+    private readonly titles: () => readonly string[],
+    private readonly nowMs: () => number = () => performance.now(),
+  ) {
+    this.checkedMs = nowMs();
+    this.progressMs = this.checkedMs;
+  }
+
+  static of(postmasterPid: number, ms: number): StartDeadline {
+    return new StartDeadline(ms, () => listChildren(postmasterPid).flatMap(({ pid }) => title(pid) ?? []));
+  }
+
+  hasPassed(): boolean {
+    const nowMs = this.nowMs();
+    if (nowMs - this.checkedMs >= CHECK_MS) {
+      this.checkedMs = nowMs;
+      const later = this.titles()
+        .map((text) => RECOVERING.exec(text)?.[1] ?? "")
+        .find((segment) => segment > this.segment);
+      if (later !== undefined) [this.segment, this.progressMs] = [later, nowMs];
+    }
+    return nowMs - this.progressMs > this.ms;
+  }
+}
 
 export interface Running {
   readonly child: PostgresChild | null;

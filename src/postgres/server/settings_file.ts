@@ -9,7 +9,9 @@ import { join, resolve } from "node:path";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
-import { inFile } from "./settings.js";
+import { readControlData } from "../data_directory/control_data.js";
+import { commandLine, inFile } from "./settings.js";
+import { placesOf, type SafeStartOptions } from "./start_options.js";
 
 export interface SettingsFileOptions {
   readonly dataDir: string;
@@ -78,4 +80,16 @@ export async function startedWith(dataDir: string): Promise<Map<string, string>>
     throw error;
   });
   return commandLineIn(opts);
+}
+
+/** The arguments of the next start of Postgres, without `-D`. Reads from the control data what a standby needs. */
+export async function startArguments(options: SafeStartOptions, configFile?: string): Promise<string[]> {
+  const { stateDir, binaries } = options;
+  return commandLine({
+    ...options,
+    ...placesOf(stateDir),
+    configFile: configFile ?? settingsFileOf(stateDir),
+    major: binaries.major,
+    floors: (await readControlData(resolve(options.dataDir))).primarySettings,
+  });
 }

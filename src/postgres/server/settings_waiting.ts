@@ -5,7 +5,7 @@
 import { lookUp } from "../../core/look_up.js";
 import { AS_HIGH_AS_THE_PRIMARY, type HeldSetting, type PendingSetting } from "../../core/messages/postgres_facts.js";
 import { refuseSetting } from "../managed_settings.js";
-import type { SettingWaitingRow } from "../sql/settings_waiting.js";
+import type { SettingWaitingRow } from "../sql/configuration.js";
 import { SLOT_TIMEOUT } from "./settings.js";
 import { LEADER_TIMEOUTS } from "./timeouts.js";
 

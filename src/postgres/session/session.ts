@@ -1,8 +1,35 @@
 import { EventEmitter } from "node:events";
 import { Client } from "pg";
-import { PREPARED } from "../sql/prepared.js";
+import { SETTINGS_LOAD } from "../sql/configuration.js";
+import {
+  IN_RECOVERY,
+  OBSERVE_LEADER,
+  OBSERVE_STANDBY,
+  REVOCATION_STATE,
+  WALSENDERS_COUNTED,
+} from "../sql/replication.js";
+import { ROLE_FACTS } from "../sql/roles.js";
+import { SCHEMA_STATE } from "../sql/ruleset_schema.js";
+import { SLOTS_OURS } from "../sql/slots.js";
 import { ScramClient } from "./scram_client.js";
 import { roleOptions, sqlOptions } from "./startup_options.js";
+
+/**
+ * The names of statements that a session asks again and again, some every millisecond while a failover waits. Postgres then
+ * keeps their plans: to plan the views of statistics takes longer than to read them. None reads a table that may change its
+ * columns, since a kept plan would fail then.
+ */
+export const PREPARED: ReadonlyMap<string, string> = new Map([
+  [IN_RECOVERY, "in_recovery"],
+  [OBSERVE_LEADER, "observe_leader"],
+  [OBSERVE_STANDBY, "observe_standby"],
+  [REVOCATION_STATE, "revocation_state"],
+  [ROLE_FACTS, "role_facts"],
+  [SCHEMA_STATE, "schema_state"],
+  [SETTINGS_LOAD, "settings_load"],
+  [SLOTS_OURS, "slots_ours"],
+  [WALSENDERS_COUNTED, "walsenders_counted"],
+]);
 
 export interface SessionOptions {
   readonly socketDir: string;

@@ -5,14 +5,14 @@
  * socket, or has a comma, is reached by a link in the temporary directory, which Postgres needs at its start alone.
  */
 import { createHash } from "node:crypto";
+import { closeSync, constants, existsSync, fstatSync, openSync, statSync } from "node:fs";
 import { link, lstat, mkdir, readlink, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { CodedError, hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
-import type { OsUser } from "../../platform/os_user.js";
-import { giveTo } from "../../platform/os_user.js";
-import { shortPath } from "../../platform/short_path.js";
+import { giveTo, type OsUser } from "../../platform/os_user.js";
+import { directoryKey } from "../data_directory/other_postgres.js";
 
 /** sun_path has 104 bytes on macOS and 108 on Linux, the final NUL included. */
 const SOCKET_PATH_BYTES_MAX = 103;
@@ -142,4 +142,32 @@ export async function clearSockets(stateDir: string, port: number): Promise<void
   const socket = socketFile(folderOf(stateDir), port);
   for (const path of [socket, `${socket}.lock`, socketFile(join(resolve(stateDir), SPARE_FOLDER), port)])
     await rm(path, { force: true });
+}
+
+const OWN_FILES = "/proc/self/fd";
+
+/** The directories that this process holds open, by their paths. */
+const held = new Map<string, number>();
+
+/**
+ * A folder of a directory, by a path that is short enough. If its own one is too long, the way leads over the open
+ * directory, which this process alone can take: no other program can put another folder there.
+ * @returns null if this system has no such way.
+ */
+function shortPath(directory: string, folder: string, bytesMax: number): string | null {
+  const path = join(directory, folder);
+  if (Buffer.byteLength(path) <= bytesMax) return path;
+  if (!existsSync(OWN_FILES)) return null;
+  return join(OWN_FILES, String(hold(directory)), folder);
+}
+
+function hold(directory: string): number {
+  const before = held.get(directory);
+  if (before !== undefined) {
+    if (directoryKey(fstatSync(before)) === directoryKey(statSync(directory))) return before;
+    closeSync(before);
+  }
+  const opened = openSync(directory, constants.O_RDONLY | constants.O_DIRECTORY);
+  held.set(directory, opened);
+  return opened;
 }

@@ -21,3 +21,6 @@ export const SCHEMA_STATE = `
              and oid = any (array(select relowner from own union all select nspowner from pg_namespace where nspname = 'quorate'))
          ) as untrusted_owner,
          (select count(*) = 2 from own where relname in ('ruleset_history', 'current_ruleset')) as has_rulesets`;
+
+/** Lets one writer in at a time. With a lock timeout it fails on a user's lock instead of waiting for it. */
+export const RULESET_LOCK = "lock table quorate.ruleset_history in share row exclusive mode";

@@ -5,7 +5,7 @@ import { writeFileDurably } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import { REJECT_ALL } from "../server/doors.js";
 import type { Instance } from "../server/instance.js";
-import { type HbaRefusedRow, hbaRefused } from "../sql/hba_refused.js";
+import { type HbaRefusedRow, hbaRefused } from "../sql/configuration.js";
 
 export interface AcceptedHbaOptions {
   readonly path: string;

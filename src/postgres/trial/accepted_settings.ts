@@ -3,12 +3,12 @@ import type { Trouble } from "../../core/messages/postgres_facts.js";
 import { sameItems } from "../../core/same_items.js";
 import { explain } from "../../platform/errors.js";
 import { setRefusedLines } from "../data_directory/auto_conf.js";
-import { makeFolder } from "../server/places.js";
-import type { SafeStartOptions } from "../server/start_options.js";
-import { digestOf, filesNamed, looksOf } from "./digest.js";
+import { DamagedWal } from "../data_directory/wal_damage.js";
+import { Instance } from "../server/instance.js";
+import { makeFolder, type SafeStartOptions } from "../server/start_options.js";
 import { dryStart, ownLinesOf, removeTrials, settingsOf } from "./dry_start.js";
 import { type Attempt, familyOf, findRefused, NothingHelps, type Refused } from "./find_refused.js";
-import { type Part, partsOf } from "./parts.js";
+import { digestOf, filesNamed, looksOf, type Part, partsOf } from "./parts.js";
 import { AcceptedFile, type Stored } from "./stored.js";
 import { keepTls, keptTls } from "./tls_copies.js";
 import { troubleOf, wouldNotStart } from "./troubles.js";
@@ -254,4 +254,31 @@ function isSame(part: Part, other: Part): boolean {
 
 function sameParts(some: readonly Part[], others: readonly Part[]): boolean {
   return JSON.stringify(some) === JSON.stringify(others);
+}
+
+/** What Postgres refuses is left out first, then all that is new. */
+const ATTEMPTS = 3;
+
+/** Starts Postgres with the settings of the operator, or with those of them that it takes. */
+export async function startAccepted(
+  accepted: AcceptedSettings,
+  wanted: SafeStartOptions,
+  warn: (text: string, cause: unknown) => void,
+  closing: AbortSignal,
+): Promise<Instance> {
+  const { superuser } = wanted.hba;
+  let start = await accepted.begin(wanted);
+  for (let attempt = 1; ; attempt++) {
+    try {
+      const instance = await Instance.start({ start, superuser, warn });
+      await accepted.worked(wanted);
+      return instance;
+    } catch (error) {
+      // New settings must not be set aside for a failure that they did not cause.
+      if (error instanceof DamagedWal) throw error;
+      const instead = closing.aborted || attempt === ATTEMPTS ? null : await accepted.instead(wanted, explain(error));
+      if (instead === null) throw error;
+      start = instead;
+    }
+  }
 }

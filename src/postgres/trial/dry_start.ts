@@ -11,8 +11,7 @@ import { join, resolve } from "node:path";
 import type { OsUser } from "../../platform/os_user.js";
 import { giveTo, spawnIdentity } from "../../platform/os_user.js";
 import { postgresEnvironment } from "../../platform/program_environment.js";
-import { settingsText } from "../server/settings_file.js";
-import { startArguments } from "../server/start_arguments.js";
+import { settingsText, startArguments } from "../server/settings_file.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import type { Part } from "./parts.js";
 

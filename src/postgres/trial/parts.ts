@@ -2,10 +2,14 @@
  * The parts of a configuration that Postgres may refuse: one setting or one line each. They come from three places, and
  * the later one wins: the directory's own postgresql.conf, `postgres.settings`, and ALTER SYSTEM.
  */
-import { readdir, readFile } from "node:fs/promises";
+
+import { createHash } from "node:crypto";
+import { readdir, readFile, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { hasCode } from "../../platform/errors.js";
 import { readForeignLines } from "../data_directory/auto_conf.js";
+import { commandLine } from "../server/settings.js";
+import { placesOf, type SafeStartOptions } from "../server/start_options.js";
 
 export interface Part {
   readonly from: "own" | "settings" | "altered";
@@ -100,4 +104,44 @@ async function included(
 async function filesOf(directory: string): Promise<string[]> {
   const names = (await readdir(directory)).filter((name) => name.endsWith(".conf") && !name.startsWith("."));
   return names.sort().map((name) => join(directory, name));
+}
+
+/** Postgres looks for these in the data directory if `ssl` is on. */
+const TLS_DEFAULTS = ["server.crt", "server.key"];
+
+/** Changes with all on which the outcome of a trial depends, as far as a few looks can tell. */
+export async function digestOf(start: SafeStartOptions, parts: readonly Part[]): Promise<string> {
+  const { binaries, stateDir } = start;
+  const said = {
+    program: [binaries.binDir, binaries.version],
+    // What the sidecar itself sets: another version of it may say something else.
+    ours: commandLine({
+      ...start,
+      userSettings: {},
+      ...placesOf(stateDir),
+      configFile: "",
+      major: binaries.major,
+    }),
+    parts: parts.map(({ from, name, text }) => [from, name, text]),
+    files: await Promise.all(filesNamed(start, parts).map(lookAt)),
+  };
+  return createHash("sha256").update(JSON.stringify(said)).digest("hex");
+}
+
+/** The files of which settings speak, and those that Postgres looks for by itself. */
+export function filesNamed({ dataDir }: SafeStartOptions, parts: readonly Part[]): readonly string[] {
+  const files = parts.flatMap((part) => (part.name.endsWith("_file") ? [settingValue(part)] : []));
+  return [...TLS_DEFAULTS, ...files].map((file) => resolve(dataDir, file));
+}
+
+/** Changes if one of these files or folders is written, replaced or removed. */
+export async function looksOf(paths: readonly string[]): Promise<string> {
+  return JSON.stringify(await Promise.all(paths.map(lookAt)));
+}
+
+async function lookAt(path: string): Promise<readonly number[] | null> {
+  return stat(path).then(
+    ({ ino, size, mtimeMs, ctimeMs, mode, uid, gid }) => [ino, size, mtimeMs, ctimeMs, mode, uid, gid],
+    () => null,
+  );
 }

@@ -1,6 +1,6 @@
 /** What people read about a refused part of the configuration. */
 import type { Trouble } from "../../core/messages/postgres_facts.js";
-import type { IdentRefusedRow } from "../sql/ident_refused.js";
+import type { IdentRefusedRow } from "../sql/configuration.js";
 import type { Refused } from "./find_refused.js";
 import type { Part } from "./parts.js";
 

@@ -8,7 +8,7 @@ import { giveTo, spawnIdentity } from "../../platform/os_user.js";
 import { programEnvironment } from "../../platform/program_environment.js";
 import { initdb } from "../server/initdb.js";
 import type { SafeStartOptions } from "../server/start_options.js";
-import { hbaRefused } from "../sql/hba_refused.js";
+import { hbaRefused } from "../sql/configuration.js";
 import { hbaTrouble, type RefusedLine } from "./accepted_hba.js";
 import { dryStart } from "./dry_start.js";
 import { findRefused, NothingHelps } from "./find_refused.js";

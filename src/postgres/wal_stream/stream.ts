@@ -1,11 +1,13 @@
 /** One connection to a leader, by which its WAL comes into a log. */
+
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import type { Client } from "pg";
 import type { History } from "../../core/log/history.js";
 import { formatLsn, type Lsn, parseLsn } from "../../core/log/lsn.js";
 import type { Position, Term } from "../../core/log/position.js";
 import { parseHistoryFile } from "../data_directory/history_file.js";
 import { CopyBothQuery } from "./copy_both.js";
-import { passed } from "./socket_memory.js";
 
 /** A walsender counts no report that comes before it has caught up, and ends a connection that says nothing. */
 const REPORT_EVERY_MS = 200;
@@ -184,4 +186,28 @@ class Writer {
     this.waitingBytes = 0;
     this.heard.failed();
   }
+}
+
+/*
+ * Each read of a socket gets new memory, and V8 frees it only once some 32 MB are dead. The process never gives that back, and a
+ * witness would stay twice as large as an idle sidecar. So it has the young objects collected more often, in well under a millisecond.
+ */
+
+const EVERY_BYTES = 2 ** 20;
+
+type Collect = (how: { readonly type: "minor" }) => void;
+
+let collect: Collect | null = null;
+let since = 0;
+
+/** So many bytes more have passed through buffers that are dead now. */
+export function passed(bytes: number): void {
+  since += bytes;
+  if (since < EVERY_BYTES) return;
+  since = 0;
+  if (collect === null) {
+    setFlagsFromString("--expose-gc");
+    collect = runInNewContext("gc") as Collect;
+  }
+  collect({ type: "minor" });
 }

@@ -9,14 +9,13 @@ import { parseLsn } from "../../core/log/lsn.js";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 import { giveTo } from "../../platform/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
-import { type TimelineFile, timelineFiles } from "../data_directory/timeline_files.js";
+import { type TimelineFile, timelineFiles } from "../data_directory/history_file.js";
 import { keepArchiveSlot } from "../replication/slots.js";
 import { filesMarked, markAgain, mayFollowerArchive, oldestWaiting, stillThere } from "../server/archive_status.js";
 import { archiveCommandOf } from "../server/archiving.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
-import { archive } from "./archive_command.js";
-import { lastComplaint } from "./archive_complaint.js";
+import { archive, lastComplaint } from "./archive_command.js";
 
 interface ArchiveKeeperOptions {
   readonly start: SafeStartOptions;

@@ -17,15 +17,14 @@ import type { LocalPostgresOptions } from "../local_options.js";
 import { observeStandby } from "../replication/observe.js";
 import { troublesOfFollower, troublesOfLeader } from "../replication/slot_troubles.js";
 import { ARCHIVE_SLOT } from "../replication/slots.js";
-import { troublesOfSubscriptions } from "../replication/subscription_troubles.js";
+import { SUBSCRIPTIONS, type Subscription, troublesOfSubscriptions } from "../replication/subscription_troubles.js";
 import { holdSubscribersBack, hurryCopies } from "../replication/synchronized_slots.js";
 import { beginTooLate, carryOut, planSlots } from "../replication/user_slots.js";
 import type { Instance } from "../server/instance.js";
 import { LeaderSession } from "../session/leader_session.js";
 import { oneRow } from "../session/runner.js";
 import type { Session } from "../session/session.js";
-import { SUBSCRIPTIONS, type Subscription } from "../sql/subscriptions.js";
-import { USER_SLOTS, type UserSlot, type UserSlotsRow } from "../sql/user_slots.js";
+import { USER_SLOTS, type UserSlot, type UserSlotsRow } from "../sql/slots.js";
 import { ArchiveKeeper } from "./archive_keeper.js";
 
 interface ConsumersOptions extends LocalPostgresOptions {

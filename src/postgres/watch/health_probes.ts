@@ -16,7 +16,7 @@ import { explain } from "../../platform/errors.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import type { Instance } from "../server/instance.js";
 import type { Session } from "../session/session.js";
-import { WAL_MARK } from "../sql/wal_mark.js";
+import { WAL_MARK } from "../sql/replication.js";
 import { connectProbe } from "./connect_probe.js";
 import { readWalDemand, syncProbeFile } from "./flush_probe.js";
 

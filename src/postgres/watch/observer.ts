@@ -1,11 +1,38 @@
 import { LSN_ZERO, type Lsn, maxLsn } from "../../core/log/lsn.js";
 import type { Observation, SenderSeen } from "../../core/messages/postgres.js";
 import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
+import { answersSignalZero } from "../../platform/proc_table.js";
 import { type LeaderView, observeLeader, observeStandby, type StandbyView } from "../replication/observe.js";
 import { isGate } from "../replication/sync_names.js";
 import { readRulesets, rulesetsEnd } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
-import { WalsenderWatch } from "./walsender_watch.js";
+
+/** Looking at a process costs a microsecond, and asking Postgres a hundred times that. */
+const EVERY_MS = 5;
+
+/** Tells as soon as a walsender is gone: its follower has closed the connection, and Postgres tells no client of that. */
+class WalsenderWatch {
+  private timer: NodeJS.Timeout | null = null;
+
+  constructor(private readonly gone: () => void) {}
+
+  /** Watches these processes alone, until one of them is gone. One that is gone already was news before. */
+  watch(pids: readonly number[]): void {
+    this.stop();
+    const running = pids.filter(answersSignalZero);
+    if (running.length === 0) return;
+    this.timer = setInterval(() => {
+      if (running.every(answersSignalZero)) return;
+      this.stop();
+      this.gone();
+    }, EVERY_MS);
+  }
+
+  stop(): void {
+    if (this.timer !== null) clearInterval(this.timer);
+    this.timer = null;
+  }
+}
 
 /** The slowest pace at which a decision waits for an observation. At every slower one there is time for maintenance. */
 const DECISION_PACE_MS = 30;

@@ -5,14 +5,18 @@ import { writeAutoConf } from "../data_directory/auto_conf.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import type { Instance } from "../server/instance.js";
 import { inFile } from "../server/settings.js";
-import { commandLineIn, startedWith, writeSettingsFile } from "../server/settings_file.js";
+import { commandLineIn, startArguments, startedWith, writeSettingsFile } from "../server/settings_file.js";
 import { namesToAsk, pendingAndHeld } from "../server/settings_waiting.js";
-import { startArguments } from "../server/start_arguments.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { oneRow } from "../session/runner.js";
-import { IDENT_REFUSED, type IdentRefusedRow } from "../sql/ident_refused.js";
-import { SETTINGS_LOAD, type SettingsLoadRow } from "../sql/settings_load.js";
-import { SETTINGS_WAITING, type SettingWaitingRow } from "../sql/settings_waiting.js";
+import {
+  IDENT_REFUSED,
+  type IdentRefusedRow,
+  SETTINGS_LOAD,
+  SETTINGS_WAITING,
+  type SettingsLoadRow,
+  type SettingWaitingRow,
+} from "../sql/configuration.js";
 import { AcceptedSettings } from "../trial/accepted_settings.js";
 import { identTrouble } from "../trial/troubles.js";
 

@@ -4,8 +4,7 @@ import type { PostgresReport } from "../../core/messages/postgres.js";
 import { hasCode } from "../../platform/errors.js";
 import type { Instance } from "../server/instance.js";
 import { oneRow } from "../session/runner.js";
-import { DATABASES, type DatabaseRow } from "../sql/databases.js";
-import { UNLOGGED_TABLES, type UnloggedTablesRow } from "../sql/unlogged_tables.js";
+import { DATABASES, type DatabaseRow, UNLOGGED_TABLES, type UnloggedTablesRow } from "../sql/databases.js";
 
 const LOOK_EVERY_MS = 60_000;
 /** Postgres keeps an empty copy of each unlogged table, which a start puts in its place. */

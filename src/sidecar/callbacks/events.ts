@@ -1,14 +1,13 @@
 /** Sets up the commands that an administrator wants to be told by. Part of the composition root (sidecar.ts). */
 import { join } from "node:path";
+import { snapshot } from "../../api/status_snapshot.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { viewOf } from "../../http/view.js";
 import type { Loop } from "../../runtime/loop.js";
 import type { ClockPort } from "../../runtime/ports.js";
-import { snapshot } from "../../api/status_snapshot.js";
 import type { Logger } from "../../telemetry/log.js";
-import { snapshotOptions } from "../snapshot_options.js";
-import { Callback, type Role } from "./callback.js";
-import { roleNews, startNews } from "./news.js";
+import { snapshotOptions } from "../status_source.js";
+import { Callback, type News, type Role } from "./callback.js";
 
 interface CallbacksOptions {
   readonly config: ClusterConfig;
@@ -49,4 +48,36 @@ export function callbacksOf({ config, node, loop, clock, logger }: CallbacksOpti
         outputFile: join(node.data_dir, "state", output),
       }),
   );
+}
+
+/** Null while the node neither leads nor follows. */
+type RoleNow = () => Role | null;
+
+/** A leader's sidecar that was restarted needs a moment until it knows that it still leads. Later, no role is `replica`. */
+const SETTLE_MS = 10_000;
+
+/** The first role, and each change. A node that led and knows no leader is a replica at once. */
+export function roleNews(roleNow: RoleNow, settleMs = SETTLE_MS): () => News | null {
+  const startedMs = performance.now();
+  let known = false;
+  return () => {
+    const role = roleNow() ?? (known || performance.now() - startedMs >= settleMs ? "replica" : null);
+    if (role === null) return null;
+    known = true;
+    return { event: "on_role_change", role };
+  };
+}
+
+/** `on_start` once the node leads or follows, with its role, and `on_stop` once its Postgres is gone, with the last one. */
+export function startNews(roleNow: RoleNow, runs: () => boolean): () => News | null {
+  let last: News | null = null;
+  let role: Role = "replica";
+  return () => {
+    const now = roleNow();
+    role = now ?? role;
+    const started = last?.event === "on_start";
+    if (started && !runs()) last = { event: "on_stop", role };
+    if (!started && runs() && now !== null) last = { event: "on_start", role };
+    return last;
+  };
 }

@@ -21,17 +21,17 @@ import { endAsPrimary, endAsStandby, type Stood, startOnce } from "../../postgre
 import { fence } from "../../postgres/server/fence.js";
 import { wasStartedHere } from "../../postgres/server/postmaster_record.js";
 import type { SafeStartOptions } from "../../postgres/server/start_options.js";
-import { passwordFileOf, whyNotRead } from "../../postgres/session/password_file.js";
+import { passwordFileOf, whyNotRead } from "../../postgres/session/conninfo.js";
 import { removeSocketDir } from "../../postgres/session/socket_dir.js";
 import { durableCodec } from "../../store/durable_codec.js";
 import { lockDirectory } from "../../store/lock.js";
 import { STATE_FILE_NAME, StateFile } from "../../store/state_file.js";
-import type { LeaveOrder, LeaveOutcome, Left } from "../leave_order.js";
 import { leaveRootFor, postgresOf } from "../privileges/command.js";
 import { openDebianFiles } from "../privileges/debian_files.js";
 import { dropReserves } from "../reserves.js";
 import { startOptionsOf } from "../start_options.js";
 import { findDataDir } from "../state.js";
+import type { LeaveOrder, LeaveOutcome, Left } from "./steps.js";
 import { hbaLines, nextSteps, stepsOf } from "./steps.js";
 
 /** Of a sidecar that was stopped alone: its fuse stops Postgres after four to six times `detect`. */

@@ -2,13 +2,37 @@
 
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import type { HeardNode, LeaveRefusal } from "../../core/proposal/last_leader.js";
 import { shellWord } from "../../core/shell_word.js";
 import { usualConfig } from "../../postgres/adoption/usual_config.js";
 import type { PlainFiles } from "../../postgres/leaving/plain_files.js";
 import { letsStandbysIn } from "../../postgres/leaving/plain_text.js";
 import type { Ended } from "../../postgres/leaving/settle_data.js";
 import type { SafeStartOptions } from "../../postgres/server/start_options.js";
-import type { LeaveOrder } from "../leave_order.js";
+
+export interface LeaveOrder {
+  readonly config: ClusterConfig;
+  readonly node: NodeConfig;
+  /** What the node becomes. `conninfo`: how it finds its primary; null: the administrator writes that. */
+  readonly as:
+    | { readonly kind: "primary"; readonly heard: readonly HeardNode[] }
+    | { readonly kind: "standby"; readonly conninfo: string | null };
+  /** Only looks for what stands in the way. */
+  readonly dryRun: boolean;
+  readonly warn: (text: string) => void;
+}
+
+export interface Left {
+  readonly timeline: bigint;
+  readonly kept: readonly string[];
+  readonly next: readonly string[];
+}
+
+export type LeaveOutcome =
+  | { readonly left: Left; readonly refusal: null }
+  | { readonly left: null; readonly refusal: LeaveRefusal }
+  /** The answer to a dry run: what the order would do, in this order. */
+  | { readonly left: null; readonly refusal: null; readonly would: readonly string[] };
 
 /** Without lines of the operator, Quorate lets all clients in that know a password. */
 const DEFAULT_HBA = "host all all all scram-sha-256";

@@ -15,10 +15,9 @@ import { RootFiles } from "../../tls/root_files.js";
 import { httpHost } from "../endpoints.js";
 import { StartRefused } from "../state.js";
 import { giveDirectories } from "./directories.js";
-import { mayOpen, programsOf, userOf } from "./node_user.js";
-import { type OpenPorts, openPorts } from "./open_ports.js";
+import { closedFiles, mayOpen, programsOf, userOf } from "./node_user.js";
+import { type OpenPorts, openPorts, UNPRIVILEGED } from "./open_ports.js";
 import { bentAt, isOutOfReach } from "./out_of_reach.js";
-import { closedFiles } from "./tls_reach.js";
 
 /** What the sidecar keeps from the time when it was root. */
 export interface FromRoot {
@@ -84,4 +83,15 @@ async function openRecord(path: string, user: OsUser): Promise<FileHandle | null
       `--record: ${path} cannot be written by ${user.name}, as whom the sidecar runs; remove it, or name another file`,
     );
   return open(path, O_RDWR | O_APPEND | O_CREAT | O_NOFOLLOW, 0o600);
+}
+
+/**
+ * Why a sidecar that was root once, and is Postgres' user for good, cannot begin anew with these values; null: it can.
+ * Root has opened the low ports, and the process that reads the TLS files as root knows the old paths alone.
+ */
+export function needsRoot(now: NodeConfig, next: NodeConfig, { tlsFiles }: FromRoot): string | null {
+  if (tlsFiles !== null && JSON.stringify(now.tls) !== JSON.stringify(next.tls))
+    return "only root may read the TLS files, and the file names others than before";
+  const low = [next.port, next.http.port].find((port) => port !== null && port < UNPRIVILEGED);
+  return low == null ? null : `only root may open the port ${low}`;
 }

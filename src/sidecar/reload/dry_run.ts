@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type NodeConfig, postgresDirOf } from "../../config/cluster_config.js";
+import { findOurPostmaster } from "../../postgres/server/postmaster_record.js";
 import { type Refusal, tryConfiguration } from "../../postgres/trial/try_configuration.js";
 import { postgresOf } from "../privileges/command.js";
-import { userOf } from "../privileges/node_user.js";
-import { closedFiles } from "../privileges/tls_reach.js";
+import { closedFiles, userOf } from "../privileges/node_user.js";
 import { startOptionsOf } from "../start_options.js";
 
 /**
@@ -27,4 +27,15 @@ async function closedTlsFiles(node: NodeConfig): Promise<readonly Refusal[]> {
   if (!existsSync(join(node.data_dir, "state"))) return [];
   const closed = await closedFiles(node.tls, await userOf(node));
   return closed.flatMap(({ name, trouble }) => (trouble === null ? [] : [{ ...trouble, key: ["tls", name] }]));
+}
+
+/**
+ * Why the next sidecar of this node would stop the Postgres that runs, and start it anew; null: it would let it run. A
+ * process of root is Postgres' user afterwards.
+ */
+export async function whyStartsAnew(node: NodeConfig): Promise<string | null> {
+  const { user, binaries } = await postgresOf(node);
+  const places = { dataDir: postgresDirOf(node), stateDir: join(node.data_dir, "state") };
+  const found = await findOurPostmaster(startOptionsOf(node, { binaries: () => binaries, user, ...places }));
+  return typeof found === "string" ? found : null;
 }

@@ -8,10 +8,9 @@ import type { OrderRefusal, OrderRefusalCode } from "../../core/messages/operato
 import { shellWord } from "../../core/shell_word.js";
 import { type SeenCluster, whyNotReload } from "../../core/status/reload_refusal.js";
 import type { FromRoot } from "../privileges/drop_privileges.js";
-import { needsRoot } from "../privileges/needs_root.js";
+import { needsRoot } from "../privileges/drop_privileges.js";
 import { portTrouble } from "../privileges/open_ports.js";
-import { whyStartsAnew } from "../would_restart.js";
-import { tryNode } from "./dry_run.js";
+import { tryNode, whyStartsAnew } from "./dry_run.js";
 
 export interface Configured {
   readonly config: ClusterConfig;

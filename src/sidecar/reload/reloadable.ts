@@ -2,10 +2,15 @@
  * A sidecar that begins anew with its changed configuration, in the same process. So it needs no program that starts it again, and
  * goes back to the old configuration if the new one does not work.
  */
+
+import { stat } from "node:fs/promises";
+import { resolve } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import type { ClusterConfig } from "../../config/cluster_config.js";
 import type { OrderRefusal, ReloadRequest, ReloadResult } from "../../core/messages/operators.js";
 import type { SeenCluster } from "../../core/status/reload_refusal.js";
-import type { Ending, Sidecar } from "../running.js";
+import { redactText } from "../../telemetry/redact.js";
+import type { Ending, Sidecar } from "../local_node.js";
 import type { Configured, ReadAgain } from "./read_configuration.js";
 
 /** What `Admin/Configuration` tells of the file. */
@@ -110,4 +115,30 @@ class Reloadable implements Sidecar {
 
 function textOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
+}
+
+/* The configuration that a sidecar runs with: what `quorate config diff` compares. */
+
+/** Passwords are not part of a configuration that is written as JSON. A command or a setting may hold one: it is blotted out. */
+export async function configurationText(
+  config: ClusterConfig,
+  node: string,
+  { atMs, failed }: Reading = { atMs: Date.now() - process.uptime() * 1000, failed: null },
+): Promise<string> {
+  const { file, ...values } = config;
+  const changedMs = await stat(file).then(
+    ({ mtimeMs }) => mtimeMs,
+    () => null,
+  );
+  return JSON.stringify({
+    schema: "quorate.configuration/1",
+    node,
+    file: resolve(file),
+    read_at: new Date(atMs).toISOString(),
+    /** Null: this user may not look at the file. */
+    changed_since: changedMs === null ? null : changedMs > atMs,
+    /** The last file that was read since and did not come into force, with the reason; null: there is none. */
+    reload_failed: failed === null ? null : { at: failed.at, reason: redactText(failed.reason) },
+    values: JSON.parse(JSON.stringify(values), (_, value) => (typeof value === "string" ? redactText(value) : value)),
+  });
 }

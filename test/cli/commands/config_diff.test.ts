@@ -5,7 +5,7 @@ import { configDiffShape } from "../../../src/api/inspection_schemas.js";
 import { registerConfigCheck } from "../../../src/cli/commands/config_check.js";
 import { loadConfig } from "../../../src/config/load.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
-import { configurationText } from "../../../src/sidecar/configuration_answer.js";
+import { configurationText } from "../../../src/sidecar/reload/reloadable.js";
 import { tempDir } from "../../temp_dir.js";
 import { closeAll, party } from "../../transport/cluster_of_transports.js";
 import { cli } from "../cli_run.js";

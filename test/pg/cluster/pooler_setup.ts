@@ -16,10 +16,9 @@ import {
   runBouncer,
 } from "../../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
-import { Agent, type AgentOptions } from "../../../src/pooler/agent.js";
+import { Agent, type AgentOptions, answers } from "../../../src/pooler/agent.js";
 import { type CheckOptions, checkBouncer } from "../../../src/pooler/check.js";
 import { Console } from "../../../src/pooler/console.js";
-import { answers } from "../../../src/pooler/try_postgres.js";
 import { sidecar } from "../../pooler/sidecar.js";
 import { tempDir } from "../../temp_dir.js";
 import { testUser } from "../harness/instance.js";

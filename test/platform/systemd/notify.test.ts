@@ -3,8 +3,7 @@ import { fstatSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { isJournal } from "../../../src/platform/systemd/journal.js";
-import { ServiceManager } from "../../../src/platform/systemd/notify.js";
-import { Watchdog } from "../../../src/platform/systemd/watchdog.js";
+import { ServiceManager, Watchdog } from "../../../src/platform/systemd/notify.js";
 import { tempDir } from "../../temp_dir.js";
 import { NotifySocket } from "./notify_socket.js";
 

@@ -18,7 +18,7 @@ import {
   swap,
   swapMarkerPath,
 } from "../../../src/postgres/clone/rejoin.js";
-import { isRewindIncomplete, markRewindBegun } from "../../../src/postgres/data_directory/rewind_marker.js";
+import { isRewindIncomplete, markRewindBegun } from "../../../src/postgres/data_directory/data_dir.js";
 
 const ENDS = { startLsn: 1n, startTimeline: 2n, endLsn: 3n, endTimeline: 2n };
 

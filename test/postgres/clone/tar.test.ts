@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { parseBackupMessage } from "../../../src/postgres/clone/backup_messages.js";
+import { parseBackupMessage } from "../../../src/postgres/clone/backup_query.js";
 import { TarDamaged, TarReader, type TarSink } from "../../../src/postgres/clone/tar.js";
 
 interface Entry {

@@ -8,7 +8,7 @@ import { identify, isRunning, listChildren, type ProcessId, signal } from "../..
 import { Fuse, type FuseOptions, previousFuse } from "../../../src/postgres/fuse/fuse.js";
 import { FUSE_ARGUMENTS } from "../../../src/postgres/fuse/fuse_script.js";
 import { fence } from "../../../src/postgres/server/fence.js";
-import { rememberPostmaster } from "../../../src/postgres/server/known_postmaster.js";
+import { rememberPostmaster } from "../../../src/postgres/server/postmaster_record.js";
 import { NEEDS_LINUX } from "../../setup/skip.js";
 import { tempDir } from "../../temp_dir.js";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { LocalPostgresOptions } from "../../../src/postgres/local_options.js";
-import { upstream } from "../../../src/postgres/operations/upstream.js";
+import { upstream } from "../../../src/postgres/operations/following.js";
 
 function conninfoOf(major: number, userSettings = {}): string {
   const start = { binaries: { major }, hba: { replicationUser: "r" }, userSettings };

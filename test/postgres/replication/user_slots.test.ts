@@ -4,7 +4,7 @@ import type { WalsenderRow } from "../../../src/postgres/replication/observe.js"
 import { troublesOfFollower, troublesOfLeader } from "../../../src/postgres/replication/slot_troubles.js";
 import { slotsToWaitFor } from "../../../src/postgres/replication/synchronized_slots.js";
 import { beginTooLate, planSlots } from "../../../src/postgres/replication/user_slots.js";
-import type { UserSlot } from "../../../src/postgres/sql/user_slots.js";
+import type { UserSlot } from "../../../src/postgres/sql/slots.js";
 
 function slot(slot_name: string, more: Partial<UserSlot> = {}): UserSlot {
   const flags = { active: false, failover: false, synced: false, pins_rows: false };

@@ -7,7 +7,7 @@ import {
   rotateSuperuser,
 } from "../../../src/postgres/roles/repairs.js";
 import { scramVerifier } from "../../../src/postgres/session/scram_verifier.js";
-import type { RoleFactsRow } from "../../../src/postgres/sql/role_facts.js";
+import type { RoleFactsRow } from "../../../src/postgres/sql/roles.js";
 
 const WHOLE: RoleFactsRow = {
   shared: false,

@@ -3,7 +3,7 @@ import type { Trouble } from "../../../src/core/messages/postgres_facts.js";
 import { type Passwords, RolesKeeper } from "../../../src/postgres/roles/roles_keeper.js";
 import type { Instance } from "../../../src/postgres/server/instance.js";
 import { scramVerifier } from "../../../src/postgres/session/scram_verifier.js";
-import { ROLE_FACTS } from "../../../src/postgres/sql/role_facts.js";
+import { ROLE_FACTS } from "../../../src/postgres/sql/roles.js";
 import type { Credentials } from "../../../src/runtime/ports.js";
 
 const IN_FORCE: Credentials = { superuserPassword: "s", replicationPassword: "in force" };

@@ -2,10 +2,9 @@ import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { chooseOsUser } from "../../../src/platform/os_user.js";
-import { parseHistoryFile } from "../../../src/postgres/data_directory/history_file.js";
-import { timelineFiles } from "../../../src/postgres/data_directory/timeline_files.js";
+import { parseHistoryFile, timelineFiles } from "../../../src/postgres/data_directory/history_file.js";
 import { markDone, mayFollowerArchive, oldestWaiting } from "../../../src/postgres/server/archive_status.js";
-import { complaintIn } from "../../../src/postgres/watch/archive_complaint.js";
+import { complaintIn } from "../../../src/postgres/watch/archive_command.js";
 import { tempDir } from "../../temp_dir.js";
 
 const MB = 1n << 20n;

@@ -1,7 +1,7 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { drain } from "../../../src/postgres/server/drain.js";
+import { drain } from "../../../src/postgres/operations/door.js";
 import { tempDir } from "../../temp_dir.js";
 
 test("a leader whose socket was removed gives up a handover at once, with its door open", async () => {

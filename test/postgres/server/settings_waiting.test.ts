@@ -6,7 +6,7 @@ import {
   type Settings,
   THE_DEFAULT,
 } from "../../../src/postgres/server/settings_waiting.js";
-import type { SettingWaitingRow } from "../../../src/postgres/sql/settings_waiting.js";
+import type { SettingWaitingRow } from "../../../src/postgres/sql/configuration.js";
 
 const ROW: SettingWaitingRow = {
   name: "max_connections",

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { StartDeadline } from "../../../src/postgres/server/start_deadline.js";
+import { StartDeadline } from "../../../src/postgres/server/safe_start.js";
 
 /** Whether a deadline of 60 s has passed after each of these titles, which are 40 s apart. */
 function passedAfter(titles: readonly string[]): boolean[] {

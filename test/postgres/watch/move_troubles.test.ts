@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { MoveNotes } from "../../../src/core/messages/move_notes.js";
 import { isOnlyWarning } from "../../../src/core/status/cluster_state.js";
-import { troublesOfMove } from "../../../src/postgres/watch/move_troubles.js";
+import { troublesOfMove } from "../../../src/postgres/watch/move_watch.js";
 
 const notes = (state: MoveNotes["state"], turn: number): MoveNotes => ({ state, turn, wish: null, near: false });
 const DAY_S = 86_400;

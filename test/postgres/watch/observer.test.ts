@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { Instance } from "../../../src/postgres/server/instance.js";
-import type { ObserveLeaderRow } from "../../../src/postgres/sql/observe_leader.js";
+import type { ObserveLeaderRow } from "../../../src/postgres/sql/replication.js";
 import { Observer } from "../../../src/postgres/watch/observer.js";
 
 const LSN = "0/3000000";

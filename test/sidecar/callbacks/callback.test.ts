@@ -2,7 +2,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { Callback, type CallbackOptions, type Role } from "../../../src/sidecar/callbacks/callback.js";
-import { roleNews, startNews } from "../../../src/sidecar/callbacks/news.js";
+import { roleNews, startNews } from "../../../src/sidecar/callbacks/events.js";
 import { readLine } from "../../../src/telemetry/recent_lines.js";
 import { tempDir } from "../../temp_dir.js";
 

@@ -7,7 +7,7 @@ import { chooseOsUser } from "../../../src/platform/os_user.js";
 import { leaveCluster } from "../../../src/sidecar/leave/leave_cluster.js";
 import { readOfNode } from "../../../src/sidecar/privileges/command.js";
 import { leaveRoot } from "../../../src/sidecar/privileges/drop_privileges.js";
-import { closedFiles } from "../../../src/sidecar/privileges/tls_reach.js";
+import { closedFiles } from "../../../src/sidecar/privileges/node_user.js";
 import { tryNode } from "../../../src/sidecar/reload/dry_run.js";
 import { NEEDS_ROOT } from "../../setup/skip.js";
 

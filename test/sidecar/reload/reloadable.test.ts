@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
+import type { Sidecar } from "../../../src/sidecar/local_node.js";
 import type { ReadAgain } from "../../../src/sidecar/reload/read_configuration.js";
 import { type Reading, type Reload, startReloadable } from "../../../src/sidecar/reload/reloadable.js";
-import type { Sidecar } from "../../../src/sidecar/running.js";
 
 type Configured = Parameters<typeof startReloadable>[0];
 

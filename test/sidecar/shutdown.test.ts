@@ -3,7 +3,7 @@ import type { Event } from "../../src/core/messages/events.js";
 import { hasSuccessor } from "../../src/core/view/successor.js";
 import { SystemClock } from "../../src/runtime/clock.js";
 import type { Loop } from "../../src/runtime/loop.js";
-import { handOverFirst } from "../../src/sidecar/hand_over.js";
+import { handOverFirst } from "../../src/sidecar/shutdown.js";
 
 vi.mock("../../src/core/view/successor.js");
 

@@ -31,3 +31,23 @@ export const SETTINGS_WAITING = `
     from pg_settings s full join filed f on f.name = lower(s.name)
    where s.pending_restart or s.name = any($1) or f.error is not null
       or (s.source = 'command line' and f.sourcefile like '%postgresql.auto.conf')`;
+
+export type SettingsLoadRow = { loaded_at: string };
+
+/** When Postgres last loaded its settings files. Until that changes, `SETTINGS_WAITING` has nothing new. */
+export const SETTINGS_LOAD = "select pg_conf_load_time()::text as loaded_at";
+
+export type HbaRefusedRow = { line: number; file: string | null; error: string };
+
+/** What Postgres refuses of the present hba file. It reads the file for this, and puts nothing in force. */
+export function hbaRefused(major: number): string {
+  // A line that is only of no use, such as hostssl without TLS, is read nevertheless and has a type.
+  return `select line_number as line, ${major >= 16 ? "file_name" : "null::text"} as file, error
+            from pg_hba_file_rules where error is not null and type is null order by line_number`;
+}
+
+export type IdentRefusedRow = { line: number; error: string };
+
+/** What Postgres refuses of the present ident file. After its next start it knows no user name map at all. */
+export const IDENT_REFUSED = `
+  select line_number as line, error from pg_ident_file_mappings where error is not null order by line_number`;

@@ -1,0 +1,58 @@
+const DURATION_TEXT = /^\s*(\d{1,9}(?:\.\d{1,3})?)\s*([a-z]+)\s*$/i;
+const UNIT_MS = new Map([
+  ...["ms", "msec", "millisecond", "milliseconds"].map((unit) => [unit, 1] as const),
+  ...["s", "sec", "secs", "second", "seconds"].map((unit) => [unit, 1000] as const),
+  ...["m", "min", "mins", "minute", "minutes"].map((unit) => [unit, 60_000] as const),
+  ...["h", "hour", "hours"].map((unit) => [unit, 3_600_000] as const),
+]);
+
+/** Reads `1500ms`, `1.5 s` or `1min`; undefined for anything else, a bare number included: its unit would be a guess. */
+export function parseDuration(text: string): number | undefined {
+  const [, number, unit] = DURATION_TEXT.exec(text) ?? [];
+  // `5M` would rather be months, or millions.
+  const factor = unit === "M" ? undefined : UNIT_MS.get(unit?.toLowerCase() ?? "");
+  return factor === undefined ? undefined : Math.round(Number(number) * factor);
+}
+
+/** `M` alone may follow the number, and `MB` or `MiB`. Never `Mb`: a rate of 100Mb may mean bits. */
+const SIZE_TEXT = /^\s*(\d{1,9}(?:\.\d{1,6})?)\s*(?:([kKMGT])(?:i?B)?|([kmgt]b?))\s*$/;
+const UNIT_KB = { kB: 1, MB: 1024, GB: 1024 ** 2, TB: 1024 ** 3 } as const;
+const UNIT_OF = { k: "kB", m: "MB", g: "GB", t: "TB" } as const;
+
+/**
+ * Reads `512kB`, `100 MB`, `1.5GB` or `10G`, in units of 1024 as Postgres has them; undefined for anything else, a bare
+ * number included.
+ */
+export function parseKilobytes(text: string): number | undefined {
+  const [, number, upper, lower] = SIZE_TEXT.exec(text) ?? [];
+  if (number === undefined) return undefined;
+  const letter = (upper ?? lower ?? "").charAt(0).toLowerCase() as keyof typeof UNIT_OF;
+  return Math.round(Number(number) * UNIT_KB[UNIT_OF[letter]]);
+}
+
+/** Writes a size in the largest unit that gives a whole number. */
+export function kilobytesText(kb: number): string {
+  const units = ["TB", "GB", "MB"] as const;
+  const unit = units.find((name) => kb >= UNIT_KB[name] && kb % UNIT_KB[name] === 0) ?? "kB";
+  return `${kb / UNIT_KB[unit]}${unit}`;
+}
+
+/* Values as people write them. Each reader gives undefined for what has no certain meaning. */
+
+const TRUE = new Set(["true", "yes", "on"]);
+const FALSE = new Set(["false", "no", "off"]);
+
+/** `true`, `Yes`, `on`, `"true"` and their opposites. */
+export function readBoolean(value: unknown): boolean | undefined {
+  if (typeof value === "boolean") return value;
+  const word = typeof value === "string" ? value.trim().toLowerCase() : "";
+  return TRUE.has(word) ? true : FALSE.has(word) ? false : undefined;
+}
+
+/** `5432`, `"5432"` and `5_432`. */
+export function readWhole(value: unknown): number | undefined {
+  if (typeof value === "number") return Number.isInteger(value) ? value : undefined;
+  if (typeof value !== "string" || !/^\s*\d{1,3}(\d*|(_\d{3})+)\s*$/.test(value)) return undefined;
+  const number = Number(value.replaceAll("_", ""));
+  return Number.isSafeInteger(number) ? number : undefined;
+}

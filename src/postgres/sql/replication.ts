@@ -1,0 +1,123 @@
+export type ObserveLeaderRow = {
+  wal_flush_lsn: string;
+  names: string;
+  /** Null, like all columns below, if no follower streams. */
+  pid: number | null;
+  application_name: string | null;
+  state: string | null;
+  slot_name: string | null;
+  sent_lsn: string | null;
+  write_lsn: string | null;
+  flush_lsn: string | null;
+  replay_lsn: string | null;
+};
+
+/** One statement: so the end of the WAL is at or above every flushed LSN that a follower reports. */
+export const OBSERVE_LEADER = `
+  select r.pid, r.application_name, r.state, s.slot_name,
+         r.sent_lsn::text, r.write_lsn::text, r.flush_lsn::text, r.replay_lsn::text,
+         pg_current_wal_flush_lsn()::text as wal_flush_lsn,
+         current_setting('synchronous_standby_names') as names
+    from (select 1) as always
+    left join pg_stat_replication r on true
+    left join pg_replication_slots s on s.active_pid = r.pid
+   order by r.pid`;
+
+export type ObserveStandbyRow = {
+  receive_lsn: string | null;
+  replay_lsn: string | null;
+  replay_paused: boolean;
+  startup_wait: string | null;
+  /** Null, like all columns below, if it has no walreceiver. */
+  receiver_busy: boolean | null;
+  pid: number | null;
+  status: string | null;
+  slot_name: string | null;
+  sender_host: string | null;
+  sender_port: number | null;
+  received_tli: number | null;
+  flushed_lsn: string | null;
+  latest_end_lsn: string | null;
+};
+
+/** A walreceiver that waits for WAL, or for its leader, waits for no disk. Some waits for a disk have no name. */
+export const OBSERVE_STANDBY = `
+  select pg_last_wal_receive_lsn()::text as receive_lsn,
+         pg_last_wal_replay_lsn()::text as replay_lsn,
+         pg_get_wal_replay_pause_state() <> 'not paused' as replay_paused,
+         a.startup_wait, a.receiver_busy,
+         w.pid, w.status, w.slot_name, w.sender_host, w.sender_port, w.received_tli,
+         w.flushed_lsn::text, w.latest_end_lsn::text
+    from (select max(wait_event) filter (where backend_type = 'startup') as startup_wait,
+                 bool_or(coalesce(wait_event_type, '') not in ('Activity', 'Client', 'IPC'))
+                   filter (where backend_type = 'walreceiver') as receiver_busy
+            from pg_stat_activity) a
+    left join pg_stat_wal_receiver w on true`;
+
+export type InRecoveryRow = { in_recovery: boolean };
+
+export const IN_RECOVERY = "select pg_is_in_recovery() as in_recovery";
+
+export type RevocationStateRow = {
+  loaded_at: string;
+  receiver_pid: number | null;
+  receive_lsn: string | null;
+  replay_lsn: string | null;
+  pause_state: string;
+  startup_wait: string | null;
+  /** Replay waits for a query or a lock of a client. */
+  in_conflict: boolean;
+};
+
+/**
+ * pg_stat_wal_receiver hides a walreceiver that is still connecting, so the process list is asked as well.
+ * The replay LSN is read before the wait event: a process that waits has replayed at least that much.
+ */
+export const REVOCATION_STATE = `
+  select pg_conf_load_time()::text as loaded_at,
+         coalesce((select pid from pg_stat_wal_receiver),
+                  (select min(pid) from pg_stat_activity where backend_type = 'walreceiver')) as receiver_pid,
+         pg_last_wal_receive_lsn()::text as receive_lsn,
+         pg_last_wal_replay_lsn()::text as replay_lsn,
+         pg_get_wal_replay_pause_state() as pause_state,
+         s.wait_event as startup_wait,
+         coalesce(s.wait_event like 'RecoveryConflict%' or s.wait_event_type in ('Lock', 'BufferPin'), false) as in_conflict
+    from (select 1) as always
+    left join pg_stat_activity s on s.backend_type = 'startup'`;
+
+export type FlushLsnRow = { flush_lsn: string };
+
+export const FLUSH_LSN = "select pg_current_wal_flush_lsn()::text as flush_lsn";
+
+/**
+ * Writes and flushes a small WAL record without waiting for a standby. One statement, so that no other query of the
+ * session comes in between: the setting lasts until its own commit. The commit flushes, because the message has a
+ * transaction id.
+ */
+export const WAL_MARK = `
+  select pg_logical_emit_message(set_config('synchronous_commit', 'local', true) = 'local', 'quorate', 'mark')`;
+
+export type SyncNamesRow = { names: string };
+
+/** As this session has loaded it. */
+export const SYNC_NAMES = "select current_setting('synchronous_standby_names') as names";
+
+export type WalsenderCountedRow = {
+  pid: number;
+  application_name: string;
+  /** A follower of ours. Its name ends with the term. */
+  follower: boolean;
+  /** By the names that this walsender has loaded, its copy counts, and it releases commits. */
+  counted: boolean;
+  /** It waits at the top of its loop, where it loads new settings first. */
+  asleep: boolean;
+};
+
+/** Base backups, and connections that have not begun to stream, neither count nor release anything. */
+export const WALSENDERS_COUNTED = `
+  select r.pid, r.application_name, r.application_name ~ '@[0-9]+$' as follower, r.sync_priority > 0 as counted,
+         coalesce(a.wait_event = 'WalSenderMain', false) as asleep
+    from pg_stat_replication r join pg_stat_activity a using (pid)
+   where r.state not in ('backup', 'startup')`;
+
+export const TERMINATE_BACKENDS = "select pg_terminate_backend(pid) from unnest($1::int[]) as pid";
