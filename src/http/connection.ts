@@ -1,11 +1,14 @@
 /**
- * One HTTP client. Its requests are read, answered and written one after the other; what it sends meanwhile waits in the
- * kernel. Quorate does not use node:http here: that parses all requests of a chunk of 64 KiB in a row, and 2,600 of them hold
- * the sidecar's loop for a tenth of a second.
+ * One HTTP client: a stream between its socket and node:http that limits how fast requests are parsed.
+ *
+ * Given a socket, node:http parses all pipelined requests of a 64 KiB read in one call, even if the first of them closes the
+ * connection. A hundred clients can then block the event loop for longer than the leader's lease lasts. This stream passes
+ * the input on in small slices, and only while no response is outstanding. The rest waits in the kernel.
  */
-import { STATUS_CODES } from "node:http";
+import { createServer, type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
-import { type Head, readHead } from "./head.js";
+import { Duplex } from "node:stream";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import type { Answer, Request } from "./messages.js";
 
 export interface ConnectionLimits {
@@ -29,122 +32,142 @@ export interface ConnectionOptions {
 const HEAD_BYTES_MAX = 8192;
 /** What is read of a client that was refused. */
 const REFUSED_BYTES_MAX = 65_536;
-const HEAD_END = "\r\n\r\n";
+/** Parsed per connection and event loop iteration: one typical request, or 15 of the shortest. */
+const SLICE_BYTES = 256;
+const ALLOWED_METHODS = "GET, HEAD, OPTIONS";
+const REFUSALS = {
+  400: "this is no request of HTTP/1\n",
+  405: "CONNECT is not supported: this endpoint is read-only\n",
+  431: `the request line and the headers have more than ${HEAD_BYTES_MAX} bytes\n`,
+} as const;
 
-export class Connection {
+/** A node:http server that does not listen. It serves each `Connection` that is passed to its `connection` event. */
+export function createProtocolServer(): Server {
+  const connectionOf = (stream: Duplex) => stream as Connection;
+  const respond = (request: IncomingMessage, response: ServerResponse) =>
+    connectionOf(request.socket).respond(request, response);
+  return (
+    createServer({ maxHeaderSize: HEAD_BYTES_MAX, requireHostHeader: false }, respond)
+      // Without these listeners node:http responds to an `Expect` header itself, outside the limits of the connection.
+      .on("checkContinue", respond)
+      .on("checkExpectation", respond)
+      .on("connect", (_request, stream) => connectionOf(stream).refuse(405))
+      .on("clientError", (error: NodeJS.ErrnoException, stream) =>
+        connectionOf(stream).refuse(error.code === "HPE_HEADER_OVERFLOW" ? 431 : 400),
+      )
+  );
+}
+
+export class Connection extends Duplex {
   private readonly options: ConnectionOptions;
-  private received: Buffer = Buffer.alloc(0);
   private requestsLeft: number;
-  private answering = false;
-  /** The client sends no more, but may still read. */
-  private ended = false;
+  /** Resolves when all requests parsed so far have been responded to. */
+  private responses: Promise<void> = Promise.resolve();
+  private refused = false;
   private late: NodeJS.Timeout | undefined;
 
   constructor(options: ConnectionOptions) {
+    super();
     this.options = options;
     const { socket, limits } = options;
     this.requestsLeft = limits.requestsPerConnection;
     this.closeAfter(limits.requestMs);
-    socket.on("data", (chunk: Buffer) => {
-      this.received = this.received.length === 0 ? chunk : Buffer.concat([this.received, chunk]);
-      this.takeNext();
-    });
-    socket.on("end", () => {
-      this.ended = true;
-      this.takeNext();
-    });
     // A client may reset its connection at any time; Node destroys the socket then.
     socket.on("error", () => undefined);
-    socket.once("close", () => clearTimeout(this.late));
+    socket.once("close", () => this.destroy());
+    this.forwardInput().catch(() => this.destroy());
+  }
+
+  /** A response is computed only after the previous one was sent, so that it cannot become stale in a queue. */
+  respond(request: IncomingMessage, response: ServerResponse): void {
+    if (request.httpVersionMajor !== 1) this.refuse(400);
+    if (!this.refused) this.enqueue(() => this.answerTo(request, response));
+  }
+
+  /** The server cannot tell where the next request begins, so the connection ends with this answer. */
+  refuse(status: keyof typeof REFUSALS): void {
+    if (this.refused) return;
+    this.refused = true;
+    const body = REFUSALS[status];
+    const head = [
+      `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
+      "content-type: text/plain; charset=utf-8",
+      `content-length: ${Buffer.byteLength(body)}`,
+      "cache-control: no-store",
+      `allow: ${ALLOWED_METHODS}`,
+      "connection: close",
+    ];
+    this.enqueue(() => void this.options.socket.end(`${head.join("\r\n")}\r\n\r\n${body}`));
+  }
+
+  /** `forwardInput` sets the pace, not the reader. */
+  override _read(): void {}
+
+  override _write(chunk: Buffer, _encoding: BufferEncoding, done: () => void): void {
+    this.options.socket.write(chunk, (error) => (error ? this.destroy() : done()));
+  }
+
+  override _final(done: () => void): void {
+    this.options.socket.destroySoon();
+    done();
+  }
+
+  override _destroy(_error: Error | null, done: () => void): void {
+    clearTimeout(this.late);
+    this.options.socket.destroy();
+    done();
   }
 
   /** Replaces the deadline before. What a client sends or takes meanwhile does not move it. */
   private closeAfter(ms: number): void {
     clearTimeout(this.late);
-    this.late = setTimeout(() => this.options.socket.destroy(), ms);
+    if (!this.destroyed) this.late = setTimeout(() => this.destroy(), ms);
   }
 
-  private takeNext(): void {
-    const { socket } = this.options;
-    if (this.answering || socket.destroyed) return;
-    const end = this.received.indexOf(HEAD_END);
-    if ((end < 0 ? this.received.length : end) > HEAD_BYTES_MAX) {
-      this.refuse(431, `the request line and the headers have more than ${HEAD_BYTES_MAX} bytes\n`);
-      return;
-    }
-    if (end < 0) {
-      if (this.ended) socket.end();
-      else socket.resume();
-      return;
-    }
-    const head = readHead(this.received.toString("latin1", 0, end));
-    if (head === null) {
-      this.refuse(400, "this is no request of HTTP/1\n");
-      return;
-    }
-    this.received = this.received.subarray(end + HEAD_END.length);
-    this.answering = true;
-    clearTimeout(this.late);
-    socket.pause();
-    void this.answerTo(head);
+  private enqueue(send: () => Promise<void> | void): void {
+    this.responses = this.responses.then(() => (this.writable ? send() : undefined));
   }
 
-  /** The server cannot tell where the next request begins, so the connection ends with this answer. */
-  private refuse(status: 400 | 431, reason: string): void {
-    const { socket, limits } = this.options;
-    this.answering = true;
-    this.closeAfter(limits.requestMs);
-    socket.end(responseText({ method: "GET" }, { status, type: "text/plain; charset=utf-8", body: reason }, null));
+  /** Rejects if the socket is reset or destroyed. */
+  private async forwardInput(): Promise<void> {
     // The kernel resets a connection that is closed with something unread, and the client may lose the answer.
-    let left = REFUSED_BYTES_MAX;
-    socket.removeAllListeners("data").on("data", (chunk: Buffer) => {
-      left -= chunk.length;
-      if (left < 0) socket.destroy();
-    });
-    socket.resume();
-  }
-
-  private async answerTo(head: Head): Promise<void> {
-    const { socket, limits, answer, answered } = this.options;
-    const found = await answer(head);
-    if (socket.destroyed) return;
-    this.requestsLeft -= 1;
-    // A refused method may come with a body of any length: close the connection instead of reading it.
-    const last = !head.keepAlive || this.requestsLeft <= 0 || found.status === 405;
-    this.closeAfter(limits.answerMs);
-    const text = responseText(head, found, last ? null : limits.requestMs);
-    if (last) {
-      socket.write(text);
-      socket.destroySoon();
-      return;
+    let discarded = 0;
+    for await (const chunk of this.options.socket.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+      let offset = 0;
+      for (; offset < chunk.length && !this.refused; offset += SLICE_BYTES) {
+        if (!this.writable) return;
+        this.push(chunk.subarray(offset, offset + SLICE_BYTES));
+        await nextIteration();
+        await this.responses;
+      }
+      discarded += Math.max(0, chunk.length - offset);
+      if (discarded > REFUSED_BYTES_MAX) return void this.destroy();
     }
-    socket.write(text, () => {
-      if (socket.destroyed) return;
-      this.answering = false;
-      this.closeAfter(limits.requestMs);
-      answered();
-      this.takeNext();
-    });
+    // node:http drops outstanding responses at the end of the input; there are none now.
+    if (!this.refused) this.push(null);
   }
-}
 
-/** @param idleMs how long the connection waits for another request; null: it closes. */
-function responseText(
-  { method }: Pick<Head, "method">,
-  { status, type, body, headers }: Answer,
-  idleMs: number | null,
-): string {
-  const bare = method === "HEAD" || method === "OPTIONS";
-  const fields = {
-    "content-type": type,
-    "content-length": bare ? 0 : Buffer.byteLength(body),
-    "cache-control": "no-store",
-    ...headers,
-    ...(status === 405 ? { allow: "GET, HEAD, OPTIONS" } : {}),
-    date: new Date().toUTCString(),
-    connection: idleMs === null ? "close" : "keep-alive",
-    ...(idleMs === null ? {} : { "keep-alive": `timeout=${Math.floor(idleMs / 1000)}` }),
-  };
-  const lines = Object.entries(fields).map(([name, value]) => `${name}: ${value}\r\n`);
-  return `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ""}\r\n${lines.join("")}\r\n${bare ? "" : body}`;
+  private async answerTo(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { limits, answer, answered } = this.options;
+    const { method = "", url = "", headers } = request;
+    clearTimeout(this.late);
+    const found = await answer({ method, url, accept: headers.accept ?? "" });
+    if (this.destroyed) return;
+    this.requestsLeft -= 1;
+    // No route reads a body, which may have any length: close the connection instead of reading it.
+    const hasBody = headers["transfer-encoding"] !== undefined || (headers["content-length"] ?? "0") !== "0";
+    const persistent = request.httpVersion === "1.1" && response.shouldKeepAlive;
+    const last = !persistent || hasBody || this.requestsLeft <= 0 || found.status === 405;
+    const body = method === "HEAD" || method === "OPTIONS" ? "" : found.body;
+    response.setHeader("content-type", found.type);
+    response.setHeader("content-length", Buffer.byteLength(body));
+    response.setHeader("cache-control", "no-store");
+    response.setHeader("connection", last ? "close" : "keep-alive");
+    if (!last) response.setHeader("keep-alive", `timeout=${Math.floor(limits.requestMs / 1000)}`);
+    if (found.status === 405) response.setHeader("allow", ALLOWED_METHODS);
+    this.closeAfter(limits.answerMs);
+    await new Promise((resolve) => response.once("close", resolve).writeHead(found.status, found.headers).end(body));
+    this.closeAfter(limits.requestMs);
+    answered();
+  }
 }

@@ -4,7 +4,7 @@
  * is closed.
  */
 import { createServer, type Server, type Socket } from "node:net";
-import { Connection, type ConnectionLimits } from "./connection.js";
+import { Connection, type ConnectionLimits, createProtocolServer } from "./connection.js";
 import type { Answer, Request } from "./messages.js";
 import type { Turns } from "./turns.js";
 
@@ -38,6 +38,7 @@ export class HttpServer {
   private readonly options: HttpServerOptions;
   private readonly limits: HttpLimits;
   private readonly server: Server;
+  private readonly protocol = createProtocolServer();
   /** In the order of their last answers; a new client counts as answered. */
   private readonly clients = new Set<Socket>();
   /** Requests that are not answered yet, those of closed clients included. */
@@ -127,7 +128,8 @@ export class HttpServer {
       // Moves it to the end, unless it was closed meanwhile.
       if (clients.delete(socket)) clients.add(socket);
     };
-    new Connection({ socket, limits, answered, answer: (request) => this.answer(request) });
+    const connection = new Connection({ socket, limits, answered, answer: (request) => this.answer(request) });
+    this.protocol.emit("connection", connection);
   }
 
   private async answer(request: Request): Promise<Answer> {

@@ -1,3 +1,4 @@
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { connect, createServer as createTcpServer, type Socket } from "node:net";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import type { Answer, Request } from "../../src/http/messages.js";
@@ -184,6 +185,42 @@ describe("the HTTP server", () => {
     socket.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n".repeat(requests));
     await until("all answers", () => text().match(/200 OK/g)?.length === requests);
     expect(seenTurns.size).toBe(requests);
+  });
+
+  test("parses only a few pipelined requests ahead of the one that it responds to", async () => {
+    let parsed = 0;
+    const count = () => void parsed++;
+    subscribe("http.server.request.start", count);
+    open.push({ close: () => unsubscribe("http.server.request.start", count) });
+    const ahead: number[] = [];
+    const { port } = await started(() => {
+      ahead.push(parsed - ahead.length);
+      return Promise.resolve(OK);
+    });
+    const { socket, closed } = client(port);
+    socket.write("GET / HTTP/1.1\r\n\r\n".repeat(3000));
+    await within("the request limit", closed);
+    expect(ahead).toHaveLength(100);
+    expect(Math.min(...ahead)).toBe(1);
+    expect(Math.max(...ahead)).toBeLessThanOrEqual(15);
+  });
+
+  test.each([
+    ["HTTP/1.0 with keep-alive", "GET / HTTP/1.0\r\nConnection: keep-alive\r\n\r\n", [200]],
+    ["a request after Connection: close", "GET / HTTP/1.1\r\nConnection: close\r\n\r\nGET / HTTP/1.1\r\n\r\n", [200]],
+    ["an extra empty line", "OPTIONS / HTTP/1.0\r\n\r\n\r\n", [200]],
+    ["a percent-encoded URL", "GET /replica?tag_zone=z%C3%BCrich HTTP/1.0\r\n\r\n", [200]],
+    ["an Expect header", "GET / HTTP/1.1\r\nExpect: x\r\nConnection: close\r\n\r\n", [200]],
+    ["an Upgrade header", "GET / HTTP/1.1\r\nUpgrade: h2c\r\nConnection: upgrade, close\r\n\r\n", [200]],
+    ["invalid input after a request", "GET / HTTP/1.1\r\n\r\n?\r\n\r\n", [200, 400]],
+    ["another HTTP version", "GET / HTTP/2.0\r\n\r\n", [400]],
+    ["CONNECT", "CONNECT localhost:1 HTTP/1.1\r\n\r\n", [405]],
+  ])("responds and closes the connection: %s", async (_name, input, statuses) => {
+    const { port } = await started(undefined, { requestMs: 60_000 });
+    const { socket, text, closed } = client(port);
+    socket.write(input);
+    await within("the end of the connection", closed);
+    expect([...text().matchAll(/HTTP\/1\.1 (\d+)/g)].map(([, status]) => Number(status))).toEqual(statuses);
   });
 
   test("takes no second request in the same turn, from however many clients", async () => {
