@@ -1,4 +1,5 @@
 /** The drawing of who may fail now: a line for each member, and a column for each loss after which writes go on. */
+import { hasPostgres } from "../core/status/cluster_state.js";
 import { cut, picture, text } from "./markup.js";
 
 /** A part of what `quorate status -o json` prints. */
@@ -12,6 +13,8 @@ export interface RulesSeen {
     readonly voter: boolean;
     readonly labels: Readonly<Record<string, string>>;
     readonly streaming?: boolean | undefined;
+    /** Present only for a witness. */
+    readonly wal_from?: string | null | undefined;
   }[];
 }
 
@@ -67,7 +70,8 @@ function stateOf(id: string, leader: string | null, node: RulesSeen["nodes"][num
   if (node?.reachable !== true) return state("away", "not heard");
   if (id === leader) return state("leads", "leads");
   if (!node.voter) return state("away", "has no vote now");
-  return node.streaming === false ? state("away", "gets no writes now") : state("copies", "has a copy");
+  if (node.streaming === false) return state("away", "gets no writes now");
+  return state("copies", hasPostgres(node) ? "has a copy" : "witness, keeps recent WAL only");
 }
 
 /** In words what the columns say: the crossed nodes are lost together. */

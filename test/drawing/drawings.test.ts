@@ -94,6 +94,12 @@ describe("who may fail", () => {
     expect(drawPolicy(status)).toContain("not heard");
   });
 
+  test.each([null, "0/3000000"])("does not claim that a witness has a copy: %s", { tags: ["wording"] }, (from) => {
+    const svg = drawPolicy({ ...status, nodes: [node("n1"), node("n2"), node("n3", { wal_from: from })] });
+    const states = [...svg.matchAll(/y="27">([^<]*)</g)].map(([, state]) => state);
+    expect(states).toEqual(["leads", "has a copy", "witness, keeps recent WAL only"]);
+  });
+
   test("is empty before there is a ruleset", () => {
     expect(drawPolicy({ ...status, ruleset: null })).toBe("");
   });
