@@ -21,11 +21,11 @@ export function percent(part: number): string {
 }
 
 const MINUTE_MS = 60_000;
-const STEPS_MS = [1, 2, 5, 10, 20, 60, 120, 240, 480, 1440].map((minutes) => minutes * MINUTE_MS);
+const STEPS_MS = [0.25, 0.5, 1, 2, 5, 10, 20, 60, 120, 240, 480, 1440].map((minutes) => minutes * MINUTE_MS);
 /** More would run into each other on a phone. */
 const TICKS_MAX = 6;
 
-/** Lines at full minutes or hours, with their time in UTC below. */
+/** Lines at round times, with their time in UTC below. */
 export function ticks(span: Span, top: number, bottom: number): string {
   const length = span.toMs - span.fromMs;
   const step = STEPS_MS.find((ms) => length / ms <= TICKS_MAX) ?? Math.ceil(length / TICKS_MAX);
@@ -36,15 +36,15 @@ export function ticks(span: Span, top: number, bottom: number): string {
     const x = percent(part);
     lines.push(
       `<line class="tick" x1="${x}" x2="${x}" y1="${top}" y2="${bottom}"/>`,
-      `<text class="small" x="${x}" y="${bottom + 13}" text-anchor="${anchor}">${clock(ms)}</text>`,
+      `<text class="small" x="${x}" y="${bottom + 13}" text-anchor="${anchor}">${clock(ms, step < MINUTE_MS)}</text>`,
     );
   }
   return lines.join("");
 }
 
 /** Hours and minutes in UTC, as all times of Quorate. */
-export function clock(ms: number): string {
-  return new Date(ms).toISOString().slice(11, 16);
+export function clock(ms: number, withSeconds = false): string {
+  return new Date(ms).toISOString().slice(11, withSeconds ? 19 : 16);
 }
 
 export function moment(ms: number): string {

@@ -53,16 +53,16 @@ export interface Sources {
 }
 
 /** A young cluster would be a dot at the edge of a day. */
-const SHORTEST_MS = 600_000;
+const SHORTEST_MS = 60_000;
 
 /** The last so many ms, or the time since `firstMs` if that is shorter. */
 export function lastPart(toMs: number, longestMs: number, firstMs: number | undefined): Span {
-  return { fromMs: Math.max(toMs - longestMs, Math.min(firstMs ?? 0, toMs - SHORTEST_MS)), toMs };
+  return { fromMs: Math.max(toMs - longestMs, Math.min(firstMs ?? toMs, toMs - SHORTEST_MS)), toMs };
 }
 
-/** When the cluster began, if these terms tell; undefined: it is older than they are. */
-export function foundedMs([first]: readonly TermTold[]): number | undefined {
-  return first?.founding === true ? Date.parse(first.at) : undefined;
+/** The time of the oldest data, if any. A witness has no terms, and neither has a node that cannot query PostgreSQL yet. */
+export function earliestMs([term]: readonly TermTold[], [sight]: readonly Sight[]): number | undefined {
+  return term === undefined ? sight?.at_ms : Math.min(Date.parse(term.at), sight?.at_ms ?? Number.POSITIVE_INFINITY);
 }
 
 /** A sight tells of the time until the next one, and of no longer time: the sidecar may have ended in between. */

@@ -6,7 +6,7 @@ import { SIGHTS_KEPT_MS, type Sight } from "../core/status/lately.js";
 import { drawLag } from "../drawing/lag.js";
 import { drawLeaders, eventsTable, leadersLegend } from "../drawing/leaders.js";
 import { size, text } from "../drawing/markup.js";
-import { foundedMs, lastPart, pastOf, type TermTold } from "../drawing/past.js";
+import { earliestMs, lastPart, pastOf, type TermTold } from "../drawing/past.js";
 import { drawPolicy } from "../drawing/policy.js";
 import type { Look } from "./view.js";
 
@@ -59,7 +59,7 @@ function drawings(status: Snapshot, { nowMs, sights, terms }: Lately): string {
   const toMs = Math.max(Math.floor(nowMs / MOVES_MS) * MOVES_MS, sights.at(-1)?.at_ms ?? 0);
   const hour = lastPart(toMs, SIGHTS_KEPT_MS, sights[0]?.at_ms);
   const ids = status.nodes.map(({ id }) => id);
-  const past = pastOf({ span: lastPart(toMs, DAY_MS, foundedMs(terms)), terms, sights });
+  const past = pastOf({ span: lastPart(toMs, DAY_MS, earliestMs(terms, sights)), terms, sights });
   const policy = drawPolicy(status);
   const rules = `<h2>Who may fail now</h2>${policy}`;
   return `<div class="side" id="drawings">

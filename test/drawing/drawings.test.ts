@@ -111,9 +111,10 @@ describe("who may fail", () => {
   });
 });
 
-test("the line of time has at most seven marks, at full minutes or hours", () => {
+test("the line of time has at most seven marks, at round times", () => {
   for (const minutes of [1, 10, 60, 360, 1440, 20_000])
     expect(ticks({ fromMs: at(0.5), toMs: at(0.5 + minutes) }, 0, 9).match(/<line/g)?.length ?? 0).toBeLessThan(8);
+  expect(ticks({ fromMs: at(0), toMs: at(1) }, 0, 9)).toContain(">12:00:15<");
   expect(ticks(SPAN, 0, 9)).toContain(">14:00<");
   expect([0, 900, 5000, 4 * 2 ** 30].map(size)).toEqual(["0 B", "900 B", "4.9 kB", "4 GB"]);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { foundedMs, lastPart, pastOf } from "../../src/drawing/past.js";
+import { earliestMs, lastPart, pastOf } from "../../src/drawing/past.js";
 import { at, sight, term } from "./pictures.js";
 
 const SPAN = { fromMs: at(0), toMs: at(360) };
@@ -41,9 +41,15 @@ test("commits that wait under a leader are an outage of their own", () => {
   ]);
 });
 
-test("a young cluster fills its drawing, and an old one is cut to the last day", () => {
-  const day = 86_400_000;
-  expect(lastPart(at(60), day, foundedMs([term(1, "n1", 0)])).fromMs).toBe(at(0));
-  expect(lastPart(at(1), day, foundedMs([term(1, "n1", 0)])).fromMs).toBe(at(-9));
-  expect(lastPart(at(60), day, foundedMs([term(7, "n1", 0)])).fromMs).toBe(at(60) - day);
+test.each([
+  ["an hour old", [term(1, "n1", 0)], [sight(50, "n1")], 0],
+  ["two minutes old", [term(1, "n1", 58)], [], 58],
+  ["seconds old", [term(1, "n1", 59.9)], [], 59],
+  ["without a record of its bootstrap", [term(1, "n1", 55, { founding: null })], [], 55],
+  ["observed before its first term", [term(1, "n1", 55)], [sight(54, null)], 54],
+  ["seen from a witness", [], [sight(57, "n1")], 57],
+  ["without any data", [], [], 59],
+  ["older than a day", [term(7, "n1", -2000)], [sight(50, "n1")], 60 - 1440],
+])("the time axis fits a cluster %s", (_name, terms, sights, fromMinute) => {
+  expect(lastPart(at(60), 86_400_000, earliestMs(terms, sights))).toEqual({ fromMs: at(fromMinute), toMs: at(60) });
 });

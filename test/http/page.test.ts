@@ -111,6 +111,13 @@ describe("the page", () => {
     expect(new Set(ids).size).toBe(ids.length);
   });
 
+  test("fits both time axes to a cluster that is two minutes old", () => {
+    const lately = () => ({ nowMs: at(2), sights: [sight(0, "n1", { n1: 0 })], terms: [term(1, "n1", 0)] });
+    const page = pageOf({ kind: "seen", view: leader() }, { ...PAGE, lately });
+    expect(page.match(/x="0%"[^>]*>12:00:00</g)).toHaveLength(2);
+    expect(page.match(/x="100%"[^>]*>12:02:00</g)).toHaveLength(2);
+  });
+
   test("escapes text that comes from other machines", () => {
     const page = main(leader({}, { nodes: [row("n1", { why_not: "<script>alert('1')</script>&\"" })] }));
     expect(page).not.toContain("<script");

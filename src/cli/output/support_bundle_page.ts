@@ -7,7 +7,7 @@ import { drawLag } from "../../drawing/lag.js";
 import { drawLeaders, eventsTable, leadersLegend } from "../../drawing/leaders.js";
 import { duration, HATCHINGS, moment, size, text } from "../../drawing/markup.js";
 import { PAGE_STYLE } from "../../drawing/page_style.js";
-import { foundedMs, lastPart, pastOf } from "../../drawing/past.js";
+import { earliestMs, lastPart, pastOf } from "../../drawing/past.js";
 import { drawPolicy, mayFail } from "../../drawing/policy.js";
 import type { Machine } from "../../telemetry/machine.js";
 import { newestOf } from "../commands/history.js";
@@ -79,7 +79,7 @@ function drawings({ nodes, status, atMs }: Gathered): string {
   const ids = status?.nodes.map(({ id }) => id) ?? [];
   const sights = sightsOf(nodes.flatMap(({ report }) => report ?? []));
   const terms = newestOf(nodes.flatMap(({ history }) => history ?? []))?.terms ?? [];
-  const past = pastOf({ span: lastPart(atMs, DAY_MS, foundedMs(terms)), terms, sights });
+  const past = pastOf({ span: lastPart(atMs, DAY_MS, earliestMs(terms, sights)), terms, sights });
   const policy = status === null ? "" : drawPolicy(status);
   const rules =
     status === null || policy === ""
