@@ -1,4 +1,5 @@
 /** Puts together who led when, and when writes were out: from the log of the database, and from what a sidecar saw lately. */
+import { operatorReason } from "../core/messages/operators.js";
 import type { Sight } from "../core/status/lately.js";
 import type { Span } from "./markup.js";
 
@@ -150,9 +151,10 @@ function waits(sights: readonly Sight[], { toMs: nowMs }: Span): readonly Outage
 }
 
 function eventsOf({ at, term, leader, cause, founding, changes }: TermTold): readonly PastEvent[] {
-  const kind = founding === true ? "founded" : / by an operator: /.test(cause) ? "order" : "failover";
+  const reason = operatorReason(cause);
+  const kind = founding === true ? "founded" : reason === null ? "failover" : "order";
   // Only an adoption founds a cluster by an order. To the core that is a failover.
-  const why = founding === true ? cause.replace(/^failover by an operator: /, "adopted: ") : cause;
+  const why = founding === true && reason !== null ? `adopted: ${reason}` : cause;
   const begun: PastEvent = { atMs: Date.parse(at), kind, says: `${leader} leads, term ${term}: ${why}` };
   const decided = changes.filter(({ state }) => state === "decided");
   return [

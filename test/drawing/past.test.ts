@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { operatorCause } from "../../src/core/messages/operators.js";
 import { earliestMs, lastPart, pastOf } from "../../src/drawing/past.js";
 import { at, sight, term } from "./pictures.js";
 
@@ -12,6 +13,10 @@ test("the log tells who led, and how long a change of leader kept commits waitin
   expect(past.outages[0]?.fromMs).toBe(at(100) - 2000);
   expect(past.events.map(({ kind }) => kind)).toEqual(["founded", "failover", "order"]);
   expect(past.reigns.at(-1)?.toMs).toBe(SPAN.toMs);
+});
+
+test("the cause of a requested term keeps the format that released versions store and read", () => {
+  expect(operatorCause("switchover", "by ada on db1")).toBe("switchover by an operator: by ada on db1");
 });
 
 test("what a sidecar saw ends a leader that no log has outlived", () => {

@@ -229,3 +229,19 @@ export interface ReloadRequest {
 export type ReloadResult =
   /** The configuration is right, and the sidecar begins anew with it. */
   { readonly kind: "begun" } | { readonly kind: "refused"; readonly refusal: OrderRefusal };
+
+/**
+ * Marks the cause of a term that an operator requested. This is a stored format and must not be reworded: the ruleset history
+ * has no other record of who started an election, and every version reads the rows of the others.
+ */
+const OPERATOR_MARKER = " by an operator: ";
+
+export function operatorCause(action: string, reason: string): string {
+  return `${action}${OPERATOR_MARKER}${reason}`;
+}
+
+/** The reason that was passed to `operatorCause`; null if no operator requested the term. */
+export function operatorReason(cause: string): string | null {
+  const index = cause.indexOf(OPERATOR_MARKER);
+  return index < 0 ? null : cause.slice(index + OPERATOR_MARKER.length);
+}

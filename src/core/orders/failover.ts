@@ -3,7 +3,7 @@
 import type { Term } from "../log/position.js";
 import { TERM_NONE } from "../log/position.js";
 import { lookUp } from "../look_up.js";
-import type { HandoverRequest, OrderRefusal } from "../messages/operators.js";
+import { type HandoverRequest, type OrderRefusal, operatorCause } from "../messages/operators.js";
 import { decide } from "../proposal/decide.js";
 import type { CandidateRule } from "../proposal/decide_again.js";
 import { anyNode } from "../proposal/decide_again.js";
@@ -115,7 +115,7 @@ function isWanted({ to, from, givingUp }: LeaderTransfer, id: NodeId): boolean {
 
 function reasonOf({ kind, call, term, from, cause, sinceMs, givingUp }: LeaderTransfer): Suspicion {
   const what = givingUp === undefined ? kind : `${namesOf(givingUp)} given up`;
-  const ordered = call === null ? cause : `${what} by an operator: ${cause}`;
+  const ordered = call === null ? cause : operatorCause(what, cause);
   return { term, leader: from, firstHand: true, cause: ordered, sinceMs };
 }
 
