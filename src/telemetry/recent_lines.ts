@@ -4,6 +4,8 @@ const KEPT_MS = 3_600_000;
 const KEPT_LETTERS = 400_000;
 /** A stack trace or a list of settings would push out all others. */
 const LINE_LETTERS = 4000;
+/** The prefix for the systemd journal. */
+const PRIORITY = /^<\d>/;
 
 export interface LogLine {
   /** ISO 8601; null: the line has no time. */
@@ -43,7 +45,8 @@ export class RecentLines {
 /** The line stays JSON, since its text alone is cut. */
 function shortened(line: string): string {
   const { at, level, mark, text } = readLine(line);
-  return JSON.stringify({ time: at, level, mark, msg: `${text.slice(0, LINE_LETTERS / 4)} ...` });
+  const { event, role } = parsed(line.replace(PRIORITY, "")) ?? {};
+  return JSON.stringify({ time: at, level, mark, event, role, msg: `${text.slice(0, LINE_LETTERS / 4)} ...` });
 }
 
 /**
@@ -51,14 +54,14 @@ function shortened(line: string): string {
  * left out: an error of Postgres may carry a row in them, and a callback's output may carry anything.
  */
 export function readLine(line: string): LogLine {
-  const text = line.replace(/^<\d>/, "").trimEnd();
+  const text = line.replace(PRIORITY, "").trimEnd();
   const read = parsed(text);
   if (read === null) return { at: null, level: null, mark: null, text };
   const { time, level, mark, msg, err } = read;
   const reason = typeof err === "object" && err !== null && "message" in err ? err.message : null;
   const said = typeof msg === "string" ? msg : "";
   const why = typeof reason !== "string" || said.includes(reason) ? "" : `: ${reason}`;
-  return { at: word(time), level: word(level), mark: word(mark), text: withoutOutput(`${said}${why}`) };
+  return { at: word(time), level: word(level), mark: word(mark), text: callbackFailure(read) ?? `${said}${why}` };
 }
 
 function parsed(text: string): Readonly<Record<string, unknown>> | null {
@@ -74,7 +77,12 @@ function word(value: unknown): string | null {
   return typeof value === "string" ? value : null;
 }
 
-function withoutOutput(text: string): string {
-  const [failed] = /^callbacks\.\w+ failed for \w+/.exec(text) ?? [];
-  return failed === undefined ? text : `${failed}; the log of the sidecar says how`;
+/** Before 0.2.0 a failed callback was logged without an event name. This matches those logs; do not reword it. */
+const LEGACY_CALLBACK_FAILURE = /^callbacks\.(?<event>\w+) failed for (?<role>\w+)/;
+
+/** Replaces the message of a failed callback, which contains its command and output. Null for any other line. */
+function callbackFailure(line: Readonly<Record<string, unknown>>): string | null {
+  const failed = line.mark === "callback_failed" ? line : LEGACY_CALLBACK_FAILURE.exec(word(line.msg) ?? "")?.groups;
+  if (failed === undefined) return null;
+  return `callbacks.${word(failed.event)} failed for ${word(failed.role)}; the log of the sidecar says how`;
 }

@@ -35,6 +35,13 @@ test("a line has its reason, and neither the row of an error nor the output of a
   expect(readLine("Error: not JSON").text).toBe("Error: not JSON");
 });
 
+test.each([1, 1000])("a failed callback is recognized by its event name, with %i words of output", (words) => {
+  const lines = new RecentLines();
+  const fields = { mark: "callback_failed", event: "on_stop", role: "replica", msg: "secret ".repeat(words) };
+  lines.add(`<4>${JSON.stringify(fields)}\n`);
+  expect(lines.read().lines[0]?.text).toMatch(/^(?!.*secret).*on_stop.*replica/);
+});
+
 test("blots passwords and the words of withheld values, and leaves words that are no secret", () => {
   const blot = blotter({
     passwords: ["abc", "postgres", "a+b(c"],

@@ -23,7 +23,7 @@ export interface CallbackOptions {
   /** Takes what the last run has printed. */
   readonly outputFile: string;
   readonly environment: NodeJS.ProcessEnv;
-  readonly log: { info(text: string): void; warn(text: string): void };
+  readonly log: { info(text: string): void; warn(fields: object, text: string): void };
   /** 30 s unless told. */
   readonly deadlineS?: number;
 }
@@ -91,7 +91,12 @@ export class Callback {
     const { log } = this.options;
     this.runs = false;
     if (failure === null) log.info(`callbacks.${event} was told: ${role}`);
-    else log.warn(`callbacks.${event} failed for ${role}: ${failure}; run it by hand: ${command} ${event} ${role} ...`);
+    else
+      log.warn(
+        // `quorate report` omits the message of this event: the command and its output may contain secrets.
+        { mark: "callback_failed", event, role },
+        `callbacks.${event} failed for ${role}: ${failure}; run it by hand: ${command} ${event} ${role} ...`,
+      );
   }
 
   /** Resolves to the reason of a failure. timeout(1) keeps the deadline, also after the end of the sidecar. */

@@ -17,6 +17,7 @@ async function callback(
   await writeFile(program, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   const now: { role: Role | null } = { role: "replica" };
   const warnings: string[] = [];
+  const logged: string[] = [];
   const ended: string[] = [];
   const output = join(folder, "output");
   let looks = 0;
@@ -31,7 +32,13 @@ async function callback(
     news: roleNews(role, settleMs),
     outputFile: output,
     environment: { PATH: process.env.PATH, TOLD: told, QUORATE_X_PASSWORD: "no" },
-    log: { info: (text: string) => ended.push(text), warn: (text: string) => warnings.push(text) },
+    log: {
+      info: (text) => ended.push(text),
+      warn: (fields, msg) => {
+        warnings.push(msg);
+        logged.push(JSON.stringify({ msg, ...fields }));
+      },
+    },
     ...more,
   };
   const made = new Callback(options);
@@ -45,6 +52,7 @@ async function callback(
     made,
     now,
     warnings,
+    logged,
     ended,
     output,
     told,
@@ -140,8 +148,9 @@ test("a failure and a deadline are told, with what the command printed", async (
   const fails = await callback("echo no such address >&2; exit 7");
   fails.made.start();
   await expect.poll(() => fails.warnings).toEqual([expect.stringMatching(/\b7\b.*no such address/)]);
-  const reported = readLine(JSON.stringify({ msg: fails.warnings[0] })).text;
-  expect(reported, "a report omits the output, which may contain secrets").not.toContain("no such address");
+  const { mark, text } = readLine(fails.logged[0] ?? "");
+  expect(mark).toBe("callback_failed");
+  expect(text, "a report omits the output, which may contain secrets").not.toContain("no such address");
   const hangs = await callback("sleep 60", { deadlineS: 1 });
   hangs.made.start();
   await expect.poll(() => hangs.warnings, { timeout: 8000 }).toEqual([expect.stringMatching(/\b1 s\b/)]);
