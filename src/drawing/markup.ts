@@ -1,5 +1,7 @@
 /** What all drawings are made of: escaped text, places on a line of time, and the style. */
 
+import { formatDuration, formatSeconds } from "../platform/format.js";
+
 /** Escapes text: reasons, names and labels come from other machines. */
 export function text(value: string): string {
   return value.replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
@@ -52,10 +54,7 @@ export function moment(ms: number): string {
 }
 
 export function duration(ms: number): string {
-  if (ms < 10_000) return `${Number((ms / 1000).toFixed(1))} s`;
-  if (ms < 2 * MINUTE_MS) return `${Math.round(ms / 1000)} s`;
-  if (ms < 120 * MINUTE_MS) return `${Math.round(ms / MINUTE_MS)} min`;
-  return `${Math.round(ms / MINUTE_MS / 60)} h`;
+  return ms < 10_000 ? formatSeconds(ms) : formatDuration(ms);
 }
 
 export function size(bytes: number): string {
