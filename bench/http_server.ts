@@ -1,10 +1,9 @@
 import { createServer } from "node:http";
+import type { Request } from "../src/http/connection.js";
 import { gaugesText } from "../src/http/gauges.js";
-import { KeptAnswers } from "../src/http/kept_answers.js";
-import type { Request } from "../src/http/messages.js";
 import { answer, type RouteOptions } from "../src/http/routes.js";
+import { KeptAnswers, Turns } from "../src/http/scheduling.js";
 import { HttpServer } from "../src/http/server.js";
-import { Turns } from "../src/http/turns.js";
 import { EventMetrics } from "../src/telemetry/prometheus.js";
 import { leader } from "../test/http/fake_view.js";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { Turns } from "../src/http/turns.js";
+import { Turns } from "../src/http/scheduling.js";
 import { observedMaxMs } from "../src/http/view.js";
 import type { ClockPort } from "../src/runtime/ports.js";
 import { LoopSource } from "../src/sidecar/status_source.js";

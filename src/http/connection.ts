@@ -9,7 +9,22 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse, S
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { setImmediate as nextIteration } from "node:timers/promises";
-import type { Answer, Request } from "./messages.js";
+
+/** What passes between the HTTP server and the routes. */
+export interface Request {
+  readonly method: string;
+  /** Path and query, as in the request line. */
+  readonly url: string;
+  /** The header `Accept`; absent if there is none. */
+  readonly accept?: string;
+}
+
+export interface Answer {
+  readonly status: number;
+  readonly type: string;
+  readonly body: string;
+  readonly headers?: Readonly<Record<string, string>>;
+}
 
 export interface ConnectionLimits {
   /** The next whole request must arrive within this time; all times in ms. */

@@ -1,7 +1,6 @@
 /** The page `/ui`: the cluster as this node sees it, refreshed every second. It only shows, it takes no orders. */
 import { createHash } from "node:crypto";
-import { HATCHINGS, text } from "../drawing/markup.js";
-import { PAGE_STYLE } from "../drawing/page_style.js";
+import { HATCHINGS, PAGE_STYLE, text } from "../drawing/markup.js";
 import { bodyOf, type Lately } from "./page_body.js";
 import type { Look } from "./view.js";
 

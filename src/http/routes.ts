@@ -1,7 +1,7 @@
 /** Maps one request to one answer. server.ts owns the socket. */
+
+import type { Answer, Request } from "./connection.js";
 import { isHealthy } from "./health.js";
-import type { KeptAnswers } from "./kept_answers.js";
-import type { Answer, Request } from "./messages.js";
 import { PAGE_HEADERS, type Page, pageOf } from "./page.js";
 import {
   clusterBody,
@@ -12,6 +12,7 @@ import {
   type PatroniOptions,
   type TermBegun,
 } from "./patroni.js";
+import type { KeptAnswers } from "./scheduling.js";
 import type { Look, StatusSource } from "./view.js";
 
 export interface RouteOptions extends PatroniOptions, Page {

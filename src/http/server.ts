@@ -4,9 +4,9 @@
  * is closed.
  */
 import { createServer, type Server, type Socket } from "node:net";
+import type { Answer, Request } from "./connection.js";
 import { Connection, type ConnectionLimits, createProtocolServer } from "./connection.js";
-import type { Answer, Request } from "./messages.js";
-import type { Turns } from "./turns.js";
+import type { Turns } from "./scheduling.js";
 
 export interface HttpServerOptions {
   readonly host: string;

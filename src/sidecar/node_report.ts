@@ -1,9 +1,9 @@
 /** What a sidecar tells `quorate report` of itself: its machine, its versions, what it saw lately, and the last hour of its log. */
 import { type ClusterConfig, foldersOf, type NodeConfig } from "../config/cluster_config.js";
 import { shownConfiguration, textsIn } from "../config/shown.js";
-import { blotted, blotter } from "../telemetry/blot.js";
 import { machineOf } from "../telemetry/machine.js";
 import type { RecentLines } from "../telemetry/recent_lines.js";
+import { blotted, blotter } from "../telemetry/redact.js";
 import type { Ground } from "./ground.js";
 import type { Lately } from "./lately.js";
 

@@ -1,7 +1,7 @@
 import type { Snapshot, SnapshotOptions } from "../api/status_snapshot.js";
 import type { ClusterConfig } from "../config/cluster_config.js";
 import type { State } from "../core/state/state.js";
-import type { Turns } from "../http/turns.js";
+import type { Turns } from "../http/scheduling.js";
 import { type Look, type StatusSource, viewOf } from "../http/view.js";
 import type { Loop } from "../runtime/loop.js";
 import type { ClockPort } from "../runtime/ports.js";

@@ -1,9 +1,8 @@
 import { createHash } from "node:crypto";
 import { describe, expect, test } from "vitest";
-import { KeptAnswers } from "../../src/http/kept_answers.js";
 import { pageOf } from "../../src/http/page.js";
 import { answer, type RouteOptions } from "../../src/http/routes.js";
-import { Turns } from "../../src/http/turns.js";
+import { KeptAnswers, Turns } from "../../src/http/scheduling.js";
 import type { Look, View } from "../../src/http/view.js";
 import { at, sight, term } from "../drawing/pictures.js";
 import { follower, leader, NOTHING_SEEN, row } from "./fake_view.js";

@@ -1,10 +1,9 @@
 import { execFile, spawnSync } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
-import { KeptAnswers } from "../../src/http/kept_answers.js";
 import { answer, type RouteOptions } from "../../src/http/routes.js";
+import { KeptAnswers, Turns } from "../../src/http/scheduling.js";
 import { HttpServer } from "../../src/http/server.js";
-import { Turns } from "../../src/http/turns.js";
 import { at, sight, term } from "../drawing/pictures.js";
 import { skipUnless } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";

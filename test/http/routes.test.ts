@@ -1,7 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { KeptAnswers } from "../../src/http/kept_answers.js";
 import { answer, type RouteOptions } from "../../src/http/routes.js";
-import { Turns } from "../../src/http/turns.js";
+import { KeptAnswers, Turns } from "../../src/http/scheduling.js";
 import type { Look, View } from "../../src/http/view.js";
 import { CLUSTER, follower, leader, NOTHING_SEEN, row } from "./fake_view.js";
 

@@ -1,9 +1,9 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { connect, createServer as createTcpServer, type Socket } from "node:net";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import type { Answer, Request } from "../../src/http/messages.js";
+import type { Answer, Request } from "../../src/http/connection.js";
+import { Turns } from "../../src/http/scheduling.js";
 import { type HttpLimits, HttpServer } from "../../src/http/server.js";
-import { Turns } from "../../src/http/turns.js";
 
 const HOST = "127.0.0.1";
 const DEADLINE_MS = 5000;

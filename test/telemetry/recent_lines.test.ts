@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { blotted, blotter } from "../../src/telemetry/blot.js";
 import { createLog } from "../../src/telemetry/log.js";
 import { RecentLines, readLine } from "../../src/telemetry/recent_lines.js";
 
@@ -40,17 +39,4 @@ test.each([1, 1000])("a failed callback is recognized by its event name, with %i
   const fields = { mark: "callback_failed", event: "on_stop", role: "replica", msg: "secret ".repeat(words) };
   lines.add(`<4>${JSON.stringify(fields)}\n`);
   expect(lines.read().lines[0]?.text).toMatch(/^(?!.*secret).*on_stop.*replica/);
-});
-
-test("blots passwords and the words of withheld values, and leaves words that are no secret", () => {
-  const blot = blotter({
-    passwords: ["abc", "postgres", "a+b(c"],
-    withheld: ["aws s3 cp --key=K3Y.K3Y %p s3://bucket/%f /var/archive"],
-    open: ["postgres", "shop of bucket"],
-  });
-  expect(blot("abc abcd postgres a+b(c /var/archive K3Y.K3Y")).toBe(
-    "[hidden] abcd postgres [hidden] /var/archive [hidden]",
-  );
-  expect(blotted({ abc: ["abc", 1, null] }, blot)).toEqual({ "[hidden]": ["[hidden]", 1, null] });
-  expect(blotter({ passwords: [], withheld: [], open: [] })("password=x")).toBe("password=[hidden]");
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { redactText } from "../../src/telemetry/redact.js";
+import { blotted, blotter, redactText } from "../../src/telemetry/redact.js";
 
 describe("passwords inside texts", () => {
   test.each([
@@ -21,4 +21,17 @@ describe("passwords inside texts", () => {
       expect(redactText(part.repeat(1_000_000 / part.length)).length).toBeGreaterThan(0);
     },
   );
+});
+
+test("blots passwords and the words of withheld values, and leaves words that are no secret", () => {
+  const blot = blotter({
+    passwords: ["abc", "postgres", "a+b(c"],
+    withheld: ["aws s3 cp --key=K3Y.K3Y %p s3://bucket/%f /var/archive"],
+    open: ["postgres", "shop of bucket"],
+  });
+  expect(blot("abc abcd postgres a+b(c /var/archive K3Y.K3Y")).toBe(
+    "[hidden] abcd postgres [hidden] /var/archive [hidden]",
+  );
+  expect(blotted({ abc: ["abc", 1, null] }, blot)).toEqual({ "[hidden]": ["[hidden]", 1, null] });
+  expect(blotter({ passwords: [], withheld: [], open: [] })("password=x")).toBe("password=[hidden]");
 });

@@ -7,8 +7,8 @@ import { type ClusterConfig, foldersOf, type NodeConfig } from "../../config/clu
 import { isOnThisHost } from "../../config/hosts.js";
 import { loadConfig } from "../../config/load.js";
 import { shownConfiguration, textsIn } from "../../config/shown.js";
-import { blotted, blotter } from "../../telemetry/blot.js";
 import { type Machine, machineOf } from "../../telemetry/machine.js";
+import { blotted, blotter } from "../../telemetry/redact.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { explain } from "../analysis/explanation.js";
 import { shownOf, startAdvice } from "../analysis/warnings.js";

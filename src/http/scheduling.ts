@@ -1,6 +1,26 @@
-/** Keeps answers for a moment: their cost does not grow with the number of clients that ask. */
-import type { Answer } from "./messages.js";
-import type { Turns } from "./turns.js";
+/** Limits the share of the event loop that HTTP clients can use. */
+import type { Answer } from "./connection.js";
+
+/**
+ * Work for HTTP clients takes one place in each turn of the sidecar's event loop. Between two places the loop serves the
+ * protocol: a thousand requests at once delay a lease or a promise by the cost of one.
+ */
+export class Turns {
+  private readonly waiting: (() => void)[] = [];
+
+  /** Resolves in a later turn of the event loop, alone: code after the `await` runs before the next place is given. */
+  next(): Promise<void> {
+    return new Promise((resolve) => {
+      this.waiting.push(resolve);
+      if (this.waiting.length === 1) setImmediate(() => this.give());
+    });
+  }
+
+  private give(): void {
+    this.waiting.shift()?.();
+    if (this.waiting.length > 0) setImmediate(() => this.give());
+  }
+}
 
 /** Sidecars tell each other their status about as often. */
 const FRESH_MS = 250;
@@ -16,6 +36,7 @@ interface Kept {
   done: boolean;
 }
 
+/** Keeps answers for a moment: their cost does not grow with the number of clients that ask. */
 export class KeptAnswers {
   private readonly options: KeptAnswersOptions;
   private readonly kept = new Map<string, Kept>();

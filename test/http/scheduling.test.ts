@@ -1,7 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { KeptAnswers } from "../../src/http/kept_answers.js";
 import { answer, type RouteOptions } from "../../src/http/routes.js";
-import { Turns } from "../../src/http/turns.js";
+import { KeptAnswers, Turns } from "../../src/http/scheduling.js";
 import type { View } from "../../src/http/view.js";
 import { follower, leader, NOTHING_SEEN } from "./fake_view.js";
 
