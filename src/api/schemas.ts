@@ -98,6 +98,8 @@ const statusNode = z.looseObject({
   /** Null until the node has been heard. */
   postgres: z.enum(["running", "starting", "stopped", "cloning", "rewinding", "failed"]).nullable(),
   version: z.string().nullable(),
+  /** The version of Quorate that the node last reported; null if unknown. Since 0.2.0. `version` is that of PostgreSQL. */
+  quorate_version: z.string().nullable().optional(),
   host: z.string(),
   port,
   labels: z.record(z.string(), z.string()),

@@ -4,7 +4,7 @@ import type { Lsn } from "../core/log/lsn.js";
 import { formatLsn, LSN_ZERO, maxLsn } from "../core/log/lsn.js";
 import { TERM_NONE } from "../core/log/position.js";
 import { lookUp } from "../core/look_up.js";
-import type { NodeStatus } from "../core/messages/nodes.js";
+import { type NodeStatus, UNREPORTED_VERSION } from "../core/messages/nodes.js";
 import { lacksRoom } from "../core/messages/room.js";
 import type { InForce } from "../core/ruleset/in_force.js";
 import { inForce } from "../core/ruleset/in_force.js";
@@ -233,6 +233,7 @@ function nodeJson(
     // What an unreachable node's Postgres does is not known.
     postgres: reachable ? (status?.postgres ?? null) : null,
     version: status?.facts.postgresVersion ?? null,
+    quorate_version: status === null ? null : (status.facts.quorateVersion ?? UNREPORTED_VERSION),
     host: status?.facts.host ?? place.host,
     port: status?.facts.postgresPort ?? place.postgresPort,
     labels: { ...(status?.facts.labels ?? place.labels) },

@@ -117,7 +117,7 @@ async function startSidecar(
     beforeAdoption: () => local.lookForOrder(),
   });
   link.transport = transport;
-  const state = initialState(coreConfig(config, node, ground, clock), ground.durable, found, clock.nowMs());
+  const state = initialState(coreConfig(config, node, ground, clock, options.version), ground.durable, found, clock.nowMs());
   const record = await openRecord(options.record, fromRoot?.record ?? null, state, log);
   const metrics = new EventMetrics({ cluster: config.cluster, node: node.id });
   const ports: Ports = {
@@ -272,7 +272,7 @@ function historyText(log: LeadershipLog, { loop }: Link, { cluster }: ClusterCon
   return JSON.stringify(historyAnswer(loop.state, log, cluster));
 }
 
-function coreConfig(config: ClusterConfig, node: NodeConfig, ground: Ground, clock: SystemClock) {
+function coreConfig(config: ClusterConfig, node: NodeConfig, ground: Ground, clock: SystemClock, version: string) {
   return {
     self: node.id,
     sidecarStart: ground.sidecarStart,
@@ -281,6 +281,7 @@ function coreConfig(config: ClusterConfig, node: NodeConfig, ground: Ground, clo
     host: node.host,
     postgresPort: node.postgres.port,
     postgresVersion: ground.programs?.binaries.version ?? null,
+    quorateVersion: version,
     dataDir: node.data_dir,
     ...ground.locale,
     sidecarPid: process.pid,

@@ -31,6 +31,7 @@ function seenFrom(
     host: "n1",
     postgresPort: 1,
     postgresVersion: null,
+    quorateVersion: "0.2.0",
     dataDir: "data",
     sidecarPid: 1,
     unixOffsetMs: 0,
@@ -61,6 +62,11 @@ function whyNot(
 ) {
   return seenFrom({ n2: told }, { heardMsAgo, rulesets, observers }).nodes[1]?.why_not;
 }
+
+test("each node has the version that it reports, 0.1.0 if it reports none, and null if it was never reachable", () => {
+  const { nodes } = seenFrom({ n2: { facts: { ...STATUS.facts, quorateVersion: "0.3.1" } }, n3: {}, n4: null });
+  expect(nodes.map((node) => node.quorate_version)).toEqual(["0.2.0", "0.3.1", "0.1.0", null]);
+});
 
 test("a sidecar that announced a restart is expected back for as long as it said, and silent afterwards", {
   tags: ["wording"],

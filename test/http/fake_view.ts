@@ -134,6 +134,7 @@ export function row(id: string, change: Partial<Row> = {}): Row {
     eligible: true,
     why_not: null,
     sidecar_pid: 1,
+    quorate_version: "0.2.0",
     postmaster_pid: 2,
     data_dir: "/data",
     phases: null,

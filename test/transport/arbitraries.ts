@@ -257,7 +257,13 @@ const everyFact = {
 };
 const facts: fc.Arbitrary<NodeStatus["facts"]> = fc.oneof(
   fc.record(everyFact),
-  fc.record({ ...everyFact, lead: fc.constant(false as const), priority: fc.nat(1000), locale: words(20) }),
+  fc.record({
+    ...everyFact,
+    lead: fc.constant(false as const),
+    priority: fc.nat(1000),
+    locale: words(20),
+    quorateVersion: words(20),
+  }),
 );
 
 export const pause: fc.Arbitrary<Pause> = fc.record({

@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isLoopback, isOnThisHost } from "../../config/hosts.js";
+import { UNREPORTED_VERSION } from "../../core/messages/nodes.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { expirySoon } from "../../tls/material.js";
 import { differences } from "../configuration/checks.js";
@@ -22,6 +23,7 @@ export function shownOf(
   const orders = answers.flatMap((answer) => answer.status?.orders ?? []);
   return {
     ...status,
+    nodes: status.nodes.map((node) => ({ ...node, quorate_version: quorateVersionOf(node, answers) })),
     orders,
     warnings: [
       ...staleFiles(status),
@@ -30,6 +32,18 @@ export function shownOf(
       ...warningsOf(answers, tls),
     ],
   };
+}
+
+/**
+ * Prefers the node's own answer. During a rolling upgrade the best-informed status may come from a 0.1.0 leader, which
+ * reports no versions at all.
+ */
+function quorateVersionOf(
+  { id, quorate_version }: StatusJson["nodes"][number],
+  answers: readonly Answer[],
+): string | null {
+  const own = answers.find((answer) => answer.id === id)?.status?.nodes.find((node) => node.id === id);
+  return own === undefined ? (quorate_version ?? null) : (own.quorate_version ?? UNREPORTED_VERSION);
 }
 
 /** Without `tls` and `insecure` all nodes are on this machine, and go by the users of their connections. */

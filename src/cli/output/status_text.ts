@@ -154,10 +154,11 @@ export function render(status: StatusJson, answers: readonly Answer[], paint: Pa
     n.lag_bytes === null ? "-" : `${n.lag_bytes} B`,
     n.replay_lag_bytes == null ? "-" : megabytes(n.replay_lag_bytes),
     freeText(n),
+    n.quorate_version ?? "unknown",
     reasonOf(n, answers),
   ]);
   const table = renderTable(
-    ["node", "role", "postgres", "address", "timeline", "flushed", "behind", "replay lag", "free", ""],
+    ["node", "role", "postgres", "address", "timeline", "flushed", "behind", "replay lag", "free", "quorate", ""],
     rows,
   );
   // A pause is easily forgotten: it stands above everything else.

@@ -319,7 +319,12 @@ export interface NodeFacts {
   readonly priority?: number;
   /** The locale that a new cluster would have, by its configuration. Absent: its host lacks it, or it has data, or does not say. */
   readonly locale?: string;
+  /** The version of Quorate that the sidecar runs. Sent since 0.2.0. */
+  readonly quorateVersion?: string;
 }
+
+/** The version of a sidecar that reports none: every release before 0.2.0 is 0.1.0. */
+export const UNREPORTED_VERSION = "0.1.0";
 
 export type RecruitResult =
   | { readonly ok: true; readonly answer: RecruitAnswer }

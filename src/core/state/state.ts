@@ -28,6 +28,8 @@ export interface NodeConfig {
   readonly host: string;
   readonly postgresPort: number;
   readonly postgresVersion: string | null;
+  /** For display only. Absent in the simulator, so that its traces do not depend on the release. */
+  readonly quorateVersion?: string;
   readonly dataDir: string;
   /** Of a cluster that this node may help to found. Absent: its host lacks it. */
   readonly locale?: string;

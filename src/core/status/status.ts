@@ -150,7 +150,7 @@ export function leaseParts(state: State): Pick<NodeStatus, "leaseAsk" | "leaseGr
   return { leaseAsk: askOf(state), leaseGrant: grantOf(state), awaitsMs: awaitedMs(state) };
 }
 
-type Configured = Pick<NodeFacts, "labels" | "lead" | "priority" | "locale">;
+type Configured = Pick<NodeFacts, "labels" | "lead" | "priority" | "locale" | "quorateVersion">;
 
 /** The configuration never changes, so this is read from it once. */
 const configured = new WeakMap<State["config"], Configured>();
@@ -159,12 +159,13 @@ function configuredAs(config: State["config"]): Configured {
   const before = configured.get(config);
   if (before !== undefined) return before;
   const { labels = {}, lead, witness, priority } = config.initial.nodes.find((n) => n.id === config.self) ?? {};
-  const facts = {
+  const facts: { -readonly [K in keyof Configured]: Configured[K] } = {
     labels,
     ...(lead === false || witness === true ? { lead: false as const } : {}),
     ...(priority === undefined ? {} : { priority }),
     ...(config.locale === undefined ? {} : { locale: config.locale }),
   };
+  if (config.quorateVersion !== undefined) facts.quorateVersion = config.quorateVersion;
   configured.set(config, facts);
   return facts;
 }

@@ -76,6 +76,7 @@ export const facts = message<NodeFacts, pb.NodeFacts>({
   lead: named("neverLeads", neverLeads),
   priority: orAbsent(count),
   locale: orAbsent(name),
+  quorateVersion: orAbsent(name),
 });
 
 export const change = message<ChangeShown, pb.ChangeShown>({

@@ -151,6 +151,16 @@ describe("quorate status", () => {
     expect(warned(null)).toEqual([]);
   });
 
+  test("shows the version of each node, also if the leader reports no versions", () => {
+    const config = { nodes: ["n1", "n2", "n3"].map((id) => ({ id })), policy: "majority" } as unknown as ClusterConfig;
+    const upgraded = statusOf({}, { n2: { quorate_version: "0.2.0" }, n3: { quorate_version: "0.3.0" } });
+    const answers = answersOf(statusOf(), ["n1", "n2"]).map((a) => (a.id === "n2" ? { ...a, status: upgraded } : a));
+    const shown = shownOf(config, answers, null);
+    expect(shown.nodes.map((n) => n.quorate_version)).toEqual(["0.1.0", "0.2.0", null]);
+    expect(render(shown, answers, paintFor({}, false))).toMatch(/^n1 .* 0\.1\.0\s+^n2 .* 0\.2\.0\s/m);
+    expect(shownOf(config, answersOf(upgraded, ["n2"]), null).nodes[2]?.quorate_version).toBe("0.3.0");
+  });
+
   test("says which policy and which nodes of its own file are not in force, and what to do", () => {
     const nodes = ["n1", "n2", "n3", "n4"].map((id) => ({ id }));
     const config = { file: "q.yaml", nodes, policy: { at_least: 3 } } as unknown as ClusterConfig;

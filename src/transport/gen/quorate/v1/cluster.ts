@@ -224,6 +224,7 @@ export interface NodeFacts {
   neverLeads: boolean;
   priority?: number | undefined;
   locale?: string | undefined;
+  quorateVersion?: string | undefined;
 }
 
 export interface LeaseAsk {
@@ -1856,6 +1857,7 @@ function createBaseNodeFacts(): NodeFacts {
     neverLeads: false,
     priority: undefined,
     locale: undefined,
+    quorateVersion: undefined,
   };
 }
 
@@ -1896,6 +1898,9 @@ export const NodeFacts: MessageFns<NodeFacts> = {
     }
     if (message.locale !== undefined) {
       writer.uint32(98).string(message.locale);
+    }
+    if (message.quorateVersion !== undefined) {
+      writer.uint32(106).string(message.quorateVersion);
     }
     return writer;
   },
@@ -2007,6 +2012,14 @@ export const NodeFacts: MessageFns<NodeFacts> = {
             }
 
             message.locale = reader.string();
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.quorateVersion = reader.string();
             continue;
           }
         }
