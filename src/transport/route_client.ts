@@ -6,7 +6,7 @@ import type { Trouble } from "../core/messages/postgres_facts.js";
 import type { Route } from "../core/view/route.js";
 import type { TlsMaterial } from "../tls/material.js";
 import { HELD, ROUTE } from "./calls.js";
-import { callUnary, type Failure, failure, isNews, ORDER_UNKNOWN, openChannel } from "./channel.js";
+import { callUnary, type Failure, failure, isNews, openChannel } from "./channel.js";
 import { PROTOCOL, strangeness } from "./envelope.js";
 import { ROUTE_HEARTBEAT_MS } from "./pooler_desk.js";
 import { type SidecarPlace, whoMayTake } from "./sidecar_user.js";
@@ -138,7 +138,7 @@ function ended(code: status, details: string): Failure {
   if (code === status.OK)
     return { kind: "lost", reason: "its sidecar closed the connection, as it does when it stops" };
   const met = failure(code, details);
-  return met.reason === ORDER_UNKNOWN
+  return met.unimplemented
     ? {
         kind: "refused",
         reason: "its sidecar is of an earlier version, which tells no pooler of its leader; upgrade it",

@@ -51,10 +51,9 @@ export async function configurationOf(
 ): Promise<ConfigurationOf> {
   const reply = await fetchConfiguration({ node: id, host, port, dataDir, cluster, deadlineMs: DEADLINE_MS, tls });
   if (!reply.ok) {
-    const isOlder = /unimplemented|does not implement|does not know this/i.test(reply.reason);
     return {
       ok: false,
-      reason: isOlder ? "it runs a version of Quorate that does not tell its configuration" : reply.reason,
+      reason: reply.unimplemented ? "it runs a version of Quorate that does not tell its configuration" : reply.reason,
     };
   }
   const parsed = readAnswer(configurationShape, reply.json);

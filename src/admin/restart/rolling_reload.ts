@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { ReloadAllJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { giveOrder, ORDER_UNKNOWN, SIDECAR_ORDERS } from "../../transport/order_client.js";
+import { giveOrder, SIDECAR_ORDERS } from "../../transport/order_client.js";
 import { awayIn, pendingOf, pendingText } from "../analysis/pending_settings.js";
 import { differencesOf } from "../configuration/differences.js";
 import { configurationOf } from "../configuration/running_config.js";
@@ -74,7 +74,7 @@ async function reloadOne({ config, tls, force, cause, tell }: ReloadAsked, node:
   const pidBefore = status?.nodes.find((one) => one.id === id)?.postmaster_pid ?? null;
   const to = { ...orderTo(config, node, tls), deadlineMs: ANSWER_WITHIN_MS };
   const reply = await giveOrder(to, SIDECAR_ORDERS.reload, { force, cause });
-  if (!reply.ok) return { ...nothing(node), reason: reply.reason === ORDER_UNKNOWN ? older(node) : reply.reason };
+  if (!reply.ok) return { ...nothing(node), reason: reply.unimplemented ? older(node) : reply.reason };
   if (reply.result.kind === "refused") return { ...nothing(node), refusal: refusalJson(reply.result.refusal) };
   if (!before.ok) return { ...nothing(node), reason: before.reason };
   tell(`${id} takes the file, and its sidecar restarts; its Postgres runs on`);

@@ -6,7 +6,7 @@ import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { ChangeResult, RulesPlan } from "../../core/messages/operators.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { ORDER_UNKNOWN, type OrderReply, type OrderTo } from "../../transport/order_client.js";
+import { type OrderReply, type OrderTo } from "../../transport/order_client.js";
 import { rejoinShown } from "../analysis/rejoin_progress.js";
 import type { AdminContext, Interrupts } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
@@ -135,7 +135,7 @@ function progressOf(status: StatusJson | null, joins: string | null): string {
 export const NOTHING = { ok: false, number: null, refusal: null, reason: null };
 
 function outcomeOf(reply: OrderReply<ChangeResult>): Omit<Outcome, "asked" | "took_ms"> {
-  const refusal = reply.ok ? null : refusedByEarlier(reply.reason);
+  const refusal = reply.ok ? null : refusedByEarlier(reply);
   if (refusal !== null) return { ...NOTHING, refusal };
   if (!reply.ok) return { ...NOTHING, reason: `the leader did not report the outcome: ${reply.reason}; ${LOOK}` };
   return { ...NOTHING, ...resultOf(reply.result) };
@@ -169,14 +169,18 @@ export function whyNotDone({ refusal, reason }: Pick<Outcome, "refusal" | "reaso
  * A leader of an earlier version does not know the order for another policy, and cannot read one that names a node as that
  * version does not know it. The command has checked the name, so this is the only cause.
  */
-export function refusedByEarlier(reason: string): CohortJson["refusal"] {
-  if (reason === ORDER_UNKNOWN)
+export function refusedByEarlier({
+  reason,
+  unimplemented,
+}: Extract<OrderReply<never>, { ok: false }>): CohortJson["refusal"] {
+  if (unimplemented)
     return {
       code: "earlier_version",
       reason: "the leader runs an earlier version of Quorate, which cannot change the policy",
       missing: [],
       next_step: "upgrade all nodes, then ask again",
     };
+  // This matches the error text of 0.1.0 sidecars, which send no code. Do not reword the pattern.
   const name = /(?:join|remove)\[\d+\] is no node id: "(.*)"/.exec(reason)?.[1];
   if (name === undefined) return null;
   return {

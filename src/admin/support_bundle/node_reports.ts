@@ -76,8 +76,11 @@ async function askFor<T>(
   const reply = await fetch(question);
   const atMs = Date.now();
   if (!reply.ok) {
-    const isOlder = /unimplemented|does not implement/i.test(reply.reason);
-    return { value: null, reason: isOlder ? "its version of Quorate does not tell it" : reply.reason, atMs };
+    return {
+      value: null,
+      reason: reply.unimplemented ? "its version of Quorate does not tell it" : reply.reason,
+      atMs,
+    };
   }
   const parsed = shape.safeParse(parseJson(reply.json));
   if (parsed.success) return { value: parsed.data, reason: null, atMs };
