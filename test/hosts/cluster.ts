@@ -8,7 +8,7 @@ import { block, blocks, commands, commandsOf } from "./page.js";
 type Status = z.output<typeof statusShape>;
 
 const PAGE = "docs/install.md";
-const CLIENTS_PAGE = "docs/clients.md";
+const CLIENTS_PAGE = "docs/connecting/pgbouncer.md";
 const BOUNCER_FILE = "/etc/pgbouncer/pgbouncer.ini";
 const REPOSITORY = "/srv/quorate.bundle";
 const HEALTHY_MS = 120_000;
@@ -55,7 +55,7 @@ export class HostCluster {
 
   /** Installs PgBouncer and its agent on a host of an application, by the commands of docs/clients.md. */
   async addApplication(leader: string): Promise<void> {
-    const [certificate = "", install = "", secret = "", start = ""] = blocks(CLIENTS_PAGE, "Set it up", "sh");
+    const [certificate = "", install = "", secret = "", start = ""] = blocks(CLIENTS_PAGE, "Setup", "sh");
     const app = await this.engine.boot("app", `${this.engine.prefix}.8`);
     this.app = app;
     await this.admin.run(script(commandsOf(certificate).filter((line) => !line.startsWith("scp "))));
@@ -65,7 +65,7 @@ export class HostCluster {
     await app.copyFrom(this.admin, "/root/quorate-tls", "pooler", "/root");
     await app.run("echo 'APT::Get::Assume-Yes \"true\";' >/etc/apt/apt.conf.d/90yes; apt-get update -qq");
     await app.run(script(commandsOf(install)));
-    const config = block(CLIENTS_PAGE, "Set it up", "ini");
+    const config = block(CLIENTS_PAGE, "Setup", "ini");
     await app.write(BOUNCER_FILE, belowHeadings(await app.run(`cat ${BOUNCER_FILE}`), config));
     const node = this.host(leader);
     await node.run(

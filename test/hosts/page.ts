@@ -10,8 +10,9 @@ export function blocks(page: string, heading: string, language: string): readonl
   // A comment in a block begins as a heading does.
   const [, ...after] = text.split(new RegExp(`^#+ ${heading}$`, "m"));
   const section = (after[0] ?? "").split(/^#{2,} /m)[0] ?? "";
-  const found = [...section.matchAll(new RegExp(`^\`\`\`${language}\n([\\s\\S]*?)^\`\`\`$`, "gm"))].map(
-    ([, inner = ""]) => inner,
+  // A block inside a numbered step is indented.
+  const found = [...section.matchAll(new RegExp(`^( *)\`\`\`${language}\n([\\s\\S]*?)^\\1\`\`\`$`, "gm"))].map(
+    ([, indent = "", inner = ""]) => inner.replaceAll(new RegExp(`^${indent}`, "gm"), ""),
   );
   if (found.length === 0)
     throw new Error(`${page} has no ${language} block below "${heading}", and test/hosts follows that page`);

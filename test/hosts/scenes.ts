@@ -58,7 +58,9 @@ const upgrade: Scene = {
     await cluster.command("switchover");
     const { leader, term } = await leaderOf(cluster);
     if (leader === before.leader) throw new Error("the switchover changed nothing");
-    const restart = commands("docs/install.md", "Upgrade").find((line) => line.startsWith("systemctl"));
+    const restart = commands("docs/operations/rolling-upgrade.md", "Upgrade Quorate").find((line) =>
+      line.startsWith("systemctl"),
+    );
     if (restart === undefined) throw new Error("docs/install.md no longer says how to restart for an upgrade");
     for (const host of cluster.nodes.values()) {
       await host.run(restart);

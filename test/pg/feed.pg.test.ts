@@ -58,7 +58,7 @@ function started(child: ChildProcess): { readonly child: ChildProcess; stderr():
 
 /** The program of the page with this word behind its language. */
 async function example(name: string, environment: Readonly<Record<string, string>>) {
-  const page = await readFile(join(ROOT, "docs", "feed.md"), "utf8");
+  const page = await readFile(join(ROOT, "docs", "connecting", "cdc.md"), "utf8");
   const program = new RegExp(`\`\`\`js ${name}\\n(.*?)\`\`\``, "s").exec(page)?.[1] ?? "";
   expect(program).toContain("quorate/feed");
   const env = { ...process.env, ...environment };

@@ -35,7 +35,7 @@ function environment(): NodeJS.ProcessEnv {
 }
 
 test("the example of the page passes, word for word, with its types", async () => {
-  const page = await readFile(join(ROOT, "docs", "application-tests.md"), "utf8");
+  const page = await readFile(join(ROOT, "docs", "connecting", "application-tests.md"), "utf8");
   const [, example = ""] = /```ts\n(.*?)```/s.exec(page) ?? [];
   expect(example).toContain("quorate/testing");
   await writeFile(join(project, "orders.test.ts"), example);

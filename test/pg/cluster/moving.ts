@@ -19,13 +19,13 @@ import { waitFor } from "./waiting.js";
 export const HAS_DUMP = existsSync(join((await clusterBinaries()).binDir, "pg_dump"));
 const RETRY_MS = 25;
 const PAUSE_MS = 10;
-const PAGE = new URL("../../../docs/upgrade-postgres.md", import.meta.url);
+const PAGE = new URL("../../../docs/operations/major-upgrade.md", import.meta.url);
 
 /** The commands of one section of the page, by default the first, in their order: the words behind `quorate move`. */
 export function commandsOfPage(heading = ""): readonly (readonly string[])[] {
   const [, ...sections] = readFileSync(PAGE, "utf8").split(/^## /m);
   const procedure = sections.find((section) => section.startsWith(heading)) ?? "";
-  const lines = procedure.matchAll(/^quorate move ([^#\n]+)/gm);
+  const lines = procedure.matchAll(/^ *quorate move ([^#\n]+)/gm);
   return [...lines].map(([, words = ""]) => words.trim().split(/\s+/));
 }
 

@@ -77,7 +77,7 @@ test("the command is told the first role and each change, with the cluster, and 
 });
 
 test("a script for Patroni 3 hears of a master, by the lines of docs/operations.md", async () => {
-  const page = await readFile("docs/operations.md", "utf8");
+  const page = await readFile("docs/operations/switchover.md", "utf8");
   const [, lines = ""] = /### Scripts for Patroni 3\n[^#]*```sh\n#!\/bin\/sh\n([^`]*)```/.exec(page) ?? [];
   const folder = await tempDir();
   const old = join(folder, "old");
