@@ -8,7 +8,7 @@ import { readPolicy } from "../../src/core/ruleset/read_policy.js";
 import { loadText } from "./as_written.js";
 import { HEAD, rulesOver, survivalRow } from "./policies_page.js";
 
-const PAGE = readFileSync(new URL("../../docs/policies.md", import.meta.url), "utf8");
+const PAGE = readFileSync(new URL("../../docs/concepts/durability.md", import.meta.url), "utf8");
 const NODES = ["a1", "a2", "b1", "b2", "c1", "c2"].map(
   (id, i) => `  ${id}: { host: 10.0.0.${i + 1}, labels: { zone: ${id.charAt(0)} } }`,
 );
@@ -40,7 +40,7 @@ function tabled(): [policy: string, row: readonly string[]][] {
   return rows;
 }
 
-describe("docs/policies.md", () => {
+describe("docs/concepts/durability.md", () => {
   test.each(tabled())("the table says of %s what the code does: %j", (policy, row) => {
     expect(row).toEqual(survivalRow(policyOf(policy), row[0] ?? ""));
   });

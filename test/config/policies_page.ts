@@ -1,4 +1,4 @@
-/** The survival tables of docs/policies.md, computed from the code. */
+/** The survival tables of docs/concepts/durability.md, computed from the code. */
 
 import { enforcementFor } from "../../src/core/quorum/enforcement.js";
 import type { Loss } from "../../src/core/quorum/survival.js";
@@ -7,12 +7,12 @@ import type { Policy } from "../../src/core/ruleset/policy.js";
 import { member } from "../core/rulesets.js";
 
 export const HEAD = [
-  "nodes",
-  "copies",
+  "Nodes",
+  "Copies",
   "a1 waits for",
-  "one node lost",
-  "one zone lost",
-  "two nodes of two zones lost",
+  "Node lost",
+  "Zone lost",
+  "Two nodes lost in different zones",
 ] as const;
 
 /** Nodes are named after their zones. */
@@ -43,7 +43,7 @@ export function survivalRow(policy: Policy, nodes: string): string[] {
 function outcomeOf(losses: readonly Loss[]): string {
   const named = new Map<string, string[]>();
   for (const { lost, label, commits, elections } of losses) {
-    const outcome = elections ? "go on" : commits ? "no failover" : "stop";
+    const outcome = elections ? "available" : commits ? "no failover" : "blocked";
     named.set(outcome, [...(named.get(outcome) ?? []), label?.value ?? lost.join("+")]);
   }
   const [first, ...others] = [...named].sort(([, a], [, b]) => b.length - a.length);

@@ -7,7 +7,7 @@ import { block, blocks, commands, commandsOf } from "./page.js";
 
 type Status = z.output<typeof statusShape>;
 
-const PAGE = "docs/install.md";
+const PAGE = "docs/installation/install.md";
 const CLIENTS_PAGE = "docs/connecting/pgbouncer.md";
 const BOUNCER_FILE = "/etc/pgbouncer/pgbouncer.ini";
 const REPOSITORY = "/srv/quorate.bundle";
@@ -31,12 +31,12 @@ export class HostCluster {
   static async install(engine: Engine, ids: readonly string[]): Promise<HostCluster> {
     const admin = await engine.boot("admin", `${engine.prefix}.9`);
     const cluster = new HostCluster(engine, admin);
-    await admin.run(script(commands(PAGE, "Build the package")).replace("REPOSITORY", REPOSITORY));
+    await admin.run(script(commands(PAGE, "1. Build the package")).replace("REPOSITORY", REPOSITORY));
     await admin.write(
       "/root/quorate.yaml",
-      block("README.md", "Three hosts", "yaml").replaceAll("10.0.0.", `${engine.prefix}.`),
+      block(PAGE, "2. Write the configuration", "yaml").replaceAll("10.0.0.", `${engine.prefix}.`),
     );
-    const local = commands(PAGE, "Write the configuration").filter((line) => !line.startsWith("scp "));
+    const local = commands(PAGE, "2. Write the configuration").filter((line) => !line.startsWith("scp "));
     await admin.run(script([...local, "cp -r quorate-tls/admin tls"]));
     for (const id of ids) await cluster.add(id);
     return cluster;
@@ -50,7 +50,7 @@ export class HostCluster {
     await host.copyFrom(this.admin, "/root/quorate", pack.trim(), "/root");
     await host.copyFrom(this.admin, "/root", "quorate.yaml");
     await host.copyFrom(this.admin, "/root/quorate-tls/nodes", id, "/root");
-    await host.run(script(commands(PAGE, "Set up each host")).replaceAll(/\bn1\b/g, id));
+    await host.run(script(commands(PAGE, "3. Set up each host")).replaceAll(/\bn1\b/g, id));
   }
 
   /** Installs PgBouncer and its agent on a host of an application, by the commands of docs/clients.md. */

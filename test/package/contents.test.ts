@@ -45,7 +45,7 @@ describe("the package", () => {
 
   test("has every file that its README and its pages link to", () => {
     const pages = [...packed].filter((path) => path === "README.md" || /^docs\/.*\.md$/.test(path));
-    expect(pages).toContain("docs/install.md");
+    expect(pages).toContain("docs/installation/install.md");
     const links = pages.flatMap((page) => linksOf(page).map((target) => ({ page, target })));
     expect(links.filter(({ target }) => !packed.has(target))).toEqual([]);
   });
