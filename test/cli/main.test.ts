@@ -1,9 +1,10 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { requireNode } from "../../src/admin/configuration/lookup.js";
 import { CommandFailed } from "../../src/admin/errors.js";
 import { configShape } from "../../src/api/schemas.js";
-import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../../src/cli/arguments/options.js";
+import { addCommonOptions, type CommonOptions, requireConfig } from "../../src/cli/arguments/options.js";
 import { registerSwitchover } from "../../src/cli/commands/handover.js";
 import { registerRemove } from "../../src/cli/commands/membership.js";
 import { registerReinit } from "../../src/cli/commands/reinit.js";

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { selectNode } from "../../config/select_node.js";
 import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 
@@ -54,4 +55,12 @@ export function nodeNamed({ file, nodes }: ClusterConfig, id: string): NodeConfi
   if (node !== undefined) return node;
   const names = nodes.map((one) => one.id).join(", ");
   throw new CommandFailed(EXIT.usage, "unknown_node", `${file} has no node ${id}; choose one of ${names}`);
+}
+
+/** The node that --node or QUORATE_NODE names, or the one of this host. If that is not clear, exit code 78. */
+export function requireNode(context: AdminContext, config: ClusterConfig, flag: string | undefined): NodeConfig {
+  if (flag !== undefined) return nodeNamed(config, flag);
+  const selection = selectNode(config, { env: context.env.QUORATE_NODE, hosts: context.hosts });
+  if (selection.kind === "refused") throw new CommandFailed(EXIT.configuration, "node_not_selected", selection.message);
+  return selection.node;
 }

@@ -1,9 +1,10 @@
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { PASSWORD_NOT_KNOWN } from "../../core/messages/unadopted.js";
-import type { AdminContext } from "../context.js";
+import { type AdminContext, writeLines } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { parseJson } from "../sidecars/requests.js";
+import { socketFolder } from "./client_uri.js";
 
 /** What the sidecar of this host keeps (store/credential_file.ts). */
 interface Kept {
@@ -78,4 +79,53 @@ function whyUnreadable({ code, message }: NodeJS.ErrnoException, path: string, i
   if (code === "ENOENT")
     return `${path} does not exist: ${id} has not run here yet; run the command on a host of the cluster`;
   return `${path} cannot be read: ${code ?? message}`;
+}
+
+/** Where Postgres of this host lets the superuser in without a password. */
+interface SuperuserPlace {
+  readonly socketDir: string;
+  readonly port: number;
+  readonly superuser: string;
+}
+
+/** What the command needs of Postgres on this host. */
+export interface SuperuserLogin {
+  /** False only if Postgres surely refuses the password. @throws if it cannot be asked. */
+  letsIn(place: SuperuserPlace, password: string): Promise<boolean>;
+  /** False: this Postgres follows. */
+  putInForce(place: SuperuserPlace, password: string): Promise<boolean>;
+}
+
+function placeOf(node: NodeConfig): SuperuserPlace {
+  return { socketDir: socketFolder(node), port: node.postgres.port, superuser: node.postgres.superuser.user };
+}
+
+export async function restore(login: SuperuserLogin, node: NodeConfig, password: string): Promise<void> {
+  const isDone = await login.putInForce(placeOf(node), password).catch((error: Error) => {
+    throw new CommandFailed(
+      EXIT.failed,
+      "password_not_restored",
+      `the password could not be restored: ${error.message}`,
+    );
+  });
+  if (isDone) return;
+  throw new CommandFailed(
+    EXIT.refused,
+    "not_leader",
+    `${node.id} follows, and only the leader can change a password: run this command on its host, which quorate status names`,
+  );
+}
+
+export async function warnIfRefused(
+  { stderr }: AdminContext,
+  login: SuperuserLogin,
+  node: NodeConfig,
+  password: string,
+): Promise<void> {
+  // If this Postgres does not run, it says nothing for or against the password.
+  if (await login.letsIn(placeOf(node), password).catch(() => true)) return;
+  writeLines(
+    stderr,
+    "warning: Postgres refuses this password: the superuser's login was changed by SQL, as a dump of another Postgres does; next: use the new one, or put this one in force again on the leader's host: sudo quorate password --restore",
+  );
 }

@@ -1,13 +1,18 @@
-/**
- * After a change of leader the cluster is weaker for a moment: the rules are not decided in the new term, and the old
- * leader is not back. A sidecar that is restarted then costs another failover. So the command returns once that is over.
- */
+/** Requests a switchover or a failover, and waits for its outcome. */
 import { setTimeout as sleep } from "node:timers/promises";
+import type { HandoverJson } from "../../api/operation_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
-import type { ClusterConfig } from "../../config/cluster_config.js";
+import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import type { HandoverResult } from "../../core/messages/operators.js";
+import type { LeaderTransfer } from "../../core/state/orders.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import type { AdminContext } from "../context.js";
-import { ask, best } from "../sidecars/status_query.js";
+import { giveOrder, ORDERS, type OrderReply } from "../../transport/order_client.js";
+import type { AdminContext, Interrupts } from "../context.js";
+import { CommandFailed, EXIT } from "../errors.js";
+import type { Cluster } from "../ruleset/change.js";
+import { replyUnlessInterrupted } from "../sidecars/cancellation.js";
+import { causeOf, orderTo, refusalJson, withNextStep } from "../sidecars/requests.js";
+import { type Answer, ask, askNode, best } from "../sidecars/status_query.js";
 
 const LOOK_EVERY_MS = 100;
 /** A node that needs a clone takes much longer: nobody waits for that. */
@@ -21,7 +26,11 @@ export interface Changed {
   readonly term: number;
 }
 
-/** Waits until the new leader is as well served as the old one was. @returns what is still under way; null if nothing is. */
+/**
+ * After a change of leader the cluster is weaker for a moment: the rules are not decided in the new term, and the old
+ * leader is not back. A sidecar that is restarted then costs another failover. So the command returns once that is over.
+ * Waits until the new leader is as well served as the old one was. @returns what is still under way; null if nothing is.
+ */
 export async function settled(changed: Changed, withinMs = WITHIN_MS): Promise<string | null> {
   const untilMs = performance.now() + withinMs;
   for (;;) {
@@ -52,4 +61,137 @@ export function tellOfUnlogged({ stderr }: AdminContext, { nodes, leader }: Stat
   if (tables === 0) return;
   const what = tables === 1 ? "1 unlogged table" : `${tables} unlogged tables`;
   stderr.write(`${leader} has ${what} with rows, which will be gone: no other node has them\n`);
+}
+
+/** After its deadline, the sidecar still waits for a leader to be established. This is longer. */
+const ANSWER_MARGIN_MS = 30_000;
+const LOOK_AGAIN_MS = 200;
+const WHO_LEADS_MS = 10_000;
+/** The node that failed to answer a request may be down: do not wait long for its status. */
+const SUSPECT_STATUS_MS = 500;
+
+interface HandoverAsked {
+  readonly kind: LeaderTransfer["kind"];
+  readonly to?: string;
+  /** The node whose sidecar carries out a failover. */
+  readonly node?: string;
+  readonly deadlineMs: number;
+  readonly force?: boolean;
+  readonly reason: string;
+}
+
+/** Null after a Ctrl-C. */
+export async function handOver(
+  context: AdminContext,
+  { config, tls }: Cluster,
+  options: HandoverAsked,
+  interrupts: Interrupts,
+): Promise<HandoverJson | null> {
+  const { kind, deadlineMs } = options;
+  const answers = await ask(config, tls);
+  const before = best(answers);
+  if (before === null) throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", silent(answers));
+  const asked = whomToAsk(config, options, answers, before);
+  const goal = options.to ?? "the best-placed node";
+  context.stderr.write(`asking ${asked.id} for a ${kind} from ${before.leader ?? "no leader"} to ${goal}\n`);
+  tellOfUnlogged(context, before);
+  const startedMs = performance.now();
+  const { id } = asked;
+  const to = { ...orderTo(config, asked, tls), deadlineMs: deadlineMs + ANSWER_MARGIN_MS };
+  const force = options.force === true ? { force: true } : {};
+  const request = { to: options.to ?? null, deadlineMs, cause: causeOf(context, options.reason), ...force };
+  const reply = await replyUnlessInterrupted({
+    context,
+    interrupts,
+    to,
+    cause: request.cause,
+    order: (signal) => giveOrder(to, ORDERS[kind], request, signal),
+  });
+  if (reply === null) return null;
+  const head = {
+    schema: `quorate.${kind}/1` as const,
+    from: before.leader,
+    asked: id,
+    took_ms: Math.round(performance.now() - startedMs),
+  };
+  const outcome = reply.ok ? outcomeOf(reply.result) : await whoLeadsNow(config, tls, id, reply);
+  const { leader, term } = outcome;
+  const known = outcome.ok && leader !== null && term !== null;
+  const waits = known ? await settled({ config, tls, before, leader, term }) : null;
+  return { ...head, ...outcome, ...(known ? { under_way: waits } : {}) };
+}
+
+/** The leader carries out a switchover; another node a failover, preferably the one that is to lead. */
+function whomToAsk(
+  config: ClusterConfig,
+  { kind, to, node }: HandoverAsked,
+  answers: readonly Answer[],
+  { leader, term }: StatusJson,
+): NodeConfig {
+  const answering = answers.filter(({ status }) => status !== null).map(({ id }) => id);
+  const others = answering.filter((id) => id !== leader);
+  const wanted =
+    kind === "switchover"
+      ? leader
+      : (node ?? [to, ...others, ...answering].find((id) => id !== undefined && answering.includes(id)));
+  if (wanted == null)
+    throw new CommandFailed(
+      EXIT.refused,
+      "no_leader",
+      `there is no leader${term === null ? "" : ` in term ${term}`} that could hand over; next: quorate explain says why, quorate failover elects one`,
+    );
+  const found = config.nodes.find(({ id }) => id === wanted);
+  if (found === undefined)
+    throw new CommandFailed(
+      EXIT.failed,
+      "leader_not_in_config",
+      `${wanted} leads, but ${config.file} does not say where it is; add it`,
+    );
+  return found;
+}
+
+type Outcome = Pick<HandoverJson, "ok" | "leader" | "term" | "refusal" | "reason">;
+
+export function outcomeOf(result: HandoverResult): Outcome {
+  const noLeader = { ok: false, leader: null, term: null, refusal: null, reason: null };
+  switch (result.kind) {
+    case "done":
+      return { ...noLeader, ok: true, leader: result.leader, term: Number(result.term) };
+    case "failed":
+      return { ...noLeader, leader: result.leader, term: Number(result.term), reason: result.reason };
+    case "unknown":
+      return { ...noLeader, reason: withNextStep(result) };
+    case "refused":
+      return { ...noLeader, refusal: refusalJson(result.refusal) };
+  }
+}
+
+/** The sidecar that was asked did not answer: the other nodes show the outcome. */
+export async function whoLeadsNow(
+  config: ClusterConfig,
+  tls: TlsMaterial | null,
+  asked: string,
+  reply: OrderReply<never> & { ok: false },
+): Promise<Outcome> {
+  const until = performance.now() + WHO_LEADS_MS;
+  let seen: StatusJson | null = null;
+  for (;;) {
+    const answers = await Promise.all(
+      config.nodes.map((node) =>
+        askNode(config, node, tls, undefined, node.id === asked ? SUSPECT_STATUS_MS : undefined),
+      ),
+    );
+    seen = best(answers);
+    // The other nodes report a dead leader until their own timeout expires.
+    if (seen?.leader === asked && !answers.some(({ id, status }) => id === asked && status !== null)) seen = null;
+    if ((seen?.leader != null && seen.established) || performance.now() >= until) break;
+    await new Promise((resolve) => setTimeout(resolve, LOOK_AGAIN_MS));
+  }
+  const reason = `${asked} did not report the outcome: ${reply.reason}`;
+  const known = seen?.established === true ? { leader: seen.leader, term: seen.term } : { leader: null, term: null };
+  return { ok: false, ...known, refusal: null, reason };
+}
+
+function silent(answers: readonly Answer[]): string {
+  return `no sidecar answered: ${answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}`;
 }

@@ -5,7 +5,7 @@ import type { ReloadAllJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { giveOrder, SIDECAR_ORDERS } from "../../transport/order_client.js";
-import { awayIn, pendingOf, pendingText } from "../analysis/pending_settings.js";
+import { awayIn, pendingOf } from "../analysis/pending_settings.js";
 import { differencesOf } from "../configuration/differences.js";
 import { configurationOf } from "../configuration/running_config.js";
 import { CommandFailed, EXIT } from "../errors.js";
@@ -30,7 +30,7 @@ export interface ReloadAsked {
   readonly tell: (line: string) => void;
 }
 
-type Reloaded = ReloadAllJson["nodes"][number];
+export type Reloaded = ReloadAllJson["nodes"][number];
 
 /** The leader comes last: it needs the others to vouch for it meanwhile. */
 export async function reloadAll(asked: ReloadAsked): Promise<ReloadAllJson> {
@@ -106,22 +106,4 @@ async function reloadOne({ config, tls, force, cause, tell }: ReloadAsked, node:
 
 function older({ id, host }: NodeConfig): string {
   return `its sidecar is of an earlier version, which takes this order on its own host alone; next: on ${host}: sudo quorate reload --node ${id}`;
-}
-
-export function reloadedText({ nodes }: ReloadAllJson): string {
-  const waits = nodes.some(({ pending }) => pending.length > 0);
-  return [...nodes.flatMap(linesOf), ...(waits ? ["next: quorate restart --all --pending"] : [])].join("\n");
-}
-
-function linesOf({ node, changed, pending, postgres_restarted, refusal, reason }: Reloaded): string[] {
-  if (refusal !== null)
-    return [`${node} refused, and runs on as before: ${refusal.reason}`, `  next: ${refusal.next_step}`];
-  if (reason !== null) return [`${node}: ${reason}`];
-  const postgres = postgres_restarted ? ", and its Postgres has started anew" : "";
-  const known = changed.length > 0 || pending.length > 0 ? "" : "; nothing in it has changed";
-  return [
-    `${node} has read its file${postgres}${known}`,
-    ...changed.map(({ path, from, to }) => `  in force: ${path}: ${to ?? "not there"}, was ${from ?? "not there"}`),
-    ...(pending.length > 0 ? [`  waits for a restart: ${pendingText(pending)}`] : []),
-  ];
 }

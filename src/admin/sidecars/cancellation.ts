@@ -1,8 +1,13 @@
 /** Ctrl-C while an order is under way: takes the order back, or says that it goes on. */
 
+import type { CancelJson } from "../../api/operation_schemas.js";
 import type { CancelResult } from "../../core/messages/operators.js";
 import { giveOrder, ORDERS, type OrderReply, type OrderTo } from "../../transport/order_client.js";
 import type { AdminContext, Interrupts } from "../context.js";
+import { CommandFailed, EXIT } from "../errors.js";
+import type { Cluster } from "../ruleset/change.js";
+import { orderTo } from "./requests.js";
+import { type Answer, ask } from "./status_query.js";
 
 const TAKEN_BACK_WITHIN_MS = 5000;
 /** The node answers the order itself once it was taken back. A change of the rules needs a moment for that. */
@@ -54,4 +59,45 @@ function whyItGoesOn(said: OrderReply<CancelResult>): string | null {
   const [order] = said.result.orders;
   if (order === undefined) return ", or is done with it";
   return order.takenBack ? null : `: ${order.reason}`;
+}
+
+const DEADLINE_MS = 5000;
+
+/** @param only undefined: all nodes. */
+export async function cancelOrders({ config, tls }: Cluster, only: string | undefined): Promise<CancelJson> {
+  const answers = await ask(config, tls);
+  if (answers.every(({ status }) => status === null))
+    throw new CommandFailed(
+      EXIT.nobodyAnswered,
+      "no_sidecar_answered",
+      `no sidecar answered: ${answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}`,
+    );
+  const asked = config.nodes.filter(
+    ({ id }) => (only ?? id) === id && mayHaveOrders(answers.find((answer) => answer.id === id)),
+  );
+  const replies = await Promise.all(
+    asked.map(async (node) => {
+      const to = { ...orderTo(config, node, tls), deadlineMs: DEADLINE_MS };
+      return { id: node.id, reply: await giveOrder(to, ORDERS.cancelOrder, { cause: null }) };
+    }),
+  );
+  const orders = replies.flatMap(({ id, reply }) =>
+    reply.ok
+      ? reply.result.orders.map(({ order, takenBack, reason }) => ({
+          node: id,
+          order,
+          taken_back: takenBack,
+          reason: reason === "" ? null : reason,
+        }))
+      : [],
+  );
+  const failed = replies.flatMap(({ id, reply }) => (reply.ok ? [] : [{ node: id, reason: reply.reason }]));
+  return { schema: "quorate.cancel/1", ok: failed.length === 0, orders, failed };
+}
+
+/** A sidecar of an earlier version shows no orders, and cannot take one back. It is asked if it changes the members. */
+function mayHaveOrders(answer: Answer | undefined): boolean {
+  const status = answer?.status;
+  if (status == null) return false;
+  return status.orders === undefined ? status.leader === answer?.id && status.change != null : status.orders.length > 0;
 }

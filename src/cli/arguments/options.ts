@@ -1,13 +1,12 @@
 import { existsSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
-import { noConfig, nodeNamed, WHICH_CONFIG } from "../../admin/configuration/lookup.js";
+import { noConfig, WHICH_CONFIG } from "../../admin/configuration/lookup.js";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
-import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import type { ClusterConfig } from "../../config/cluster_config.js";
 import { type LoadOptions, type LoadResult, loadConfig } from "../../config/load.js";
 import { formatProblem } from "../../config/problems.js";
-import { selectNode } from "../../config/select_node.js";
 import { redactText } from "../../telemetry/redact.js";
 import type { CliContext } from "../context.js";
 
@@ -95,14 +94,6 @@ export function requireNamed(argument: string | undefined, flag: string | undefi
   return id;
 }
 
-/** The node that --node or QUORATE_NODE names, or the one of this host. If that is not clear, exit code 78. */
-export function requireNode(context: CliContext, config: ClusterConfig, flag: string | undefined): NodeConfig {
-  if (flag !== undefined) return nodeNamed(config, flag);
-  const selection = selectNode(config, { env: context.env.QUORATE_NODE, hosts: context.hosts });
-  if (selection.kind === "refused") throw new CommandFailed(EXIT.configuration, "node_not_selected", selection.message);
-  return selection.node;
-}
-
 /** A line of a password file, for help and warnings. */
 export const PASSFILE_LINE = "HOST:PORT:*:USER:PASSWORD";
 
@@ -122,3 +113,11 @@ export const CODES = `
 
 Exit codes: 0 done, 1 the change was undone, or its outcome is unknown (the message says which), 3 no sidecar answered,
 4 refused, nothing was changed, 130 interrupted: the message says whether the order goes on.`;
+
+/** `-U` and `-d` as with psql. */
+export function addClientOptions(command: Command): Command {
+  return command
+    .option("-U, --user <name>", "the role that logs in (default: the superuser)")
+    .option("-d, --database <name>", "the database", "postgres")
+    .option("--prefer-standby", "a follower if there is one, for reads; needs libpq 14", false);
+}

@@ -1,18 +1,12 @@
 import type { Command } from "commander";
-import { FOUNDED_ADVICE } from "../../admin/analysis/warnings.js";
-import { type Interrupts, type Person, writeLines } from "../../admin/context.js";
+import { type Person, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { askLeader, type Cluster, findLeader, NOTHING, type Outcome, whyNotDone } from "../../admin/ruleset/change.js";
-import { consequencesOfRemoval, isMember, unknownNode } from "../../admin/ruleset/membership.js";
+import { whyNotDone } from "../../admin/ruleset/change.js";
+import { type Asked, changeMembership, type Reported, type Verb } from "../../admin/ruleset/membership_change.js";
 import { requireMaterialOf } from "../../admin/sidecars/certificates.js";
 import { causeOf, exitCodeOf, NO_REASON } from "../../admin/sidecars/requests.js";
-import { ask, best } from "../../admin/sidecars/status_query.js";
-import type { CohortJson } from "../../api/ruleset_schemas.js";
-import type { StatusJson } from "../../api/schemas.js";
 import { parseDuration } from "../../config/units.js";
 import { isNodeName, NAME_RULE } from "../../core/ruleset/node_names.js";
-import { hasPostgres } from "../../core/status/cluster_state.js";
-import { giveOrder, ORDERS } from "../../transport/order_client.js";
 import { PERSON } from "../arguments/confirmation.js";
 import {
   addCommonOptions,
@@ -51,19 +45,10 @@ A removed node gets no more data: stop its sidecar. A leader that is removed lea
   wait: "10s",
 };
 
-type Verb = "join" | "remove";
-
 interface CohortOptions extends CommonOptions {
   readonly wait: string;
   readonly reason: string;
   readonly yes?: boolean;
-}
-
-interface Asked extends Cluster {
-  readonly verb: Verb;
-  readonly node: string;
-  readonly waitMs: number;
-  readonly cause: string;
 }
 
 export function registerJoin(program: Command, context: CliContext, person = PERSON): void {
@@ -97,56 +82,10 @@ function register(program: Command, context: CliContext, verb: Verb, help: typeo
     const tls = await requireMaterialOf(context, config, options.node === node ? undefined : options.node);
     const cause = `${verb} ${node}: ${causeOf(context, options.reason)}`;
     const asked = { config, tls, verb, node, waitMs, cause };
-    const { leader, status } = await findLeader(asked);
-    const unknown = unknownNode(config, status, node);
-    const nothing = { ...NOTHING, asked: leader.id, took_ms: 0, next_step: null };
-    if (unknown !== null) return report(context, options, asked, { ...nothing, refusal: unknown });
-    const agreed = verb === "join" || options.yes === true || (await mayRemove(person, status, node));
-    if (!agreed) throw new CommandFailed(EXIT.refused, "not_confirmed", "nothing was changed");
-    const outcome = await orderCohortOf(context, asked, person.interrupts);
+    const outcome = await changeMembership(context, asked, options.yes === true, person);
     if (outcome === null) return context.exitWith(EXIT.interrupted);
-    if (verb === "remove" && outcome.ok && !isMember(status, node))
-      context.stderr.write(`${node} was no member: nothing was changed\n`);
     report(context, options, asked, outcome);
   });
-}
-
-/** A script, which has no terminal, is not asked: it knows what it does. */
-async function mayRemove({ answerer }: Person, status: StatusJson, node: string): Promise<boolean> {
-  if (!answerer.isTty || !isMember(status, node)) return true;
-  return answerer.yes([...consequencesOfRemoval(status, node), `remove ${node} from the cluster?`].join("\n"));
-}
-
-type Reported = Outcome & Pick<CohortJson, "next_step">;
-
-/** Null if the person at the terminal has interrupted it. */
-async function orderCohortOf(context: CliContext, asked: Asked, interrupts: Interrupts): Promise<Reported | null> {
-  const { verb, node, waitMs, cause } = asked;
-  const request = { join: [], remove: [], [verb]: [node], waitMs, cause };
-  const ordered = await askLeader(
-    context,
-    {
-      ...asked,
-      what: `${verb === "join" ? "add" : "remove"} ${node}`,
-      joins: node,
-      order: (to, signal) => giveOrder(to, ORDERS.changeCohort, request, signal),
-    },
-    interrupts,
-  );
-  if (ordered === null) return null;
-  const { outcome } = ordered;
-  return { ...outcome, next_step: outcome.ok ? await whatToWrite(asked) : null };
-}
-
-/** No sidecar edits a configuration file, and wiped nodes with stale files could found a second cluster. */
-async function whatToWrite({ config, tls }: Asked): Promise<string> {
-  const status = best(await ask(config, tls));
-  const cohort = status?.ruleset?.cohort ?? [];
-  const places = cohort.map((id) => {
-    const node = status?.nodes.find((one) => one.id === id);
-    return node === undefined ? id : `${id} (${node.host}${hasPostgres(node) ? "" : ", witness: true"})`;
-  });
-  return `${FOUNDED_ADVICE}${places.length === 0 ? "" : `: ${places.join(", ")}`}`;
 }
 
 function report(context: CliContext, { output }: CohortOptions, { verb, node }: Asked, outcome: Reported): void {

@@ -1,20 +1,11 @@
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
 import { WHICH_CONFIG } from "../../admin/configuration/lookup.js";
+import { type ClientOptions, placeFor, superuserUri } from "../../admin/connection/client_uri.js";
 import { passwordHere } from "../../admin/connection/passwords.js";
 import type { RunPsql } from "../../admin/connection/psql_process.js";
 import { CommandFailed, EXIT, type ExitCode } from "../../admin/errors.js";
-import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import {
-  addClientOptions,
-  type ClientOptions,
-  nodeUri,
-  requireCluster,
-  socketFirst,
-  socketUri,
-  uriFor,
-} from "../arguments/client_uri.js";
-import { type CommonOptions, requireConfig, requireNode } from "../arguments/options.js";
+import { addClientOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext, RegisterCommand } from "../context.js";
 
 const EXAMPLES = `
@@ -74,38 +65,6 @@ async function openPsql(
     "psql_not_installed",
     `psql is not installed here; install postgresql-client, or use ${uri}`,
   );
-}
-
-/** On the host of the leader the superuser needs no password: anybody may have changed it by SQL. */
-async function superuserUri({ uri, node }: Place, options: PsqlOptions, password: string | null): Promise<string> {
-  if (node === undefined) return uri;
-  // The superuser of an adopted Postgres may have no password at all, as on Debian.
-  if (password === null) return (await socketUri(node, options)) ?? uri;
-  // A node that is named may have its door shut: its socket would show rows that no quorum has.
-  return options.node === undefined ? socketFirst(uri, node) : uri;
-}
-
-interface Place {
-  readonly uri: string;
-  /** The one node that is meant, if it is known. */
-  readonly node: NodeConfig | undefined;
-}
-
-async function placeFor(context: CliContext, config: ClusterConfig, options: PsqlOptions): Promise<Place> {
-  if (options.node !== undefined) {
-    const node = requireNode(context, config, options.node);
-    if (node.witness)
-      throw new CommandFailed(
-        EXIT.failed,
-        "node_is_witness",
-        `${node.id} is a witness, and has no Postgres; without --node, psql opens on the leader`,
-      );
-    return { uri: nodeUri(node, options), node };
-  }
-  const { uri, leader, established } = await requireCluster(context, config, undefined);
-  // The socket lets the superuser in at any time, and clients may enter only an established leader.
-  const isCertain = established && !options.preferStandby;
-  return { uri: uriFor(uri, options), node: isCertain ? config.nodes.find(({ id }) => id === leader) : undefined };
 }
 
 /** With psql, `-c` is a query. */

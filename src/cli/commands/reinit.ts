@@ -1,20 +1,15 @@
-import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
-import { rejoinShown } from "../../admin/analysis/rejoin_progress.js";
-import { WHICH_CONFIG } from "../../admin/configuration/lookup.js";
-import { type Answerer, ownCommand, writeLines } from "../../admin/context.js";
+import { requireNode, WHICH_CONFIG } from "../../admin/configuration/lookup.js";
+import { type Answerer, writeLines } from "../../admin/context.js";
 import { CommandFailed, codeOf, EXIT } from "../../admin/errors.js";
-import { isHere, type NodeDataPorts, removeData, whyNotWhole } from "../../admin/node/data_removal.js";
-import { mayRemoveData, type Removable } from "../../admin/node/reinit_safety.js";
+import type { NodeDataPorts } from "../../admin/node/data_removal.js";
+import { type Outcome, reinit } from "../../admin/node/reinit.js";
 import { SidecarUnit } from "../../admin/node/systemd_unit.js";
 import { requireMaterial } from "../../admin/sidecars/certificates.js";
-import { ask, askNode } from "../../admin/sidecars/status_query.js";
-import type { Refusal, ReinitJson } from "../../api/operation_schemas.js";
-import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import type { TlsMaterial } from "../../tls/material.js";
+import type { ReinitJson } from "../../api/operation_schemas.js";
+import type { NodeConfig } from "../../config/cluster_config.js";
 import { terminalAnswerer } from "../arguments/confirmation.js";
-import { addOutputOption, type CommonOptions, requireConfig, requireNode } from "../arguments/options.js";
+import { addOutputOption, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
 
@@ -32,9 +27,6 @@ without the node. Tablespaces and WAL on disks of their own are not removed: see
 docs/operations.md.
 
 Exit codes: 0 done, 1 failed (the message says what to do), 3 no sidecar answered, 4 refused, the data is untouched.`;
-
-const BY_HAND = 'see "Disks and tablespaces" in docs/operations.md, which says how to rebuild such a node';
-const LOOK_EVERY_MS = 500;
 
 interface ReinitOptions extends CommonOptions {
   readonly dryRun?: boolean;
@@ -67,132 +59,17 @@ export function registerReinit(ports: NodeDataPorts, answerer: Answerer = termin
       const asked = { context, options, config, node, tls, ports, unit };
       const startedMs = performance.now();
       const outcome = await reinit(asked, answerer);
-      report(asked, { ...outcome, took_ms: Math.round(performance.now() - startedMs) });
+      report(context, options, node, { ...outcome, took_ms: Math.round(performance.now() - startedMs) });
     });
   };
 }
 
-interface Asked {
-  readonly context: CliContext;
-  readonly options: ReinitOptions;
-  readonly config: ClusterConfig;
-  readonly node: NodeConfig;
-  readonly tls: TlsMaterial | null;
-  readonly ports: NodeDataPorts;
-  readonly unit: SidecarUnit;
-}
-
-type Outcome = Pick<ReinitJson, "ok" | "leader" | "removed" | "streams" | "refusal" | "next_step">;
-
-const DONE: Outcome = { ok: true, leader: null, removed: [], streams: false, refusal: null, next_step: null };
-
-function refused(refusal: Refusal): Outcome {
-  return { ...DONE, ok: false, refusal };
-}
-
-async function reinit(asked: Asked, answerer: Answerer): Promise<Outcome> {
-  const { context, options, node, ports } = asked;
-  if (!isHere(node))
-    throw new CommandFailed(
-      EXIT.usage,
-      "data_dir_not_local",
-      `${node.data_dir} of ${node.id} is not on this host; run the command on ${node.host}, as root`,
-    );
-  const judged = await judge(asked);
-  if (judged.refusal !== null) return refused(judged.refusal);
-  const elsewhere = await whyNotWhole(node, ports);
-  if (elsewhere !== null)
-    return refused({ code: "data_elsewhere", reason: elsewhere, missing: [], next_step: BY_HAND });
-  const unit = await unitToStop(asked);
-  if (unit !== null && "reason" in unit) return refused(unit);
-  if (options.dryRun === true) return { ...DONE, leader: judged.leader };
-  if (options.yes !== true) await mustAgree(answerer, node, judged.leader);
-  // Ctrl-C would leave the node stopped.
-  const ignore = () => undefined;
-  process.on("SIGINT", ignore);
-  const outcome = await replace(asked, judged.leader, unit).finally(() => process.off("SIGINT", ignore));
-  if (!outcome.ok || unit === null || !options.wait) return outcome;
-  context.stderr.write(`${node.id} copies from ${judged.leader}; Ctrl-C ends the waiting alone\n`);
-  await untilStreams(asked);
-  return { ...outcome, streams: true, next_step: null };
-}
-
-async function judge({ config, node, tls }: Asked): Promise<Removable> {
-  const answers = await ask(config, tls);
-  if (answers.every(({ id, status }) => id === node.id || status === null)) {
-    const reasons = answers.map(({ id, reason }) => `${id}: ${reason ?? "it answers, and is the node to copy anew"}`);
-    throw new CommandFailed(
-      EXIT.nobodyAnswered,
-      "no_sidecar_answered",
-      `no sidecar of another node answered: ${reasons.join("; ")}`,
-    );
-  }
-  return mayRemoveData(answers, node.id);
-}
-
-/** The unit that runs the sidecar of this node; null: no sidecar runs. A sidecar that systemd does not run is a refusal. */
-async function unitToStop({ node, ports, unit }: Asked): Promise<SidecarUnit | null | Refusal> {
-  const held = await ports.lock(join(node.data_dir, "state"));
-  if (held.kind === "locked") {
-    await held.lock.release();
-    return null;
-  }
-  if (held.ownerPid !== null && held.ownerPid === (await unit.pid())) return unit;
-  const pid = held.ownerPid ?? "unknown";
-  const how = node.witness ? `kill -TERM ${pid}` : `kill -HUP ${pid} stops its Postgres as well`;
-  return {
-    code: "sidecar_runs",
-    missing: [],
-    reason: `the sidecar of ${node.id} runs (process ${pid}), and not as the unit ${unit.name}`,
-    next_step: `name its unit with --unit, or stop it as you started it (${how}), and run this command again`,
-  };
-}
-
-async function mustAgree(answerer: Answerer, { id, data_dir }: NodeConfig, leader: string): Promise<void> {
-  if (!answerer.isTty)
-    throw new CommandFailed(
-      EXIT.usage,
-      "confirmation_required",
-      "nothing was done: without a terminal to ask, add --yes",
-    );
-  if (await answerer.yes(`remove the data of ${id} in ${data_dir}, and copy it anew from ${leader}?`)) return;
-  throw new CommandFailed(EXIT.refused, "not_confirmed", "nothing was done");
-}
-
-async function replace(asked: Asked, leader: string, unit: SidecarUnit | null): Promise<Outcome> {
-  const { context, config, node, ports } = asked;
-  if (unit !== null) {
-    context.stderr.write(`stopping ${unit.name}${node.witness ? "" : `, and the Postgres of ${node.id}`}\n`);
-    await unit.stop();
-  }
-  const answer = await removeData(node, ports, async () => (await judge(asked)).refusal);
-  await unit?.start();
-  if (answer.refusal !== null) return refused(answer.refusal);
-  const start = `${ownCommand()} run -c ${config.file} --node ${node.id}`;
-  const next_step =
-    unit === null
-      ? `start its sidecar as you did before, such as: ${start}`
-      : "quorate status shows how far the copy is";
-  return { ...DONE, leader, removed: [...answer.removed], next_step };
-}
-
-/** Prints how far the copy is, each time that this changes. */
-async function untilStreams({ context, config, node, tls }: Asked): Promise<void> {
-  for (let shown = ""; ; await sleep(LOOK_EVERY_MS)) {
-    const { status } = await askNode(config, node, tls);
-    const row = status?.nodes.find(({ id }) => id === node.id);
-    if (row === undefined) continue;
-    if (row.streaming === true && row.voter) return;
-    const { line, percent } = rejoinShown(row.rejoin);
-    const now = `${node.id}: ${line ?? row.why_not ?? `Postgres ${row.postgres ?? "unknown"}`}`;
-    // Bytes and speed change with each look.
-    const step = `${Math.floor((percent ?? 0) / 10)} ${row.postgres}`;
-    if (step !== shown) context.stderr.write(`${now}\n`);
-    shown = step;
-  }
-}
-
-function report({ context, options, node }: Asked, told: Outcome & Pick<ReinitJson, "took_ms">): void {
+function report(
+  context: CliContext,
+  options: ReinitOptions,
+  node: NodeConfig,
+  told: Outcome & Pick<ReinitJson, "took_ms">,
+): void {
   const { ok, refusal, leader, streams, next_step, took_ms } = told;
   context.exitWith(ok ? EXIT.done : EXIT.refused);
   const dry_run = options.dryRun === true;

@@ -1,24 +1,20 @@
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
-import { pendingOf, pendingText } from "../../admin/analysis/pending_settings.js";
-import { refusedByPostgres } from "../../admin/configuration/checks.js";
+import { pendingText } from "../../admin/analysis/pending_settings.js";
+import { requireNode } from "../../admin/configuration/lookup.js";
 import { compareFile } from "../../admin/configuration/running_config.js";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { SidecarUnit } from "../../admin/node/systemd_unit.js";
-import { reloadAll, reloadedText } from "../../admin/restart/rolling_reload.js";
-import { BACK_WITHIN_MS, servesAgain } from "../../admin/restart/sidecar_readiness.js";
+import { mustBeTaken, reload } from "../../admin/restart/reload.js";
+import { type Reloaded, reloadAll } from "../../admin/restart/rolling_reload.js";
 import { requireMaterial } from "../../admin/sidecars/certificates.js";
-import { causeOf, exitCodeOf, NO_REASON, refusalJson, refusedText } from "../../admin/sidecars/requests.js";
-import { type Answer, ask, best } from "../../admin/sidecars/status_query.js";
-import type { Refusal, ReloadJson } from "../../api/operation_schemas.js";
-import type { StatusJson } from "../../api/schemas.js";
+import { causeOf, exitCodeOf, NO_REASON, refusedText } from "../../admin/sidecars/requests.js";
+import type { ReloadAllJson, ReloadJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
-import { formatProblem } from "../../config/problems.js";
-import { whyNotReload } from "../../core/status/reload_refusal.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { addCommonOptions, type CommonOptions, namedOnce, requireConfig, requireNode } from "../arguments/options.js";
+import { addCommonOptions, type CommonOptions, namedOnce, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
 
@@ -41,21 +37,10 @@ Exit codes: 0 the file is in force, 1 the node is not back yet, 3 its sidecar do
 done, 78 the file or a setting in it is refused, nothing was done. Of --all: 0 on all nodes, 4 a node refused, 1 a node did not
 answer, 3 none did.`;
 
-type NodeJson = StatusJson["nodes"][number];
-
 interface ReloadOptions extends CommonOptions {
   readonly all?: boolean;
   readonly force?: boolean;
   readonly unit: string;
-}
-
-interface Asked {
-  readonly context: CliContext;
-  readonly options: ReloadOptions;
-  readonly config: ClusterConfig;
-  readonly node: NodeConfig;
-  readonly tls: TlsMaterial | null;
-  readonly unit: SidecarUnit;
 }
 
 /** @param whyStartsAnew why the next sidecar would not let the Postgres that runs go on. */
@@ -89,7 +74,7 @@ export function registerReload(whyStartsAnew: (node: NodeConfig) => Promise<stri
         const tls = await requireMaterial(context, config, id);
         const unit = new SidecarUnit(options.unit);
         await mustBeTaken(context, config, node);
-        await reload({ context, options, config, node, tls, unit }, whyStartsAnew);
+        report(context, options, await reload({ options, config, node, tls, unit }, whyStartsAnew));
       },
     );
   };
@@ -132,76 +117,6 @@ async function warnOfOtherFiles(
   );
 }
 
-/** Postgres itself has the word on its settings. A command of root is Postgres' user afterwards. */
-async function mustBeTaken(context: CliContext, config: ClusterConfig, node: NodeConfig): Promise<void> {
-  const problems = await refusedByPostgres(context, config, node);
-  if (problems.length === 0) return;
-  throw new CommandFailed(
-    EXIT.configuration,
-    "invalid_config",
-    [...problems.map(formatProblem), "nothing was done"].join("\n"),
-  );
-}
-
-async function reload(asked: Asked, whyStartsAnew: (node: NodeConfig) => Promise<string | null>): Promise<void> {
-  const { context, config, node, tls, options, unit } = asked;
-  const answers = await ask(config, tls);
-  const before = rowOf(answers, node.id);
-  if (before === undefined)
-    throw new CommandFailed(
-      EXIT.nobodyAnswered,
-      "no_sidecar_answered",
-      `the sidecar of ${node.id} does not answer; it reads the file when it starts: systemctl start ${options.unit}`,
-    );
-  const refusal =
-    (options.force === true ? null : whyNotNow(answers, node.id, await whyStartsAnew(node))) ??
-    (await notOfUnit(before, unit));
-  const startedMs = performance.now();
-  const head = { schema: "quorate.reload/1" as const, node: node.id };
-  const nothing = { ok: false, pending: [], postgres_restarted: false, leader: null, took_ms: 0 };
-  if (refusal !== null) return report(context, options, { ...head, ...nothing, refusal, reason: null });
-  await unit.restart();
-  const after = await servesAgain(
-    config,
-    node,
-    tls,
-    answers.find(({ id }) => id === node.id)?.status ?? null,
-    (row) => row.sidecar_pid !== before.sidecar_pid,
-  );
-  const { row } = after;
-  report(context, options, {
-    ...head,
-    ok: row !== null,
-    pending: row === null ? [] : [...pendingOf(row)],
-    postgres_restarted: row !== null && row.postmaster_pid !== before.postmaster_pid,
-    leader: after.leader,
-    took_ms: Math.round(performance.now() - startedMs),
-    refusal: null,
-    reason: row === null ? `${node.id} is not back after ${BACK_WITHIN_MS / 1000} s; see quorate status` : null,
-  });
-}
-
-function rowOf(answers: readonly Answer[], id: string): NodeJson | undefined {
-  return answers.find((answer) => answer.id === id)?.status?.nodes.find((node) => node.id === id);
-}
-
-/** Only a leader's restart can cost writes. */
-export function whyNotNow(answers: readonly Answer[], id: string, anew: string | null): Refusal | null {
-  const status = best(answers);
-  const refusal = status === null ? null : whyNotReload(status, id, anew);
-  return refusal === null ? null : refusalJson(refusal);
-}
-
-async function notOfUnit({ id, sidecar_pid }: NodeJson, unit: SidecarUnit): Promise<Refusal | null> {
-  if (sidecar_pid !== null && sidecar_pid === (await unit.pid())) return null;
-  return {
-    code: "not_the_unit",
-    missing: [],
-    reason: `the sidecar of ${id} (process ${sidecar_pid}) is not that of the unit ${unit.name} on this host`,
-    next_step: `name its unit with --unit, or restart it as you started it: kill -TERM ${sidecar_pid}, then start it again within some seconds`,
-  };
-}
-
 function report(context: CliContext, { output }: ReloadOptions, json: ReloadJson): void {
   context.exitWith(exitCodeOf(json));
   if (output === "json") writeJson(context.stdout, json);
@@ -217,4 +132,22 @@ function sentence({ node, pending, postgres_restarted, refusal, reason }: Reload
       ? ""
       : `\nwaits for a restart: ${pendingText(pending)}; next: quorate restart ${node} --pending`;
   return `${node} has read its file; ${postgres}${waits}`;
+}
+
+export function reloadedText({ nodes }: ReloadAllJson): string {
+  const waits = nodes.some(({ pending }) => pending.length > 0);
+  return [...nodes.flatMap(linesOf), ...(waits ? ["next: quorate restart --all --pending"] : [])].join("\n");
+}
+
+function linesOf({ node, changed, pending, postgres_restarted, refusal, reason }: Reloaded): string[] {
+  if (refusal !== null)
+    return [`${node} refused, and runs on as before: ${refusal.reason}`, `  next: ${refusal.next_step}`];
+  if (reason !== null) return [`${node}: ${reason}`];
+  const postgres = postgres_restarted ? ", and its Postgres has started anew" : "";
+  const known = changed.length > 0 || pending.length > 0 ? "" : "; nothing in it has changed";
+  return [
+    `${node} has read its file${postgres}${known}`,
+    ...changed.map(({ path, from, to }) => `  in force: ${path}: ${to ?? "not there"}, was ${from ?? "not there"}`),
+    ...(pending.length > 0 ? [`  waits for a restart: ${pendingText(pending)}`] : []),
+  ];
 }

@@ -1,16 +1,15 @@
-import { constants } from "node:fs";
 import { open } from "node:fs/promises";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { Command } from "commander";
-import { WHICH_CONFIG } from "../../admin/configuration/lookup.js";
+import { requireNode, WHICH_CONFIG } from "../../admin/configuration/lookup.js";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { nameOf, tarOf, write } from "../../admin/support_bundle/archive.js";
 import { gather } from "../../admin/support_bundle/collect.js";
-import { tarOf } from "../../admin/support_bundle/tar.js";
 import type { Missing, ReportJson } from "../../api/support_bundle_schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
-import { loadNamed, requireNode } from "../arguments/options.js";
+import { loadNamed } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
 import { filesOf } from "../output/support_bundle_files.js";
@@ -109,37 +108,6 @@ async function configOf(context: CliContext, { config: file }: ReportOptions): P
   const next = `quorate config check ${file}`;
   const reason = `${file} is refused: ${places.join(", ")}`;
   return { config: null, missing: [{ what: "the cluster, and all logs", reason, next }] };
-}
-
-/** Of the archive, and of the folder in it. */
-function nameOf(cluster: string | null, atMs: number): string {
-  const date = new Date(atMs).toISOString().slice(0, 19).replace("T", "-").replaceAll(":", "");
-  return `quorate-report-${cluster ?? "unknown"}-${date}`;
-}
-
-/** Root writes into folders of others, so it follows no link, and replaces no file. */
-async function write(path: string, bytes: Buffer): Promise<void> {
-  const { O_CREAT, O_EXCL, O_WRONLY } = constants;
-  try {
-    const file = await open(path, O_CREAT | O_EXCL | O_WRONLY, 0o600);
-    try {
-      await file.writeFile(bytes);
-      const { SUDO_UID, SUDO_GID } = process.env;
-      // The user who typed `sudo` is to send it.
-      if (process.geteuid?.() === 0 && SUDO_UID !== undefined)
-        await file.chown(Number(SUDO_UID), Number(SUDO_GID ?? 0));
-    } finally {
-      await file.close();
-    }
-  } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    const why = code === "EEXIST" ? `${path} is there already` : message;
-    throw new CommandFailed(
-      EXIT.failed,
-      code === "EEXIST" ? "file_exists" : "report_not_written",
-      `the report was not written: ${why}; name another file with --output FILE`,
-    );
-  }
 }
 
 function textOf({ file, bytes, missing }: ReportJson): string {

@@ -1,8 +1,9 @@
 import type { Command } from "commander";
+import { requireNode } from "../../admin/configuration/lookup.js";
 import { CommandFailed, codeOf, EXIT } from "../../admin/errors.js";
 import { dataDirTrouble, endsItsContainer } from "../../admin/node/startup_checks.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import { addCommonOptions, type CommonOptions, foreignFile, requireConfig, requireNode } from "../arguments/options.js";
+import { addCommonOptions, type CommonOptions, foreignFile, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 
 /** What `run` needs of the sidecar; main.ts hands it in. */

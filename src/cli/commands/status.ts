@@ -1,11 +1,12 @@
 import type { Command } from "commander";
 import { shownOf, startAdvice } from "../../admin/analysis/warnings.js";
+import { requireNode } from "../../admin/configuration/lookup.js";
 import { writeLines } from "../../admin/context.js";
 import { STATUS_EXIT } from "../../admin/errors.js";
 import { requireMaterial } from "../../admin/sidecars/certificates.js";
 import { ask, best } from "../../admin/sidecars/status_query.js";
 import { clusterState } from "../../core/status/cluster_state.js";
-import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../arguments/options.js";
+import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
 import { render } from "../output/status_text.js";

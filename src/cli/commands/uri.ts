@@ -1,7 +1,7 @@
 import type { Command } from "commander";
+import { type ClientOptions, requireClusterUri, uriFor } from "../../admin/connection/client_uri.js";
 import { writeLines } from "../../admin/context.js";
-import { addClientOptions, type ClientOptions, requireClusterUri, uriFor } from "../arguments/client_uri.js";
-import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
+import { addClientOptions, addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
 

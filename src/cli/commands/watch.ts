@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { shownOf } from "../../admin/analysis/warnings.js";
+import { requireNode } from "../../admin/configuration/lookup.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { requireMaterial } from "../../admin/sidecars/certificates.js";
 import { Polling, pause } from "../../admin/sidecars/status_polling.js";
@@ -9,7 +10,7 @@ import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { parseDuration } from "../../config/units.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { addCommonOptions, type CommonOptions, requireConfig, requireNode } from "../arguments/options.js";
+import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext, RegisterCommand } from "../context.js";
 import {
   ENTER,

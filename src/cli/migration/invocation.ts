@@ -1,4 +1,5 @@
 import { stripVTControlCharacters } from "node:util";
+import { requireClusterUri, uriFor } from "../../admin/connection/client_uri.js";
 import { passwordHere } from "../../admin/connection/passwords.js";
 import { type Output, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
@@ -21,7 +22,6 @@ import {
   TARGET,
   type VerifyRequest,
 } from "../../migration/api.js";
-import { requireClusterUri, uriFor } from "../arguments/client_uri.js";
 import { type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import type { VerifyParts } from "./verify.js";

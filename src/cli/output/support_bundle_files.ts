@@ -1,10 +1,10 @@
 /** The files of a report. `index.html` shows what people read; the others are for programs, and have all of it. */
 
+import { newestOf } from "../../admin/analysis/history.js";
+import type { ArchiveFile } from "../../admin/support_bundle/archive.js";
 import type { Gathered } from "../../admin/support_bundle/collect.js";
 import type { OwnLine } from "../../admin/support_bundle/local_log.js";
-import type { ArchiveFile } from "../../admin/support_bundle/tar.js";
-import { renderExplanation } from "../commands/explain.js";
-import { newestOf, renderHistory } from "../commands/history.js";
+import { renderExplanation, renderHistory } from "./inspection_text.js";
 import { render } from "./status_text.js";
 import { reportPage } from "./support_bundle_page.js";
 import { paintFor } from "./terminal.js";

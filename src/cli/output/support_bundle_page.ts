@@ -1,5 +1,6 @@
 /** `index.html` of a report: readable by itself, without a script and without a request to anybody. */
 
+import { newestOf } from "../../admin/analysis/history.js";
 import type { Gathered } from "../../admin/support_bundle/collect.js";
 import type { NodeTold } from "../../admin/support_bundle/node_reports.js";
 import type { Missing, NodeReportJson } from "../../api/support_bundle_schemas.js";
@@ -9,7 +10,6 @@ import { duration, HATCHINGS, moment, PAGE_STYLE, size, text } from "../../drawi
 import { earliestMs, lastPart, pastOf } from "../../drawing/past.js";
 import { drawPolicy, mayFail } from "../../drawing/policy.js";
 import type { Machine } from "../../telemetry/machine.js";
-import { newestOf } from "../commands/history.js";
 
 /** The rest of the archive, as text. */
 export interface Texts {

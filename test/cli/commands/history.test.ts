@@ -1,6 +1,8 @@
 import { describe, expect, test } from "vitest";
+import { newestOf } from "../../../src/admin/analysis/history.js";
 import { type HistoryJson, historyShape } from "../../../src/api/inspection_schemas.js";
-import { newestOf, registerHistory, renderHistory } from "../../../src/cli/commands/history.js";
+import { registerHistory } from "../../../src/cli/commands/history.js";
+import { renderHistory } from "../../../src/cli/output/inspection_text.js";
 import { cli } from "../cli_run.js";
 import { servedCluster } from "../served_cluster.js";
 

@@ -1,9 +1,10 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import type { LeaveCluster } from "../../../src/admin/node/leave.js";
 import { leaveShape } from "../../../src/api/operation_schemas.js";
 import type { StatusJson } from "../../../src/api/schemas.js";
-import { type LeaveCluster, registerLeave } from "../../../src/cli/commands/leave.js";
+import { registerLeave } from "../../../src/cli/commands/leave.js";
 import { tempDir } from "../../temp_dir.js";
 import { cli, errorCode } from "../cli_run.js";
 import { servedCluster } from "../served_cluster.js";

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { registerReload, whyNotNow } from "../../../src/cli/commands/reload.js";
+import { whyNotNow } from "../../../src/admin/restart/reload.js";
+import { registerReload } from "../../../src/cli/commands/reload.js";
 import { cli } from "../cli_run.js";
 import { servedCluster } from "../served_cluster.js";
 import { answersOf, statusOf } from "../statuses.js";

@@ -1,14 +1,13 @@
 /** The address that clients connect to: with all members in it, or one node. */
 import { access } from "node:fs/promises";
 import { join } from "node:path";
-import type { Command } from "commander";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { requireMaterial } from "../../admin/sidecars/certificates.js";
-import { type Answer, ask, best } from "../../admin/sidecars/status_query.js";
 import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import type { CliContext } from "../context.js";
-import { requireNode } from "./options.js";
+import { requireNode } from "../configuration/lookup.js";
+import type { AdminContext } from "../context.js";
+import { CommandFailed, EXIT } from "../errors.js";
+import { requireMaterial } from "../sidecars/certificates.js";
+import { type Answer, ask, best } from "../sidecars/status_query.js";
 
 /** sun_path has 108 bytes on Linux, the final NUL included. */
 const SOCKET_PATH_BYTES_MAX = 107;
@@ -20,16 +19,8 @@ export interface ClientOptions {
   readonly preferStandby: boolean;
 }
 
-/** `-U` and `-d` as with psql. */
-export function addClientOptions(command: Command): Command {
-  return command
-    .option("-U, --user <name>", "the role that logs in (default: the superuser)")
-    .option("-d, --database <name>", "the database", "postgres")
-    .option("--prefer-standby", "a follower if there is one, for reads; needs libpq 14", false);
-}
-
 export async function requireClusterUri(
-  context: CliContext,
+  context: AdminContext,
   config: ClusterConfig,
   node: string | undefined,
 ): Promise<string> {
@@ -38,7 +29,7 @@ export async function requireClusterUri(
 
 /** Asks the sidecars who the members are: the file may be older than the cluster's last change. */
 export async function requireCluster(
-  context: CliContext,
+  context: AdminContext,
   config: ClusterConfig,
   node: string | undefined,
 ): Promise<StatusJson & { readonly uri: string }> {
@@ -110,4 +101,44 @@ export function uriFor(uri: string, { user, database, preferStandby }: ClientOpt
   const login = user === undefined ? superuser : encodeURIComponent(user);
   const kind = preferStandby ? "prefer-standby" : "read-write";
   return `postgresql://${login}@${hosts}/${encodeURIComponent(database)}?target_session_attrs=${kind}`;
+}
+
+interface PsqlTarget extends ClientOptions {
+  readonly node?: string;
+}
+
+/** On the host of the leader the superuser needs no password: anybody may have changed it by SQL. */
+export async function superuserUri(
+  { uri, node }: Place,
+  options: PsqlTarget,
+  password: string | null,
+): Promise<string> {
+  if (node === undefined) return uri;
+  // The superuser of an adopted Postgres may have no password at all, as on Debian.
+  if (password === null) return (await socketUri(node, options)) ?? uri;
+  // A node that is named may have its door shut: its socket would show rows that no quorum has.
+  return options.node === undefined ? socketFirst(uri, node) : uri;
+}
+
+interface Place {
+  readonly uri: string;
+  /** The one node that is meant, if it is known. */
+  readonly node: NodeConfig | undefined;
+}
+
+export async function placeFor(context: AdminContext, config: ClusterConfig, options: PsqlTarget): Promise<Place> {
+  if (options.node !== undefined) {
+    const node = requireNode(context, config, options.node);
+    if (node.witness)
+      throw new CommandFailed(
+        EXIT.failed,
+        "node_is_witness",
+        `${node.id} is a witness, and has no Postgres; without --node, psql opens on the leader`,
+      );
+    return { uri: nodeUri(node, options), node };
+  }
+  const { uri, leader, established } = await requireCluster(context, config, undefined);
+  // The socket lets the superuser in at any time, and clients may enter only an established leader.
+  const isCertain = established && !options.preferStandby;
+  return { uri: uriFor(uri, options), node: isCertain ? config.nodes.find(({ id }) => id === leader) : undefined };
 }

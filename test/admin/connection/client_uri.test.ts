@@ -1,18 +1,18 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
+import { socketUri } from "../../../src/admin/connection/client_uri.js";
 import type { PsqlRun } from "../../../src/admin/connection/psql_process.js";
 import { psqlOf } from "../../../src/admin/connection/psql_process.js";
 import { uriShape } from "../../../src/api/inspection_schemas.js";
-import { socketUri } from "../../../src/cli/arguments/client_uri.js";
 import { registerPsql } from "../../../src/cli/commands/psql.js";
 import { registerStatus } from "../../../src/cli/commands/status.js";
 import { registerUri } from "../../../src/cli/commands/uri.js";
 import type { NodeConfig } from "../../../src/config/cluster_config.js";
+import { cli, errorCode } from "../../cli/cli_run.js";
+import { servedCluster } from "../../cli/served_cluster.js";
+import { statusOf } from "../../cli/statuses.js";
 import { tempDir } from "../../temp_dir.js";
-import { cli, errorCode } from "../cli_run.js";
-import { servedCluster } from "../served_cluster.js";
-import { statusOf } from "../statuses.js";
 
 const HOSTS = "10.0.0.1:5432,10.0.0.2:5432";
 const URI = `postgresql://postgres@${HOSTS}/postgres?target_session_attrs=read-write`;

@@ -1,4 +1,11 @@
-/** Writes a tar archive in memory: https://pubs.opengroup.org/onlinepubs/9799919799/utilities/pax.html ("ustar"). */
+/**
+ * Builds a tar archive in memory and writes it:
+ * https://pubs.opengroup.org/onlinepubs/9799919799/utilities/pax.html ("ustar").
+ */
+
+import { constants } from "node:fs";
+import { open } from "node:fs/promises";
+import { CommandFailed, EXIT } from "../errors.js";
 
 export interface ArchiveFile {
   /** ASCII, at most 100 letters. */
@@ -39,4 +46,35 @@ function headerOf(folder: string, path: string, bytes: number, atMs: number): Bu
   const sum = header.reduce((all, byte) => all + byte, 0);
   header.write(`${sum.toString(8).padStart(6, "0")}\0 `, 148);
   return header;
+}
+
+/** Of the archive, and of the folder in it. */
+export function nameOf(cluster: string | null, atMs: number): string {
+  const date = new Date(atMs).toISOString().slice(0, 19).replace("T", "-").replaceAll(":", "");
+  return `quorate-report-${cluster ?? "unknown"}-${date}`;
+}
+
+/** Root writes into folders of others, so it follows no link, and replaces no file. */
+export async function write(path: string, bytes: Buffer): Promise<void> {
+  const { O_CREAT, O_EXCL, O_WRONLY } = constants;
+  try {
+    const file = await open(path, O_CREAT | O_EXCL | O_WRONLY, 0o600);
+    try {
+      await file.writeFile(bytes);
+      const { SUDO_UID, SUDO_GID } = process.env;
+      // The user who typed `sudo` is to send it.
+      if (process.geteuid?.() === 0 && SUDO_UID !== undefined)
+        await file.chown(Number(SUDO_UID), Number(SUDO_GID ?? 0));
+    } finally {
+      await file.close();
+    }
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    const why = code === "EEXIST" ? `${path} is there already` : message;
+    throw new CommandFailed(
+      EXIT.failed,
+      code === "EEXIST" ? "file_exists" : "report_not_written",
+      `the report was not written: ${why}; name another file with --output FILE`,
+    );
+  }
 }

@@ -1,0 +1,140 @@
+/** Makes a node ineligible as leader for a maintenance, and eligible again afterwards. */
+
+import type { StatusJson } from "../../api/schemas.js";
+import { membersOf, type NodeConfig } from "../../config/cluster_config.js";
+import type { RulesOrder } from "../../core/messages/operators.js";
+import { giveOrder, ORDERS } from "../../transport/order_client.js";
+import { whatIf } from "../analysis/what_if.js";
+import type { AdminContext, Person } from "../context.js";
+import { CommandFailed, EXIT } from "../errors.js";
+import { askLeader, type Cluster, findLeader, NOTHING, type Outcome } from "../ruleset/change.js";
+import { replyUnlessInterrupted } from "../sidecars/cancellation.js";
+import { causeOf, orderTo } from "../sidecars/requests.js";
+import { outcomeOf } from "./handover.js";
+
+const WAIT_MS = 10_000;
+/** A leader's handover still takes some time to be answered after its deadline. */
+const ANSWER_MARGIN_MS = 30_000;
+
+export interface MaintenanceSettings {
+  readonly end?: boolean;
+  readonly force?: boolean;
+  readonly reason: string;
+}
+
+/** Resolves to null after a Ctrl-C. `done` describes a success. */
+type Step = (
+  context: AdminContext,
+  cluster: Cluster,
+  node: NodeConfig,
+  options: MaintenanceSettings,
+  person: Person,
+) => Promise<{ readonly outcome: Outcome; readonly done: readonly string[] } | null>;
+
+export const beginMaintenance: Step = async (context, cluster, node, options, person) => {
+  const { leader, status } = await findLeader(cluster);
+  const without = withoutNode(status, node.id);
+  if (without.writes === "stop" && options.force !== true) {
+    const next = "bring the other nodes back first (quorate status), or use --force";
+    return { outcome: refused(leader.id, "writes_would_stop", without.says, next), done: [] };
+  }
+  if (leader.id === node.id) {
+    const stuck = await handOver(context, cluster, node, options, person);
+    if (stuck === "interrupted") return null;
+    if (stuck !== null) return { outcome: stuck, done: [] };
+  }
+  const outcome = await mayLead(context, cluster, node, { ...options, eligible: false }, person);
+  if (outcome === null) return null;
+  const says = withoutNode((await findLeader(cluster)).status, node.id).says;
+  const done = mayEverLead(cluster, node)
+    ? [
+        `${node.id} does not lead until the end of its maintenance; ${says}`,
+        `next: do the work, then quorate maintenance ${node.id} --end`,
+      ]
+    : [`${node.id} never leads; ${says}`, "next: do the work; this maintenance needs no end"];
+  return { outcome, done };
+};
+
+function mayEverLead({ config }: Cluster, { id }: NodeConfig): boolean {
+  return membersOf(config.nodes).find((written) => written.id === id)?.lead === true;
+}
+
+export const endMaintenance: Step = async (context, cluster, node, options, person) => {
+  if (!mayEverLead(cluster, node)) {
+    const reason = `${cluster.config.file} lets ${node.id} never lead`;
+    const next = "nothing: its maintenance needs no end";
+    return { outcome: refused(node.id, "never_leads", reason, next), done: [] };
+  }
+  const outcome = await mayLead(context, cluster, node, { ...options, eligible: true }, person);
+  return outcome === null ? null : { outcome, done: [`${node.id} may lead again`] };
+};
+
+function withoutNode(status: StatusJson, id: string) {
+  const found = whatIf(status, [{ node: id }]);
+  if (!found.ok)
+    throw new CommandFailed(EXIT.refused, "maintenance_refused", `refused, nothing was changed: ${found.reason}`);
+  return found.answer;
+}
+
+function refused(asked: string, code: string, reason: string, next_step: string): Outcome {
+  return { ...NOTHING, asked, took_ms: 0, refusal: { code, reason, missing: [], next_step } };
+}
+
+/** Null: another node leads. Else why none does. */
+async function handOver(
+  context: AdminContext,
+  { config, tls }: Cluster,
+  node: NodeConfig,
+  { reason, force }: MaintenanceSettings,
+  { interrupts }: Person,
+): Promise<Outcome | "interrupted" | null> {
+  const { id } = node;
+  context.stderr.write(`${id} leads: it hands over to the best-placed node first\n`);
+  const to = { ...orderTo(config, node, tls), deadlineMs: WAIT_MS + ANSWER_MARGIN_MS };
+  const cause = `maintenance of ${id}: ${causeOf(context, reason)}`;
+  const ends = force === true ? { force } : {};
+  const reply = await replyUnlessInterrupted({
+    context,
+    interrupts,
+    to,
+    cause,
+    order: (signal) => giveOrder(to, ORDERS.switchover, { to: null, deadlineMs: WAIT_MS, cause, ...ends }, signal),
+  });
+  if (reply === null) return "interrupted";
+  const failed = (why: string): Outcome => ({ ...NOTHING, asked: id, took_ms: 0, reason: why });
+  if (!reply.ok) return failed(`${id} did not say who leads: ${reply.reason}; next: see quorate status`);
+  const { ok, leader, refusal, reason: why } = outcomeOf(reply.result);
+  if (refusal !== null)
+    return refused(id, refusal.code, `${id} leads, and cannot hand over: ${refusal.reason}`, refusal.next_step);
+  if (ok && leader !== id) return null;
+  return failed(`${id} leads still: ${why ?? "no other node took over"}; next: repeat the command`);
+}
+
+/** Null after a Ctrl-C. */
+async function mayLead(
+  context: AdminContext,
+  { config, tls }: Cluster,
+  { id }: NodeConfig,
+  { eligible, reason, end: ends }: MaintenanceSettings & { readonly eligible: boolean },
+  { interrupts }: Person,
+): Promise<Outcome | null> {
+  const cause = `${ends === true ? "end of the " : ""}maintenance of ${id}: ${causeOf(context, reason)}`;
+  const members = [{ id, eligible, labels: null, priority: null }];
+  const request: RulesOrder = {
+    policy: null,
+    members,
+    join: [],
+    remove: [],
+    waitMs: WAIT_MS,
+    cause,
+    dryRun: false,
+  };
+  const what = `let ${id} ${eligible ? "lead again" : "lead no more"}`;
+  const asked = { config, tls, what, cause, waitMs: WAIT_MS, joins: null };
+  const ordered = await askLeader(
+    context,
+    { ...asked, order: (to, signal) => giveOrder(to, ORDERS.changeRules, request, signal) },
+    interrupts,
+  );
+  return ordered?.outcome ?? null;
+}
