@@ -6,6 +6,7 @@
 import type { ExplainJson } from "../../api/inspection_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
 import { clusterState, follows, hasPostgres } from "../../core/status/cluster_state.js";
+import { formatSeconds } from "../../platform/format.js";
 import { type Answer, best } from "../sidecars/status_query.js";
 import { poolerLines, restartNext, settingLines, troubleLines } from "./pending_settings.js";
 import { rejoinShown } from "./rejoin_progress.js";
@@ -180,5 +181,5 @@ function blockedOf({ blocked }: StatusJson): string | null {
 }
 
 function seconds(ms: number): string {
-  return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`;
+  return ms < 1000 ? `${Math.round(ms)} ms` : formatSeconds(ms);
 }

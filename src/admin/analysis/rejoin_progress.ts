@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { formatBytes, formatDuration } from "../../platform/format.js";
 
 /** How a returning node gets its data, in the words of `status`, `watch` and `explain`. */
 export interface RejoinShown {
@@ -39,24 +40,14 @@ export function rejoinShown(rejoin: unknown): RejoinShown {
 
 function lineOf(method: "stream" | "rewind" | "clone", work: Work): string {
   const { source, attempt, phase, bytes, total_bytes, bytes_per_s, left_ms } = work;
-  const of = total_bytes === null ? "" : ` of ${megabytes(total_bytes)}`;
+  const of = total_bytes === null ? "" : ` of ${formatBytes(total_bytes)}`;
   const parts = [
     `${method} from ${source}`,
     ...(attempt > 1 ? [`attempt ${attempt}`] : []),
     phase.replaceAll("_", " "),
-    ...(bytes === null || bytes === 0 ? [] : [`${megabytes(bytes)}${of}`]),
-    ...(bytes_per_s === null ? [] : [`${megabytes(bytes_per_s)}/s`]),
-    ...(left_ms === null ? [] : [`${leftText(left_ms)} left`]),
+    ...(bytes === null || bytes === 0 ? [] : [`${formatBytes(bytes)}${of}`]),
+    ...(bytes_per_s === null ? [] : [`${formatBytes(bytes_per_s)}/s`]),
+    ...(left_ms === null ? [] : [`${formatDuration(left_ms)} left`]),
   ];
   return `${parts.join(", ")}: ${work.reason}`;
-}
-
-export function megabytes(bytes: number): string {
-  return `${(bytes / 2 ** 20).toFixed(bytes < 10 * 2 ** 20 ? 1 : 0)} MB`;
-}
-
-export function leftText(ms: number): string {
-  const s = Math.ceil(ms / 1000);
-  if (s < 120) return `${s} s`;
-  return s < 7200 ? `${Math.round(s / 60)} min` : `${(s / 3600).toFixed(1)} h`;
 }

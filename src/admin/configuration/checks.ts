@@ -7,6 +7,7 @@ import type { Problem } from "../../config/problems.js";
 import { placesIn } from "../../config/source.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
 import { membersThatDiffer, policyWritten } from "../../core/status/configured.js";
+import { explain } from "../../platform/errors.js";
 import type { AdminContext } from "../context.js";
 import { writeLines } from "../context.js";
 import { materialIfAny } from "../sidecars/certificates.js";
@@ -82,7 +83,7 @@ export async function refusedByPostgres(
   // Postgres' user may not be able to read the file.
   const problemAt = await placesIn(file);
   const troubles = await tryNode(node).catch((error: unknown) => {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = explain(error);
     writeLines(stderr, `not tried with Postgres: ${reason}`);
     return [];
   });

@@ -5,6 +5,7 @@ import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { HandoverResult } from "../../core/messages/operators.js";
 import type { LeaderTransfer } from "../../core/state/orders.js";
+import { deadlineAfter } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { giveOrder, ORDERS, type OrderReply } from "../../transport/order_client.js";
 import type { AdminContext, Interrupts } from "../context.js";
@@ -32,10 +33,10 @@ export interface Changed {
  * Waits until the new leader is as well served as the old one was. @returns what is still under way; null if nothing is.
  */
 export async function settled(changed: Changed, withinMs = WITHIN_MS): Promise<string | null> {
-  const untilMs = performance.now() + withinMs;
+  const deadline = deadlineAfter(withinMs);
   for (;;) {
     const under = underWay(changed, best(await ask(changed.config, changed.tls)));
-    if (under === null || performance.now() > untilMs) return under;
+    if (under === null || deadline.hasPassed()) return under;
     await sleep(LOOK_EVERY_MS);
   }
 }
@@ -173,7 +174,7 @@ export async function whoLeadsNow(
   asked: string,
   reply: OrderReply<never> & { ok: false },
 ): Promise<Outcome> {
-  const until = performance.now() + WHO_LEADS_MS;
+  const deadline = deadlineAfter(WHO_LEADS_MS);
   let seen: StatusJson | null = null;
   for (;;) {
     const answers = await Promise.all(
@@ -184,8 +185,8 @@ export async function whoLeadsNow(
     seen = best(answers);
     // The other nodes report a dead leader until their own timeout expires.
     if (seen?.leader === asked && !answers.some(({ id, status }) => id === asked && status !== null)) seen = null;
-    if ((seen?.leader != null && seen.established) || performance.now() >= until) break;
-    await new Promise((resolve) => setTimeout(resolve, LOOK_AGAIN_MS));
+    if ((seen?.leader != null && seen.established) || deadline.hasPassed()) break;
+    await sleep(LOOK_AGAIN_MS);
   }
   const reason = `${asked} did not report the outcome: ${reply.reason}`;
   const known = seen?.established === true ? { leader: seen.leader, term: seen.term } : { leader: null, term: null };

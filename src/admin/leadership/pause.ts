@@ -1,7 +1,9 @@
 /** Pauses or resumes automatic failover on all nodes. */
 
+import { setTimeout as sleep } from "node:timers/promises";
 import type { PauseJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
+import { deadlineAfter } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { giveOrder, ORDERS } from "../../transport/order_client.js";
 import type { AdminContext } from "../context.js";
@@ -25,22 +27,22 @@ export async function setPause(
 ): Promise<PauseJson> {
   const tls = await requireMaterial(context, config, node);
   const number = await give(context, config, tls, paused, node);
-  const until = performance.now() + SPREAD_MS;
-  let tellEachMs = performance.now() + TELL_EACH_MS;
+  const deadline = deadlineAfter(SPREAD_MS);
+  let tellEachMs = TELL_EACH_MS;
   for (;;) {
     const answers = await ask(config, tls);
     const kept = answers.filter(({ status }) => status?.paused === paused);
     const behind = answers.filter(({ status }) => status !== null && status.paused !== paused);
-    if (behind.length === 0 || performance.now() > until) {
+    if (behind.length === 0 || deadline.hasPassed()) {
       const missing = answers.filter((a) => !kept.includes(a));
       const ok = behind.length === 0 && kept.length > 0;
       return { schema: "quorate.pause/1", ok, paused, number, kept_by: idsOf(kept), missing: idsOf(missing) };
     }
-    if (performance.now() > tellEachMs) {
+    if (deadline.elapsedMs() > tellEachMs) {
       tellEachMs = Number.POSITIVE_INFINITY;
       for (const id of idsOf(behind)) await give(context, config, tls, paused, id);
     }
-    await new Promise((resolve) => setTimeout(resolve, LOOK_AGAIN_MS));
+    await sleep(LOOK_AGAIN_MS);
   }
 }
 

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Refusal } from "../../api/operation_schemas.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
+import { deadlineAfter } from "../../platform/polling.js";
 import { CommandFailed, EXIT } from "../errors.js";
 
 /** What the command needs to know of sidecars and Postgres. main.ts hands it in. */
@@ -97,8 +98,9 @@ function no(code: string, reason: string, next_step: string): Refusal {
 
 /** Waits until Postgres has ended. Returns its process id if that takes too long. */
 async function lastPostmaster(dataDir: string, { findPostmaster }: NodeDataPorts): Promise<number | null> {
-  for (const untilMs = performance.now() + POSTGRES_ENDS_MS; ; await sleep(EVERY_MS)) {
+  const deadline = deadlineAfter(POSTGRES_ENDS_MS);
+  for (; ; await sleep(EVERY_MS)) {
     const postmaster = await findPostmaster(dataDir);
-    if (postmaster === null || performance.now() > untilMs) return postmaster?.pid ?? null;
+    if (postmaster === null || deadline.hasPassed()) return postmaster?.pid ?? null;
   }
 }

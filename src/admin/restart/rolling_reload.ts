@@ -1,8 +1,8 @@
 /** Lets every sidecar read its own configuration again, one after the other. */
 
-import { setTimeout as sleep } from "node:timers/promises";
 import type { ReloadAllJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { giveOrder, SIDECAR_ORDERS } from "../../transport/order_client.js";
 import { awayIn, pendingOf } from "../analysis/pending_settings.js";
@@ -54,13 +54,11 @@ export async function reloadAll(asked: ReloadAsked): Promise<ReloadAllJson> {
 }
 
 async function othersStream({ config, tls, tell }: ReloadAsked): Promise<void> {
-  const untilMs = performance.now() + SETTLE_MS;
   tell("waits until the others follow again: the leader needs them while its sidecar restarts");
-  while (performance.now() < untilMs) {
+  await pollUntil(deadlineAfter(SETTLE_MS), LOOK_EVERY_MS, async () => {
     const status = best(await ask(config, tls));
-    if (status !== null && awayIn(status).length === 0) return;
-    await sleep(LOOK_EVERY_MS);
-  }
+    return status !== null && awayIn(status).length === 0;
+  });
 }
 
 function nothing({ id }: NodeConfig): Reloaded {

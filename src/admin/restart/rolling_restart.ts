@@ -5,6 +5,7 @@ import type { Refusal, RestartAllJson, RestartJson } from "../../api/operation_s
 import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
+import { deadlineAfter } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { awayIn, pendingOf } from "../analysis/pending_settings.js";
 import { CommandFailed, EXIT } from "../errors.js";
@@ -73,7 +74,7 @@ export async function restartAll(asked: AllAsked): Promise<RestartAllJson> {
  * starting, as after a Ctrl-C.
  */
 async function settled({ config, tls, settleMs, tell }: AllAsked, afterRestart: boolean): Promise<StatusJson> {
-  const untilMs = performance.now() + settleMs;
+  const deadline = deadlineAfter(settleMs);
   let mayWait = afterRestart;
   let told = false;
   for (;;) {
@@ -85,7 +86,7 @@ async function settled({ config, tls, settleMs, tell }: AllAsked, afterRestart: 
     }
     const isReady = status.leader !== null && status.established && awayIn(status).length === 0;
     mayWait ||= status.nodes.some(({ postgres, reachable }) => reachable && postgres === "starting");
-    if (isReady || !mayWait || performance.now() >= untilMs) return status;
+    if (isReady || !mayWait || deadline.hasPassed()) return status;
     if (!told) tell(`waits up to ${Math.ceil(settleMs / 1000)} s until a node leads and all others stream`);
     told = true;
     await sleep(LOOK_EVERY_MS);

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { deadlineAfter } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { pendingOf } from "../analysis/pending_settings.js";
 import { askNode } from "../sidecars/status_query.js";
@@ -30,7 +31,7 @@ export async function servesAgain(
   before: StatusJson | null,
   isNext: (row: NodeJson) => boolean | Promise<boolean>,
 ): Promise<ServesAgain> {
-  const startedMs = performance.now();
+  const deadline = deadlineAfter(BACK_WITHIN_MS);
   let servesSinceMs: number | null = null;
   for (;;) {
     const { status } = await askNode(config, node, tls);
@@ -45,7 +46,7 @@ export async function servesAgain(
       // No setting that waits, and none that was looked at yet, are the same in the status.
       if (pendingOf(row).length > 0 || performance.now() - servesSinceMs > LOOKED_WITHIN_MS) return { row, leader };
     }
-    if (performance.now() - startedMs > BACK_WITHIN_MS) return { row: null, leader };
+    if (deadline.hasPassed()) return { row: null, leader };
     await sleep(LOOK_EVERY_MS);
   }
 }

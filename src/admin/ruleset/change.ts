@@ -5,6 +5,7 @@ import type { CohortJson } from "../../api/ruleset_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { ChangeResult, RulesPlan } from "../../core/messages/operators.js";
+import { deadlineAfter } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { type OrderReply, type OrderTo } from "../../transport/order_client.js";
 import { rejoinShown } from "../analysis/rejoin_progress.js";
@@ -69,7 +70,7 @@ export async function askLeader(
 }
 
 export async function findLeader({ config, tls }: Cluster): Promise<{ leader: NodeConfig; status: StatusJson }> {
-  const untilMs = performance.now() + LEADER_WITHIN_MS;
+  const deadline = deadlineAfter(LEADER_WITHIN_MS);
   for (;;) {
     const answers = await ask(config, tls);
     const seen = best(answers);
@@ -86,7 +87,7 @@ export async function findLeader({ config, tls }: Cluster): Promise<{ leader: No
         `${seen.leader} leads, but ${config.file} does not say where it is; add it`,
       );
     }
-    if (performance.now() > untilMs)
+    if (deadline.hasPassed())
       throw new CommandFailed(
         EXIT.refused,
         "no_leader",

@@ -2,6 +2,7 @@
 
 import type { CancelJson } from "../../api/operation_schemas.js";
 import type { CancelResult } from "../../core/messages/operators.js";
+import { withTimeout } from "../../platform/polling.js";
 import { giveOrder, ORDERS, type OrderReply, type OrderTo } from "../../transport/order_client.js";
 import type { AdminContext, Interrupts } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
@@ -45,8 +46,7 @@ async function takeBack<T>({ context, to, cause }: Given<T>, reply: Promise<Orde
   const said = await giveOrder({ ...to, deadlineMs: TAKEN_BACK_WITHIN_MS }, ORDERS.cancelOrder, { cause });
   const goesOn = whyItGoesOn(said);
   if (goesOn === null) {
-    const late = new Promise<null>((resolve) => setTimeout(resolve, ANSWERED_WITHIN_MS, null).unref());
-    const ended = (await Promise.race([reply, late])) !== null;
+    const ended = (await withTimeout(reply, ANSWERED_WITHIN_MS, () => null, { ref: false })) !== null;
     const now = ended ? "nothing was changed" : "its changes are being undone; next: quorate status";
     context.stderr.write(`interrupted: the order was taken back: ${now}\n`);
     return;

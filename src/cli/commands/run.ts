@@ -3,6 +3,7 @@ import { requireNode } from "../../admin/configuration/lookup.js";
 import { CommandFailed, codeOf, EXIT } from "../../admin/errors.js";
 import { dataDirTrouble, endsItsContainer } from "../../admin/node/startup_checks.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { explain } from "../../platform/errors.js";
 import { addCommonOptions, type CommonOptions, foreignFile, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 
@@ -73,11 +74,7 @@ export function registerRun(
 }
 
 function refuse(error: unknown): never {
-  throw new CommandFailed(
-    EXIT.failed,
-    codeOf(error, "start_failed"),
-    error instanceof Error ? error.message : String(error),
-  );
+  throw new CommandFailed(EXIT.failed, codeOf(error, "start_failed"), explain(error));
 }
 
 async function runUntilStopped(

@@ -5,6 +5,7 @@ import { writeLines } from "../../admin/context.js";
 import { CommandFailed, codeOf, EXIT } from "../../admin/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isNodeName, NAME_RULE } from "../../core/ruleset/node_names.js";
+import { explain } from "../../platform/errors.js";
 import type { FolderResult, Written } from "../../tls/folder.js";
 import { addOutputOption, type OutputFormat, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
@@ -73,11 +74,7 @@ async function tlsInit(context: CliContext, options: InitOptions): Promise<void>
   const { renew = false, days } = options;
   const result = await writeFolder({ dir, cluster, members, renew, days, nowMs: Date.now() }).catch(
     (error: unknown) => {
-      throw new CommandFailed(
-        EXIT.failed,
-        codeOf(error, "tls_init_failed"),
-        `tls init: ${error instanceof Error ? error.message : String(error)}`,
-      );
+      throw new CommandFailed(EXIT.failed, codeOf(error, "tls_init_failed"), `tls init: ${explain(error)}`);
     },
   );
   if (options.output === "json") writeJson(context.stdout, describe(config, dir, result));

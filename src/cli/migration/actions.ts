@@ -17,6 +17,7 @@ import type {
   PossibleLoss,
   Progress,
 } from "../../migration/api.js";
+import { explain } from "../../platform/errors.js";
 import { terminalAnswerer } from "../arguments/confirmation.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
@@ -200,7 +201,7 @@ export const runCutover =
     const settleLeaders = () =>
       (what === "back" ? excludeOtherNodes : readmitNodes)(invocation, cluster, to).catch((error: unknown) => {
         context.exitWith(EXIT.failed);
-        const why = error instanceof Error ? error.message : String(error);
+        const why = explain(error);
         throw new Error(`could not change which nodes of the target cluster may lead: ${why}`);
       });
     const binDirs = binDirsOf(config);

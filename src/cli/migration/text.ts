@@ -1,6 +1,5 @@
 /** What `quorate move` prints for people. */
 
-import { leftText, megabytes } from "../../admin/analysis/rejoin_progress.js";
 import type {
   CheckResult,
   CutoverResult,
@@ -11,6 +10,7 @@ import type {
   StartResult,
 } from "../../migration/api.js";
 import { failureText } from "../../migration/api.js";
+import { formatBytes, formatDuration } from "../../platform/format.js";
 import { renderTable } from "../output/render.js";
 
 const BAR = 20;
@@ -37,7 +37,7 @@ export const isClose = (progress: Progress): boolean =>
 
 export function checkedText({ databases, bytes, findings }: CheckResult): string {
   const stops = findings.filter(({ kind }) => kind === "stop").length;
-  const what = `${databases.join(", ")} (${megabytes(bytes)})`;
+  const what = `${databases.join(", ")} (${formatBytes(bytes)})`;
   const verdict =
     stops === 0
       ? `nothing stops the migration of ${what}`
@@ -94,11 +94,11 @@ export function waitLine(now: Progress, first: Progress | null, ms: number): str
     return [...(now.start_running ? [STARTING] : []), ...now.waits].join("\n");
   if (failures(now).length > 0) return failures(now).join("\n");
   if (stalledDatabases(now).length > 0) return `waiting for the apply worker of ${stalledDatabases(now).join(", ")}`;
-  if (now.phase !== "copying") return `all tables are copied; replication lag is ${megabytes(behind(now))}`;
+  if (now.phase !== "copying") return `all tables are copied; replication lag is ${formatBytes(behind(now))}`;
   const done = sum(now);
   const estimate = leftMs(now, first ?? now, ms);
-  const left = estimate === null ? "" : `, ${leftText(estimate)} left`;
-  return `${progressBar(share(done))}, ${megabytes(done.bytes_copied)} of ${megabytes(done.bytes)}, ${done.copied} of ${done.tables} tables${left}`;
+  const left = estimate === null ? "" : `, ${formatDuration(estimate)} left`;
+  return `${progressBar(share(done))}, ${formatBytes(done.bytes_copied)} of ${formatBytes(done.bytes)}, ${done.copied} of ${done.tables} tables${left}`;
 }
 
 export function progressText(progress: Progress | null, verifiedAt: string | null = null): string {
@@ -107,7 +107,7 @@ export function progressText(progress: Progress | null, verifiedAt: string | nul
     one.name,
     `${one.copied} of ${one.tables}`,
     `${Math.floor(share(one) * 100)} %`,
-    one.bytes_behind === null ? "lost" : megabytes(one.bytes_behind),
+    one.bytes_behind === null ? "lost" : formatBytes(one.bytes_behind),
     `${one.errors}`,
   ]);
   return [
@@ -164,7 +164,7 @@ function detailsOf(progress: Progress): readonly string[] {
     lasts.length === 0
       ? []
       : [
-          `at the average write rate, the retained WAL covers a subscriber outage of ${shortest > 2 * DAY_S ? `${Math.floor(shortest / DAY_S)} days` : leftText(shortest * 1000)}`,
+          `at the average write rate, the retained WAL covers a subscriber outage of ${shortest > 2 * DAY_S ? `${Math.floor(shortest / DAY_S)} days` : formatDuration(shortest * 1000)}`,
         ];
   return [
     ...(broken === null ? [] : [`broken: ${broken}${broken.includes("; next: ") ? "" : `; next: ${remedy}`}`]),

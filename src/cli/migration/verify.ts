@@ -1,6 +1,5 @@
 /** `quorate move verify`: its progress bar and its report. */
 
-import { leftText, megabytes } from "../../admin/analysis/rejoin_progress.js";
 import { type Output, writeLines } from "../../admin/context.js";
 import { EXIT } from "../../admin/errors.js";
 import type {
@@ -11,6 +10,7 @@ import type {
   VerifyProgress,
   VerifyResult,
 } from "../../migration/api.js";
+import { formatBytes, formatDuration } from "../../platform/format.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
 import { printable } from "../output/terminal.js";
@@ -69,8 +69,8 @@ export async function withProgress<T>(
 }
 
 function progressLine({ table, bytes, total }: VerifyProgress, read: number, elapsedMs: number): string {
-  const left = read === 0 || elapsedMs < 2_000 ? "" : `, ${leftText(((total - bytes) / read) * elapsedMs)} left`;
-  return `${progressBar(total === 0 ? 1 : bytes / total)}, ${megabytes(bytes)} of ${megabytes(total)}${left}, ${table}`;
+  const left = read === 0 || elapsedMs < 2_000 ? "" : `, ${formatDuration(((total - bytes) / read) * elapsedMs)} left`;
+  return `${progressBar(total === 0 ? 1 : bytes / total)}, ${formatBytes(bytes)} of ${formatBytes(total)}${left}, ${table}`;
 }
 
 const counts = ({ source_rows, target_rows }: KeyRange | TableDifference) =>
@@ -93,7 +93,7 @@ function differenceLines(difference: TableDifference): readonly string[] {
 }
 
 export function verifiedText({ outcome, publisher, tables, rows, bytes, differences, skipped }: VerifyResult): string {
-  const compared = `${tables} compared tables (${rows} rows, ${megabytes(bytes)})`;
+  const compared = `${tables} compared tables (${rows} rows, ${formatBytes(bytes)})`;
   const repair =
     publisher === "source"
       ? "quorate move start --resync copies everything again"

@@ -1,9 +1,9 @@
 /** Where the lines of a feed go, and when what was written is safe enough to be acknowledged. */
 import { fstatSync, fsync } from "node:fs";
 import type { Writable } from "node:stream";
-import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import type { Change, Table, Transaction } from "../../feed/api.js";
+import { withTimeout } from "../../platform/polling.js";
 import { printable } from "./terminal.js";
 
 /** At the end of a feed, a reader has so long to take what is left. */
@@ -65,13 +65,11 @@ export class FeedOutput {
 
   /** Resolves when all is written, and told; false: the reader does not take it. */
   async end(): Promise<boolean> {
-    const late = new AbortController();
     const written = new Promise<boolean>((resolve) => {
       void this.#flush();
       this.#stdout.write("", () => resolve(true));
     });
-    const all = await Promise.race([written, delay(READER_MS, false, { signal: late.signal }).catch(() => false)]);
-    late.abort();
+    const all = await withTimeout(written, READER_MS, () => false);
     if (all) await this.#saving;
     return all;
   }

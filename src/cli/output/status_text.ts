@@ -1,13 +1,14 @@
 /** The status as text for people. */
 
 import { poolerLines, restartNext, settingLines, troubleLines } from "../../admin/analysis/pending_settings.js";
-import { leftText, megabytes, rejoinShown } from "../../admin/analysis/rejoin_progress.js";
+import { rejoinShown } from "../../admin/analysis/rejoin_progress.js";
 import { copiesText, orderLines } from "../../admin/analysis/status_summary.js";
 import type { Answer } from "../../admin/sidecars/status_query.js";
 import type { StatusJson } from "../../api/schemas.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
 import { clusterState, hasPostgres, headline } from "../../core/status/cluster_state.js";
 import { policyWritten } from "../../core/status/configured.js";
+import { formatBytes, formatDuration, formatMegabytes, formatSeconds } from "../../platform/format.js";
 import { renderFields, renderTable } from "./render.js";
 import type { Paint } from "./terminal.js";
 
@@ -46,9 +47,9 @@ function timelineFields({ timeline }: StatusJson): [string, string][] {
 function failoverFields({ failover_estimate: estimate }: StatusJson): [string, string][] {
   if (estimate == null) return [];
   const { candidate, total_ms, replay_ms, replay_bytes, replay_percent, rate_measured } = estimate;
-  const time = total_ms < 10_000 ? `${(total_ms / 1000).toFixed(1)} s` : leftText(total_ms);
+  const time = total_ms < 10_000 ? formatSeconds(total_ms) : formatDuration(total_ms);
   const rate = rate_measured ? "" : " (replay rate not measured yet)";
-  const backlog = megabytes(replay_bytes);
+  const backlog = formatBytes(replay_bytes);
   if (replay_percent !== null)
     return [
       ["failover", `${candidate} is replaying WAL: ${replay_percent} %, ${backlog} and about ${time} left${rate}`],
@@ -112,7 +113,7 @@ export function reasonOf(node: StatusJson["nodes"][number], answers: readonly An
 function freeText({ free_bytes }: StatusJson["nodes"][number]): string {
   if (free_bytes == null) return "-";
   const gb = Math.floor(free_bytes / 2 ** 30);
-  return gb >= 10 ? `${gb} GB` : `${Math.floor(free_bytes / 2 ** 20)} MB`;
+  return gb >= 10 ? `${gb} GB` : formatMegabytes(free_bytes, Math.floor);
 }
 
 /** The first leader makes its data before anybody can use the cluster, and the others copy it. */
@@ -152,7 +153,7 @@ export function render(status: StatusJson, answers: readonly Answer[], paint: Pa
     n.timeline === null ? "-" : String(n.timeline),
     n.flush_lsn ?? "-",
     n.lag_bytes === null ? "-" : `${n.lag_bytes} B`,
-    n.replay_lag_bytes == null ? "-" : megabytes(n.replay_lag_bytes),
+    n.replay_lag_bytes == null ? "-" : formatBytes(n.replay_lag_bytes),
     freeText(n),
     n.quorate_version ?? "unknown",
     reasonOf(n, answers),
