@@ -11,7 +11,7 @@ export interface RejoinShown {
 const amount = z.number().nonnegative().nullable();
 
 /** Sidecars of the first version send no `work`. */
-export const rejoinShape = z.looseObject({
+const rejoinShape = z.looseObject({
   method: z.enum(["stream", "rewind", "clone"]),
   percent: z.number().nullable(),
   work: z

@@ -1,10 +1,11 @@
-/** A witness counts like a node for commits and elections, and people would take it for a copy of their data too. */
+/** Lines that `status` and `explain` share: the copies of the data, and the operations in progress. */
 
 import type { StatusJson } from "../../api/schemas.js";
 import { parseLsn } from "../../core/log/lsn.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
 
 /** Null: the cluster has no witness. */
+/** A witness counts like a node for commits and elections, and people would take it for a copy of their data too. */
 export function copiesText(status: StatusJson): string | null {
   // A node that was removed, or has not joined yet, gets no writes.
   const nodes = status.nodes.filter(({ member, streaming }) => member !== false || streaming === true);
@@ -27,9 +28,7 @@ function leftBehind(nodes: StatusJson["nodes"]): string {
   return ids.length === 0 ? "" : `, which is not enough for ${ids.join(" or ")} to take over`;
 }
 
-/** The orders of operators that are under way, in the words of `status` and `explain`. */
-
-export const TAKE_BACK = "quorate cancel";
+const TAKE_BACK = "quorate cancel";
 
 /** One line for each. Sidecars of an earlier version do not report them. */
 export function orderLines({ orders }: StatusJson): string[] {

@@ -86,8 +86,6 @@ function warningsOf(answers: readonly Answer[], tls: TlsMaterial | null): string
   });
 }
 
-/** What to do if no sidecar answers: it depends on where the command runs, and on whether something listens there. */
-
 const UNITS = ["/etc/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"].map(
   (folder) => `${folder}/quorate.service`,
 );
@@ -101,6 +99,7 @@ export interface Silence {
   readonly isService?: boolean;
 }
 
+/** What to do if no sidecar answers: it depends on where the command runs, and on whether something listens there. */
 export function startAdvice({ config, answers, hosts, isService = UNITS.some((unit) => existsSync(unit)) }: Silence) {
   const refused = answers.filter((answer) => answer.refused === true).map(({ id }) => id);
   if (refused.length > 0)

@@ -1,4 +1,5 @@
-/** Compares the file of a command with the configuration that a sidecar runs with. */
+/** Asks a sidecar for the configuration that it runs with, and compares a file with it. */
+
 import type * as z from "zod";
 import { type ConfigDiffJson, configurationShape } from "../../api/inspection_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
@@ -35,8 +36,6 @@ export async function compareFile(
   );
   return { node: node.id, file, read_at, changed_since, differs: differencesOf(own, inForce), reason: null };
 }
-
-/** Asks a sidecar for the configuration that it runs with. */
 
 const DEADLINE_MS = 3000;
 

@@ -49,7 +49,7 @@ function silentText(answers: readonly Answer[]): string {
 }
 
 /** This very node, by the configuration. It needs no sidecar. */
-export function nodeUri({ host, postgres }: NodeConfig, { user, database }: ClientOptions): string {
+function nodeUri({ host, postgres }: NodeConfig, { user, database }: ClientOptions): string {
   const login = encodeURIComponent(user ?? postgres.superuser.user);
   const place = host.includes(":") ? `[${host}]` : host;
   return `postgresql://${login}@${place}:${postgres.port}/${encodeURIComponent(database)}`;
@@ -88,7 +88,7 @@ export async function socketUri(
  * The members' address, with the socket of this node before them: a dump may change the superuser's password, and then
  * connect anew. Once another node leads, libpq goes on to the next host.
  */
-export async function socketFirst(uri: string, node: NodeConfig): Promise<string> {
+async function socketFirst(uri: string, node: NodeConfig): Promise<string> {
   const folder = await socketHere(node);
   // With a comma libpq would take it for two hosts.
   if (folder === null || folder.includes(",")) return uri;

@@ -11,7 +11,7 @@ import { configurationOf } from "../configuration/running_config.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { orderTo, refusalJson } from "../sidecars/requests.js";
 import { ask, askNode, best } from "../sidecars/status_query.js";
-import { BACK_WITHIN_MS, servesAgain } from "./sidecar_readiness.js";
+import { BACK_WITHIN_MS, servesAgain } from "./reload.js";
 
 /** Postgres tries all settings before the answer. */
 const ANSWER_WITHIN_MS = 60_000;

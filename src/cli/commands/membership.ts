@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { type Person, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { whyNotDone } from "../../admin/ruleset/change.js";
-import { type Asked, changeMembership, type Reported, type Verb } from "../../admin/ruleset/membership_change.js";
+import { type Asked, changeMembership, type Reported, type Verb } from "../../admin/ruleset/membership.js";
 import { requireMaterialOf } from "../../admin/sidecars/certificates.js";
 import { causeOf, exitCodeOf, NO_REASON } from "../../admin/sidecars/requests.js";
 import { parseDuration } from "../../config/units.js";

@@ -134,7 +134,7 @@ function sentence({ node, pending, postgres_restarted, refusal, reason }: Reload
   return `${node} has read its file; ${postgres}${waits}`;
 }
 
-export function reloadedText({ nodes }: ReloadAllJson): string {
+function reloadedText({ nodes }: ReloadAllJson): string {
   const waits = nodes.some(({ pending }) => pending.length > 0);
   return [...nodes.flatMap(linesOf), ...(waits ? ["next: quorate restart --all --pending"] : [])].join("\n");
 }

@@ -277,8 +277,6 @@ export const runFinish =
     else writeLines(context.stdout, finishedText(what, finished));
   };
 
-/** The output and the confirmation of `quorate move switch --source-lost`. */
-
 function linesOf(loss: PossibleLoss): readonly string[] {
   const { last_applied_lsn: lsn, last_applied_at: at, untraceable_sequences: sequences } = loss;
   const last = `LSN ${lsn} of the source, committed at ${at ?? "an unknown time"}`;

@@ -95,12 +95,11 @@ function membersChanged({ before, after }: RulesPlan): string[] {
   });
 }
 
-/** What the losses of nodes and zones do to writes, in a line for each kind of loss. */
-
 /** Sets that one line names: people do not read a longer list. */
 const NAMED_MAX = 4;
 
 /** `one node lost`, and what becomes of writes. */
+/** What the losses of nodes and zones do to writes, in a line for each kind of loss. */
 export function lossLines(losses: readonly Loss[], members: number): [string, string][] {
   const kinds = new Map<string, Loss[]>();
   for (const loss of losses) {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { servesAgain } from "../../../src/admin/restart/sidecar_readiness.js";
+import { servesAgain } from "../../../src/admin/restart/reload.js";
 import { loadConfig } from "../../../src/config/load.js";
 import { servedCluster } from "../../cli/served_cluster.js";
 import { statusOf } from "../../cli/statuses.js";
