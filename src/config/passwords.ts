@@ -1,6 +1,7 @@
 import { stat } from "node:fs/promises";
 import { lookUp } from "../core/look_up.js";
 import { shellWord } from "../core/shell_word.js";
+import { explain } from "../platform/errors.js";
 import { readAtMost } from "../tls/files.js";
 import type { Problem } from "./problems.js";
 import { type Passwords, passwordKey, type RoleName, resolvePath } from "./resolve.js";
@@ -81,9 +82,7 @@ async function readPasswordFile(path: string): Promise<FileRead> {
     return { kind: "read", password };
   } catch (error) {
     const cause =
-      (error as NodeJS.ErrnoException).code === "ENOENT"
-        ? "does not exist"
-        : `cannot be read: ${(error as Error).message}`;
+      (error as NodeJS.ErrnoException).code === "ENOENT" ? "does not exist" : `cannot be read: ${explain(error)}`;
     return refused(`${path} ${cause}; create it with the password, readable by the sidecar's user alone`);
   }
 }

@@ -18,6 +18,7 @@ import {
   portsNeeded,
   SMALL,
 } from "../local_cluster/plan.js";
+import { explain } from "../platform/errors.js";
 import { blankReport, type DemoReport, play, type Stage } from "./play.js";
 import { count, Progress, shortMs } from "./progress.js";
 
@@ -136,8 +137,7 @@ To end it:
 
 function reasonOf(report: DemoReport, failure: unknown, kept: boolean): string {
   const hint = kept ? `; it is kept in ${report.dir}` : "";
-  if (failure !== null)
-    return `the demo failed: ${failure instanceof Error ? failure.message : String(failure)}${hint}`;
+  if (failure !== null) return `the demo failed: ${explain(failure)}${hint}`;
   if (report.left_behind.length > 0) return `left behind: ${report.left_behind.join("; ")}; end these by hand`;
   return `the rows of the nodes contradict the ledger; please report this, with the ledger and the logs of a demo with --keep${hint}`;
 }

@@ -1,5 +1,5 @@
+import { messageOf } from "../platform/errors.js";
 import { FeedError } from "./feed_error.js";
-import { textOf } from "./leader.js";
 
 export const BROKE_OFF = "the copy of the tables broke off, and cannot be continued";
 const NO_RIGHT = "42501";
@@ -14,10 +14,10 @@ const IN_USE = "55006";
 export function failure(what: string, error: unknown): FeedError {
   if (error instanceof FeedError) return error;
   if (!(error instanceof Error && "severity" in error && error.severity === "ERROR"))
-    return new FeedError("place_lost", `${what}: ${textOf(error)}; next: begin anew`);
+    return new FeedError("place_lost", `${what}: ${messageOf(error)}; next: begin anew`);
   const mayNot = "code" in error && error.code === NO_RIGHT;
   const next = "; next: grant this role select on all tables of the publication, and bypassrls if they have policies";
-  return new FeedError("refused", `${textOf(error)}${mayNot ? next : ""}`);
+  return new FeedError("refused", `${messageOf(error)}${mayNot ? next : ""}`);
 }
 
 /**
@@ -30,10 +30,10 @@ export function isOfThePlace(error: unknown): error is Error {
 
 /** What ends a feed that cannot get beyond a place of the log. */
 export function stuck(error: Error): FeedError {
-  if (codeOf(error) === NO_SUCH_OBJECT) return changesMissing(textOf(error));
+  if (codeOf(error) === NO_SUCH_OBJECT) return changesMissing(messageOf(error));
   return new FeedError(
     "place_lost",
-    `Postgres cannot go on from this place of its log: ${textOf(error)}; next: begin anew`,
+    `Postgres cannot go on from this place of its log: ${messageOf(error)}; next: begin anew`,
   );
 }
 

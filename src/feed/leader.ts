@@ -1,5 +1,7 @@
 /** Finds the node that leads, and connects to it twice: one connection streams, the other one proves and looks. */
+
 import type { Client } from "pg";
+import { messageOf } from "../platform/errors.js";
 import { FeedError } from "./feed_error.js";
 import type { Address } from "./login.js";
 import { connected, firstRow, hangUp, placeOf, WRONG_PASSWORD } from "./sessions.js";
@@ -50,11 +52,11 @@ export async function findLeader(addresses: readonly Address[], slot: string, kn
     return await Promise.any(tries);
   } catch (error) {
     const reasons = error instanceof AggregateError ? error.errors : [error];
-    const text = reasons.map((reason, i) => `${placeOf(addresses[i]?.uri ?? "")}: ${textOf(reason)}`).join("; ");
+    const text = reasons.map((reason, i) => `${placeOf(addresses[i]?.uri ?? "")}: ${messageOf(reason)}`).join("; ");
     // Later the same may come from a follower that has not replayed a new role or database.
     const lasting = known === null ? reasons.find((reason) => LASTING.has(codeOf(reason))) : undefined;
     if (lasting !== undefined)
-      throw new FeedError("refused", `${textOf(lasting)}; next: ${LASTING.get(codeOf(lasting))}`);
+      throw new FeedError("refused", `${messageOf(lasting)}; next: ${LASTING.get(codeOf(lasting))}`);
     throw new Error(text);
   }
 }
@@ -89,10 +91,4 @@ async function ifLeader(address: Address, slot: string, known: Known | null): Pr
 
 function codeOf(error: unknown): string {
   return error instanceof Error && "code" in error ? String(error.code) : "";
-}
-
-export function textOf(error: unknown): string {
-  // Several addresses of one host give an error without a text.
-  if (error instanceof AggregateError) return error.errors.map(textOf).join(", ");
-  return error instanceof Error ? error.message : String(error);
 }

@@ -1,9 +1,11 @@
 /** The connection of a feed with one leader, and a watch over it: a machine that hangs closes no connection. */
+
 import { escapeIdentifier, escapeLiteral } from "pg";
 import type { Lsn } from "../core/log/lsn.js";
+import { messageOf } from "../platform/errors.js";
 import { ChangeStream } from "./change_stream.js";
 import { Durability } from "./durability.js";
-import { findLeader, type Leader, leave, textOf } from "./leader.js";
+import { findLeader, type Leader, leave } from "./leader.js";
 import type { Address } from "./login.js";
 import type { Message } from "./pgoutput.js";
 import { connected, firstRow, hangUp } from "./sessions.js";
@@ -113,4 +115,4 @@ export class Link {
   }
 }
 
-export { textOf };
+export { messageOf };

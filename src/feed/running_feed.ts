@@ -1,7 +1,7 @@
 import { formatLsn, parseLsn } from "../core/log/lsn.js";
+import { messageOf } from "../platform/errors.js";
 import type { Change, Feed, FeedOptions, Progress, Transaction } from "./api.js";
 import { FeedError } from "./feed_error.js";
-import { textOf } from "./leader.js";
 import type { Logins } from "./login.js";
 import type { Message } from "./pgoutput.js";
 import { addressesOf } from "./sessions.js";
@@ -86,7 +86,7 @@ function given<Value>(read: () => Value, next?: string): Value {
   try {
     return read();
   } catch (error) {
-    throw new FeedError("refused", `${textOf(error)}${next === undefined ? "" : `; next: ${next}`}`);
+    throw new FeedError("refused", `${messageOf(error)}${next === undefined ? "" : `; next: ${next}`}`);
   }
 }
 

@@ -2,12 +2,14 @@
  * The messages of a publication as one endless sequence, whatever happens to leaders: each message once, and of durable
  * transactions alone.
  */
+
 import { setTimeout as delay } from "node:timers/promises";
 import { type Lsn, maxLsn, minLsn, parseLsn } from "../core/log/lsn.js";
+import { messageOf } from "../platform/errors.js";
 import type { Progress } from "./api.js";
 import { isOfThePlace, stuck } from "./failure.js";
 import { FeedError } from "./feed_error.js";
-import { findLeader, type Known, type Leader, leave, textOf } from "./leader.js";
+import { findLeader, type Known, type Leader, leave } from "./leader.js";
 import { Link, type LinkOptions } from "./link.js";
 import type { Message } from "./pgoutput.js";
 import { checkLeader, requirePlace, survivesFailover } from "./place.js";
@@ -86,7 +88,7 @@ export class Source {
         if (error instanceof FeedError) throw error;
         this.#refusals = isOfThePlace(error) ? this.#refusals + 1 : 0;
         if (isOfThePlace(error) && this.#refusals > SAME_PLACE_TIMES) throw stuck(error);
-        this.#options.note(`lost ${link.leader.place}: ${textOf(error)}; looking for the leader`);
+        this.#options.note(`lost ${link.leader.place}: ${messageOf(error)}; looking for the leader`);
         await this.#rest();
       }
     }
@@ -170,7 +172,7 @@ export class Source {
       } catch (error) {
         if (leader !== null) leave(leader);
         if (error instanceof FeedError) throw error;
-        note(`waits for ${leader === null ? "a leader" : leader.place}: ${textOf(error)}`);
+        note(`waits for ${leader === null ? "a leader" : leader.place}: ${messageOf(error)}`);
         await delay(waitMs, undefined, { signal }).catch(() => undefined);
       }
     }

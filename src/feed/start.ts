@@ -1,11 +1,13 @@
 /** How a feed begins anew: from now on, or with a copy of the tables. */
+
 import { escapeIdentifier } from "pg";
 import { formatLsn, parseLsn } from "../core/log/lsn.js";
+import { messageOf } from "../platform/errors.js";
 import type { Transaction } from "./api.js";
 import { Durability } from "./durability.js";
 import { BROKE_OFF, failure } from "./failure.js";
 import { FeedError } from "./feed_error.js";
-import { findLeader, type Leader, leave, textOf } from "./leader.js";
+import { findLeader, type Leader, leave } from "./leader.js";
 import { checkLeader, createPlace, giveUp, keepPlace } from "./place.js";
 import { rowsOf } from "./snapshot.js";
 import type { Source, SourceOptions } from "./source.js";
@@ -125,7 +127,7 @@ function holdSlot(leader: Leader, feed: AbortSignal): HeldSlot {
 }
 
 function slotGone(error: Error): FeedError {
-  const what = `the copy of the tables cannot be continued: its slot is gone with the connection that held it (${textOf(error)})`;
+  const what = `the copy of the tables cannot be continued: its slot is gone with the connection that held it (${messageOf(error)})`;
   const ended = "code" in error && error.code === ENDED;
   const next = ended
     ? "; more log was written meanwhile than rejoin.keep_wal allows, or an administrator ended the connection; next: raise rejoin.keep_wal if the copy needs longer, and begin anew"

@@ -1,6 +1,7 @@
 /** Ends or cancels a migration, and removes its objects from both clusters. */
 
 import type { Client } from "pg";
+import { messageOf } from "../platform/errors.js";
 import type { Endpoint, FinishResult } from "./api.js";
 import { step } from "./cutover/write_block.js";
 import { dropWriteTriggers } from "./cutover/write_triggers.js";
@@ -10,7 +11,7 @@ import { removePasswordFile } from "./replication/password_file.js";
 import { unpublish } from "./replication/publication.js";
 import { dropCopySlots, dropCopySlotsOf, dropSlot, unsubscribe } from "./replication/subscription.js";
 import { dropScratchDatabase } from "./schema/apply_changes.js";
-import { isSuperuser, messageOf, STATE_DATABASE, withSession } from "./session.js";
+import { isSuperuser, STATE_DATABASE, withSession } from "./session.js";
 import { requireSameMigration } from "./source_address.js";
 import { dropState, type MigrationState, readState, recordRetired } from "./state.js";
 

@@ -167,13 +167,3 @@ export async function isSuperuser(endpoint: Endpoint): Promise<boolean> {
 export async function majorOf(client: Client): Promise<number> {
   return Math.floor(Number(await firstValue(client, "show server_version_num")) / 10_000);
 }
-
-/** Whether the error has this SQLSTATE. */
-export function hasCode(error: unknown, code: string): boolean {
-  return error instanceof Error && "code" in error && error.code === code;
-}
-
-export function messageOf(error: unknown): string {
-  if (error instanceof AggregateError) return error.errors.map(messageOf).join(", ");
-  return error instanceof Error ? error.message : String(error);
-}

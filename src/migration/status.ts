@@ -1,6 +1,7 @@
 /** The progress and the health of a migration. */
 
 import type { Client } from "pg";
+import { messageOf } from "../platform/errors.js";
 import type { DatabaseProgress, Endpoint, Progress } from "./api.js";
 import { schemaDifferences } from "./cutover/completeness.js";
 import type { AccessState } from "./cutover/write_block_rules.js";
@@ -10,7 +11,7 @@ import { howToFinish, leaderChangeSince, NO_LEADER } from "./replication/leader_
 import { publisherFailover } from "./replication/publisher_failover.js";
 import { errorsOf, slotOf } from "./replication/subscription.js";
 import { workerFailure } from "./replication/worker_failure.js";
-import { firstValue, messageOf, type Row, rowsOf, STATE_DATABASE, withSession } from "./session.js";
+import { firstValue, type Row, rowsOf, STATE_DATABASE, withSession } from "./session.js";
 import { requireSameMigration } from "./source_address.js";
 import { type MigratedDatabase, type MigrationState, readState } from "./state.js";
 import { waitsOn } from "./waits.js";

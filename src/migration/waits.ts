@@ -1,8 +1,10 @@
 /** Names what a migration command waits for. It observes both clusters from outside, so it covers every statement and every step. */
+
 import type { Client } from "pg";
 import { hangUp } from "../feed/sessions.js";
+import { messageOf } from "../platform/errors.js";
 import type { Endpoint } from "./api.js";
-import { connectPrimary, messageOf, type Row, rowsOf } from "./session.js";
+import { connectPrimary, type Row, rowsOf } from "./session.js";
 
 /** The `application_name` of the sessions by which a verification holds the apply worker on purpose. */
 export const VERIFY_LOCK_HOLDER = "quorate_move_verify";

@@ -2,9 +2,10 @@
  * Brings one PgBouncer to the state that `holder.ts` decides on: PAUSE, then the new hosts, RELOAD and RESUME. If the console breaks,
  * everything is done again from the beginning, since PgBouncer may have been restarted meanwhile.
  */
+import { explain } from "../platform/errors.js";
 import { Console, type ConsolePlace, namesOf, refusalOf, SpareConsole, socketOf } from "./console.js";
 import type { DatabaseLine } from "./database_lines.js";
-import { type Finding, messageOf, wrong } from "./finding.js";
+import { type Finding, wrong } from "./finding.js";
 import { Guard } from "./guard.js";
 import type { Place } from "./heard.js";
 import type { ReadName, Targets } from "./hosts_file.js";
@@ -163,7 +164,7 @@ export class Bouncer {
       if (this.down !== null) this.options.log.info("leads the clients of PgBouncer again");
       this.down = null;
     } catch (error) {
-      this.failed(messageOf(error));
+      this.failed(explain(error));
     }
   }
 

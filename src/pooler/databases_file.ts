@@ -1,7 +1,9 @@
 /** The file of `--databases`: the administrator's database lines, to which the agent adds the leader's address. */
+
 import { readFileSync } from "node:fs";
+import { explain } from "../platform/errors.js";
 import { type DatabaseLine, parseLines } from "./database_lines.js";
-import { type Finding, messageOf, wrong } from "./finding.js";
+import { type Finding, wrong } from "./finding.js";
 import { MARKER } from "./hosts_file.js";
 
 export class DatabasesFile {
@@ -29,7 +31,7 @@ export class DatabasesFile {
     } catch (error) {
       this.problem = wrong(
         "databases_file_invalid",
-        `could not read ${this.path}: ${messageOf(error)}. The previous database lines stay in effect`,
+        `could not read ${this.path}: ${explain(error)}. The previous database lines stay in effect`,
         "correct the file; the agent reads it again by itself",
       );
     }

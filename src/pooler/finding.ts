@@ -9,5 +9,3 @@ export interface Finding {
 
 export const wrong = (code: string, what: string, next: string): Finding => ({ kind: "wrong", code, what, next });
 export const better = (code: string, what: string, next: string): Finding => ({ kind: "better", code, what, next });
-
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

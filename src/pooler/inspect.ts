@@ -1,5 +1,7 @@
 /** Compares the databases and roles that a PgBouncer has in effect with what it needs to follow the leader. */
+
 import { realpath } from "node:fs/promises";
+import { explain } from "../platform/errors.js";
 import type { Console, Row } from "./console.js";
 import {
   addressOf,
@@ -10,7 +12,7 @@ import {
   parseLines,
   readConfiguredDatabases,
 } from "./database_lines.js";
-import { better, type Finding, messageOf, wrong } from "./finding.js";
+import { better, type Finding, wrong } from "./finding.js";
 import type { Place } from "./heard.js";
 import { hostsFileText, MARKER } from "./hosts_file.js";
 import type { NodeAddress, NodeAddresses } from "./node_addresses.js";
@@ -128,7 +130,7 @@ const quoted = (name: unknown) => JSON.stringify(name);
 async function readForeignLines(conffile: string, { file, pid }: InspectOptions) {
   const foreign = new Map<string, ConfiguredLine>();
   const findings: Finding[] = [];
-  const configured = await readConfiguredDatabases(conffile, pid).catch(messageOf);
+  const configured = await readConfiguredDatabases(conffile, pid).catch(explain);
   if (typeof configured === "string") {
     const what = `could not read PgBouncer's configuration: ${configured}. A database line that points at the leader is detected only after the leader has changed`;
     findings.push(

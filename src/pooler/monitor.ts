@@ -1,7 +1,8 @@
 /** Repeats `quorate pooler --check` in the running agent: PgBouncer's configuration can change at any time. */
+import { explain } from "../platform/errors.js";
 import type { Bouncer, PoolerLog } from "./bouncer.js";
 import { DatabasesFile } from "./databases_file.js";
-import { type Finding, messageOf, wrong } from "./finding.js";
+import { type Finding, wrong } from "./finding.js";
 import { inspect } from "./inspect.js";
 import { type NodeAddress, NodeAddresses } from "./node_addresses.js";
 
@@ -58,7 +59,7 @@ export class Monitor {
       );
       if (result !== null) this.inspected = result.findings.filter(({ code }) => !ADVICE.includes(code));
     } catch (error) {
-      const what = `could not inspect PgBouncer: ${messageOf(error)}`;
+      const what = `could not inspect PgBouncer: ${explain(error)}`;
       this.inspected = [wrong("inspection_failed", what, "run quorate pooler --check")];
     }
     this.inspecting = false;

@@ -5,9 +5,9 @@
  * this cluster. Otherwise each database is paused by name. The answer to PAUSE is not enough in either case: it also waits for
  * clients in session mode, which keep their server until they disconnect, and for readers on followers.
  */
+import { explain } from "../platform/errors.js";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Console, namesOf, type Row, refusalOf, type SpareConsole } from "./console.js";
-import { messageOf } from "./finding.js";
 import type { Guard } from "./guard.js";
 import type { Place } from "./heard.js";
 import { MARKER } from "./hosts_file.js";
@@ -86,7 +86,7 @@ export class Pause {
     const isShared = !scope.ownsFallback || databases.some((row) => row.name !== "pgbouncer" && !own.includes(row));
     this.isGlobal = resumable && !isShared;
     const fail = (error: unknown) => {
-      if (!this.isOver) failed(`PAUSE: ${messageOf(error)}`);
+      if (!this.isOver) failed(`PAUSE: ${explain(error)}`);
     };
     if (this.isGlobal) (await this.take()).ask("PAUSE").then(() => this.drained(), fail);
     else await this.pauseEach(own);
@@ -158,7 +158,7 @@ export class Pause {
     };
     // With the fallback, any client can create a database of any name.
     if (/\p{Cc}|^$/u.test(name)) return skip("the name is not printable");
-    const console = this.idle ?? (await this.take().catch((error: unknown) => skip(messageOf(error))));
+    const console = this.idle ?? (await this.take().catch((error: unknown) => skip(explain(error))));
     if (console === undefined) return;
     this.idle = null;
     if (!paused.has(name)) guard?.addDatabase(argumentOf(name));
@@ -167,7 +167,7 @@ export class Pause {
       () => {
         this.idle = console;
       },
-      (error: unknown) => skip(messageOf(error)),
+      (error: unknown) => skip(explain(error)),
     );
     await Promise.race([answered, sleep(IDLE_ANSWER_MS)]);
   }

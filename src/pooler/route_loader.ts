@@ -2,10 +2,12 @@
  * Writes the include file, reloads PgBouncer, and verifies the result in SHOW DATABASES. The answer to RELOAD proves nothing: up to
  * 1.24 it is a success even if the file did not load, and since 1.25 it is an error for any fault, such as an unreadable certificate.
  */
+
 import { randomBytes } from "node:crypto";
+import { explain } from "../platform/errors.js";
 import { type Console, refusalOf } from "./console.js";
 import type { DatabaseLine } from "./database_lines.js";
-import { better, type Finding, messageOf, wrong } from "./finding.js";
+import { better, type Finding, wrong } from "./finding.js";
 import { copiedLines, hostsText, MARKER, markerLine, type ReadName, type Targets, writeHosts } from "./hosts_file.js";
 
 export class RouteLoader {
@@ -77,7 +79,7 @@ export class RouteLoader {
     try {
       await writeHosts(this.file, hostsText(targets, this.reads, lines) + markerLine(targets, lines, stamp));
     } catch (error) {
-      const what = `could not write ${this.file}: ${messageOf(error)}. Clients do not follow the leader`;
+      const what = `could not write ${this.file}: ${explain(error)}. Clients do not follow the leader`;
       this.problem = wrong("route_not_loaded", what, "run quorate pooler --check");
       return false;
     }

@@ -2,6 +2,7 @@ import { constants, existsSync, fsync, open as openFile } from "node:fs";
 import { type FileHandle, mkdir, open, readFile, realpath, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
+import { explain } from "../platform/errors.js";
 import type { StateIdentity } from "./state_format.js";
 import { parseState, refuse, type StateCodec, type StateRefusal, serializeState } from "./state_format.js";
 
@@ -60,7 +61,7 @@ export class StateFile<T> {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") {
         const todo = "make it readable for the user that Quorate runs as";
-        return refuse("unreadable", `${this.path} cannot be read (${(error as Error).message}); ${todo}`);
+        return refuse("unreadable", `${this.path} cannot be read (${explain(error)}); ${todo}`);
       }
       await this.#prepareDirectory();
       await syncParents(this.#options.directory);

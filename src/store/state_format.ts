@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { lookUp } from "../core/look_up.js";
+import { explain } from "../platform/errors.js";
 
 /** Whose state a file holds. The file of another cluster or node is left alone. */
 export interface StateIdentity {
@@ -82,7 +83,7 @@ export function parseState<T>(file: string, bytes: Buffer, codec: StateCodec<T>)
     return { kind: "ok", identity, value: codec.decode(body.subarray(end + 1).toString("utf8"), format) };
   } catch (error) {
     // The checksum matches, so the disk is not at fault: a program wrote what this one does not understand.
-    const cause = error instanceof Error ? error.message : String(error);
+    const cause = explain(error);
     return refuse(
       "unreadable",
       `${file} is whole but says nothing that this Quorate understands (${cause}); install the version that wrote it`,

@@ -1,6 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { mkdir, open, readFile, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { explain } from "../platform/errors.js";
 import { issue, newAuthority, type Pair } from "./authority.js";
 import type { Identity } from "./identity.js";
 
@@ -106,7 +107,7 @@ async function textOf(path: string): Promise<string | null> {
     return await readFile(path, "utf8");
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
-    throw new FolderRefused(`${path} cannot be read: ${(error as Error).message}`);
+    throw new FolderRefused(`${path} cannot be read: ${explain(error)}`);
   }
 }
 

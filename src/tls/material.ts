@@ -1,5 +1,6 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
+import { explain } from "../platform/errors.js";
 import { DISK, type TlsFile, type TlsFiles } from "./files.js";
 import { type Identity, identityOf, notNode, notOfCluster } from "./identity.js";
 
@@ -134,7 +135,7 @@ function refusedByLibrary(pem: {
     createSecureContext(pem);
     return undefined;
   } catch (error) {
-    return `is refused by OpenSSL (${(error as Error).message}); issue one with a stronger key`;
+    return `is refused by OpenSSL (${explain(error)}); issue one with a stronger key`;
   }
 }
 

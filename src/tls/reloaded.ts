@@ -1,3 +1,4 @@
+import { explain } from "../platform/errors.js";
 import type { TlsFiles } from "./files.js";
 import type { Expected, TlsMaterial, TlsPaths, TlsProblem } from "./material.js";
 import { expirySoon, readMaterial } from "./material.js";
@@ -53,7 +54,7 @@ export class ReloadedMaterial implements TlsSource {
     this.remind();
     const again = (): void => {
       // An unexpected error is reported like any other: it must not end the sidecar.
-      this.look().catch((error: unknown) => this.complain(`${error instanceof Error ? error.message : String(error)}`));
+      this.look().catch((error: unknown) => this.complain(explain(error)));
     };
     this.timer = setInterval(again, options.everyMs ?? LOOK_MS).unref();
   }

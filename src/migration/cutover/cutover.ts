@@ -3,6 +3,7 @@
  * is the same procedure with the clusters exchanged. docs/upgrade-postgres.md#what-decides
  */
 
+import { messageOf } from "../../platform/errors.js";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hangUp } from "../../feed/sessions.js";
 import type { CutoverRequest, CutoverResult, Endpoint } from "../api.js";
@@ -12,7 +13,7 @@ import { passMarkers } from "../replication/markers.js";
 import { recreateLostSlots, startReverseReplication } from "../replication/reverse.js";
 import { slotOf } from "../replication/subscription.js";
 import { catalogVersion } from "../schema/fingerprints.js";
-import { connectPrimary, messageOf, STATE_DATABASE, withSession } from "../session.js";
+import { connectPrimary, STATE_DATABASE, withSession } from "../session.js";
 import { requireSameMigration } from "../source_address.js";
 import { awaitQuorum, durably, type MigratedDatabase, type MigrationState, readState, stateIn } from "../state.js";
 import { upgradeMigration } from "../upgrade.js";

@@ -1,8 +1,10 @@
 /** Terminates every session that could still write to databases that have just been blocked. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "pg";
+import { messageOf } from "../../platform/errors.js";
 import { MigrationRefused } from "../error.js";
-import { firstValue, messageOf, rowsOf } from "../session.js";
+import { firstValue, rowsOf } from "../session.js";
 
 const POLL_INTERVAL_MS = 3;
 

@@ -1,11 +1,12 @@
 /** What logical replication does not carry: sequences, the rows of materialized views, and statistics. See also large_objects.ts. */
 
 import type { Client } from "pg";
+import { messageOf } from "../../platform/errors.js";
 import type { Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import type { Pair } from "../replication/markers.js";
 import { changedReplicaIdentities, OWN_TABLES } from "../replication/publication.js";
-import { firstValue, messageOf, type Row, rowsOf, withApplicationSession } from "../session.js";
+import { firstValue, type Row, rowsOf, withApplicationSession } from "../session.js";
 import { copyAccessSettings } from "../state.js";
 import { copyLargeObjects } from "./large_objects.js";
 

@@ -2,9 +2,11 @@
  * Runs the steps of write_block_rules.ts in PostgreSQL. Each is one statement: a command that lost its network in the middle of a
  * transaction would keep the row locked, and nobody could lift the write block.
  */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, escapeLiteral } from "pg";
-import { firstValue, hasCode } from "../session.js";
+import { hasCode } from "../../platform/errors.js";
+import { firstValue } from "../session.js";
 import { durably, EXISTING } from "../state.js";
 import { type Attempt, type StepName, stepSql } from "./write_block_rules.js";
 import { SET_READ_ONLY } from "./write_triggers.js";

@@ -5,11 +5,13 @@
  * The triggers reject only while the database has the setting below. It is in a shared catalog, so one commit in the state database
  * switches all of them on or off. They are created before the write pause and dropped after it.
  */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, escapeIdentifier } from "pg";
+import { hasCode } from "../../platform/errors.js";
 import { OWN_TABLES } from "../replication/publication.js";
 import { WRITE_TRIGGER } from "../schema/fingerprints.js";
-import { firstValue, hasCode, rowsOf } from "../session.js";
+import { firstValue, rowsOf } from "../session.js";
 
 /** PostgreSQL stores the value as it is spelled. That tells the write block from a database that its owner has made read-only. */
 const BLOCKED = "oN";

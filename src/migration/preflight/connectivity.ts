@@ -1,9 +1,11 @@
 /** A subscription connects from server to server, which is another network path than that of the command. */
+
 import { randomBytes } from "node:crypto";
 import { type Client, escapeLiteral } from "pg";
 import { addressesOf, intoDatabase, placeOf } from "../../feed/sessions.js";
+import { hasCode, messageOf } from "../../platform/errors.js";
 import type { Endpoint } from "../api.js";
-import { firstValue, hasCode, messageOf, withSession } from "../session.js";
+import { firstValue, withSession } from "../session.js";
 import type { Problem } from "./problem.js";
 
 const CONNECTION_FAILURE = "08006";

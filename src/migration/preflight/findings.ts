@@ -1,8 +1,10 @@
 /** Catalog queries on one source database: what would stop a migration, or would not be migrated. */
+
 import type { Client } from "pg";
+import { hasCode, messageOf } from "../../platform/errors.js";
 import { NAMESAKES, OWN_TABLES, PUBLICATION, WITHOUT_KEY } from "../replication/publication.js";
 import { TRUNCATE_TRIGGER } from "../replication/truncate.js";
-import { hasCode, messageOf, rowsOf } from "../session.js";
+import { rowsOf } from "../session.js";
 import type { Problem } from "./problem.js";
 
 interface Question extends Pick<Problem, "kind" | "code" | "blocks" | "acceptable"> {

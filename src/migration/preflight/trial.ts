@@ -1,9 +1,11 @@
 /** Restores the schema into a temporary database: only the target's version knows what it rejects. */
+
 import { randomBytes } from "node:crypto";
 import { escapeIdentifier, escapeLiteral } from "pg";
+import { messageOf } from "../../platform/errors.js";
 import type { CheckRequest, Endpoint, Finding } from "../api.js";
 import { dropTrial, restoreTrial, schemaCopyOf } from "../schema/copy.js";
-import { messageOf, rowsOf, withSession } from "../session.js";
+import { rowsOf, withSession } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
 
 export async function trialRestore(

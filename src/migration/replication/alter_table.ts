@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "pg";
-import { hasCode } from "../session.js";
+import { hasCode } from "../../platform/errors.js";
 
 const LOCK_NOT_AVAILABLE = "55P03";
 /** Shorter than the default `deadlock_timeout`, except for every fourth attempt: only a longer wait cancels an autovacuum. */

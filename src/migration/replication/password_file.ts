@@ -2,10 +2,12 @@
  * The password of the subscriptions is kept in a file in the subscriber's data directory. In their connection string, every member
  * of `pg_read_all_data` could read it from `pg_subscription`. Standbys need no copy: a subscription does not survive a failover.
  */
+
 import type { Client } from "pg";
+import { messageOf } from "../../platform/errors.js";
 import type { Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
-import { firstValue, messageOf, STATE_DATABASE, withSession } from "../session.js";
+import { firstValue, STATE_DATABASE, withSession } from "../session.js";
 import { UNLOGGED } from "../session_settings.js";
 
 /** Relative to the data directory, which is the working directory of every server process. */

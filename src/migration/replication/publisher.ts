@@ -1,10 +1,12 @@
 /** How the subscriber logs in to the publisher. docs/security.md#online-migration */
+
 import { randomBytes } from "node:crypto";
 import { escapeLiteral } from "pg";
 import { intoDatabase } from "../../feed/sessions.js";
+import { hasCode, messageOf } from "../../platform/errors.js";
 import type { Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
-import { hasCode, isSuperuser, majorOf, messageOf, passwordOf, STATE_DATABASE, withSession } from "../session.js";
+import { isSuperuser, majorOf, passwordOf, STATE_DATABASE, withSession } from "../session.js";
 import { walsenderOptions } from "../session_settings.js";
 import { withLogin } from "../source_address.js";
 import { readState } from "../state.js";

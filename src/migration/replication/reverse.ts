@@ -1,9 +1,10 @@
 /** Reverse replication: after a cutover, the cluster that stopped serving subscribes, so that a rollback loses nothing. */
 
+import { messageOf } from "../../platform/errors.js";
 import type { CutoverRequest, Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import { takeMigrationLock } from "../lock.js";
-import { firstValue, isSuperuser, messageOf, STATE_DATABASE, withSession } from "../session.js";
+import { firstValue, isSuperuser, STATE_DATABASE, withSession } from "../session.js";
 import { type MigratedDatabase, readState } from "../state.js";
 import { beginSubscribing, howToFinish, NO_LEADER, recordLeader } from "./leader_tracking.js";
 import { leadershipOf } from "./leadership.js";

@@ -5,9 +5,11 @@
  * fires at commit. REFRESH MATERIALIZED VIEW runs as the view's owner in a security-restricted operation, which permits neither and
  * reverts changed settings. So the DDL runs in the query of a view that exists for one transaction.
  */
+
 import { randomBytes } from "node:crypto";
 import { type Client, DatabaseError, escapeIdentifier, escapeLiteral } from "pg";
-import { firstValue, hasCode, rowsOf } from "../session.js";
+import { hasCode } from "../../platform/errors.js";
+import { firstValue, rowsOf } from "../session.js";
 import { mask, matchSql, NAME } from "./sql_lexer.js";
 
 export interface OwnerStatement {

@@ -3,9 +3,11 @@
  * the columns of a row by their names, so a new shape has to arrive in order with the rows. An event trigger writes it into
  * a published table, in the transaction that makes it. docs/postgres.md#definitions-during-a-move
  */
+
 import type { Client } from "pg";
+import { hasCode } from "../../platform/errors.js";
 import { EVENT_TRIGGERS, OTHERS_ONLY_READ, OWN_TABLES, SHAPES } from "../replication/publication.js";
-import { firstValue, hasCode } from "../session.js";
+import { firstValue } from "../session.js";
 
 /** On both clusters. *Stepwise:* a single command led from the previous version to this one. A dropped object has a null shape. */
 export const SHAPES_TABLE = `

@@ -7,16 +7,18 @@
  *
  * Only session locks hold the worker, so replication resumes as soon as this process dies or stops responding.
  */
+
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, escapeLiteral } from "pg";
 import { hangUp } from "../../feed/sessions.js";
+import { hasCode, messageOf } from "../../platform/errors.js";
 import type { VerifyRequest } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import { PUBLICATION, writeMarker } from "../replication/publication.js";
 import { slotOf } from "../replication/subscription.js";
 import { WorkerFailed, WorkerWatch } from "../replication/worker_failure.js";
-import { connectPrimary, firstValue, hasCode, messageOf, type Protocol, rowsOf } from "../session.js";
+import { connectPrimary, firstValue, type Protocol, rowsOf } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
 import { VERIFY_LOCK_HOLDER } from "../waits.js";
 

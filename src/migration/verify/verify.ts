@@ -1,6 +1,7 @@
 /** Compares the rows of the source and the target while applications write. */
 
 import { DatabaseError } from "pg";
+import { hasCode } from "../../platform/errors.js";
 import type {
   CutoverVerification,
   Endpoint,
@@ -17,7 +18,7 @@ import { leadershipOf } from "../replication/leadership.js";
 import { databasesToMigrate } from "../replication/publication.js";
 import { recordPublisher } from "../replication/publisher_failover.js";
 import { hasSlot, tablesStillCopying } from "../replication/subscription.js";
-import { hasCode, withSession } from "../session.js";
+import { withSession } from "../session.js";
 import { requireSameMigration } from "../source_address.js";
 import { type MigratedDatabase, readState } from "../state.js";
 import { type Comparison, compareCopies } from "./checksums.js";

@@ -1,4 +1,5 @@
 /** Clones a running Postgres by BASE_BACKUP, in a child process: docs/postgres.md#clones */
+
 import { type ChildProcess, fork } from "node:child_process";
 import { constants } from "node:fs";
 import { access, mkdir, rename, rm, symlink } from "node:fs/promises";
@@ -7,6 +8,7 @@ import { dirname, extname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { KEEP_FREE_BYTES } from "../../platform/disk_room.js";
 import { syncDirectory } from "../../platform/durable_files.js";
+import { explain } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { giveTo, type OsUser } from "../../platform/os_user.js";
 import { programEnvironment } from "../../platform/program_environment.js";
@@ -105,7 +107,7 @@ export async function baseBackup(options: BaseBackupOptions): Promise<BackupEnds
     // Remove no directory that another program made meanwhile.
     await (made ? remove(cloneDir, marked.tablespacesDir) : removeCloneMarker(cloneDir));
     if (cause instanceof CloneFailed) throw cause;
-    throw new CloneFailed(`cannot clone into ${cloneDir}: ${cause instanceof Error ? cause.message : String(cause)}`, {
+    throw new CloneFailed(`cannot clone into ${cloneDir}: ${explain(cause)}`, {
       cause,
     });
   }

@@ -1,4 +1,5 @@
 import type { OpId, PostgresReport } from "../../core/messages/postgres.js";
+import { explain } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { holdsData } from "../data_directory/data_dir.js";
@@ -94,7 +95,7 @@ export class CloneJob {
       report({
         kind: "failed",
         op,
-        reason: error instanceof Error ? error.message : String(error),
+        reason: explain(error),
         data: present ? "present" : "absent",
         ...(error instanceof CloneFailed && error.sourceIsCorrupt ? { sourceIsCorrupt: true } : {}),
       });

@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
 import { checkRoom } from "../../platform/disk_room.js";
-import { hasCode } from "../../platform/errors.js";
+import { explain, hasCode } from "../../platform/errors.js";
 import { WAL_LINK } from "../data_directory/outside_parts.js";
 import { replicationClient } from "../replication/connection.js";
 import { backupOptions } from "../server/timeouts.js";
@@ -50,7 +50,7 @@ async function copyOnce(
     return { kind: "done", ends: formatEnds(await copy(client, start, tell)) };
   } catch (error) {
     const code = error instanceof Error && "code" in error ? String(error.code) : null;
-    return { kind: "failed", code, reason: error instanceof Error ? error.message : String(error) };
+    return { kind: "failed", code, reason: explain(error) };
   } finally {
     signal?.removeEventListener("abort", stop);
     stop();

@@ -5,6 +5,7 @@
  * pg_rewind copies the source's WAL as it was when it looked, and the copied pages may need later WAL. So this first
  * start streams from the source, under a name and through a slot that no commit counts.
  */
+import { explain } from "../../platform/errors.js";
 import { spawn } from "node:child_process";
 import { constants } from "node:fs";
 import { access } from "node:fs/promises";
@@ -255,7 +256,7 @@ function lowerPriority(pid: number | undefined, said: (line: string) => void): v
   try {
     setPriority(pid, NICENESS);
   } catch (error) {
-    said(`pg_rewind runs at normal priority: ${error instanceof Error ? error.message : String(error)}`);
+    said(`pg_rewind runs at normal priority: ${explain(error)}`);
   }
 }
 

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
-import { CodedError } from "../../platform/errors.js";
+import { CodedError, explain } from "../../platform/errors.js";
 import { crc32c } from "./crc32c.js";
 
 const STATES = [
@@ -76,8 +76,7 @@ export async function readControlData(dataDir: string): Promise<ControlData> {
     try {
       return parseControlData(bytes);
     } catch (cause) {
-      if (attempt === READ_ATTEMPTS)
-        throw new Error(`${path}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
+      if (attempt === READ_ATTEMPTS) throw new Error(`${path}: ${explain(cause)}`, { cause });
       await delay(RETRY_PAUSE_MS);
     }
   }

@@ -4,7 +4,7 @@ import { constants } from "node:fs";
 import { access, readdir, realpath } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import { CodedError } from "../../platform/errors.js";
+import { CodedError, explain } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { closedDirectory, spawnIdentity } from "../../platform/os_user.js";
 import { locateNpmBinaries } from "./npm_binaries.js";
@@ -91,7 +91,7 @@ async function candidates(source: BinariesSource, options: FindBinariesOptions, 
       try {
         return [await locateNpmBinaries(options)];
       } catch (error) {
-        problems.push(error instanceof Error ? error.message : String(error));
+        problems.push(explain(error));
         return [];
       }
   }
@@ -162,7 +162,7 @@ async function examine({ binDir, source, user, major: wanted }: ExamineOptions):
     return { binaries: { binDir, version, major, source } };
   } catch (error) {
     return {
-      problem: `${binDir}/postgres does not run: ${error instanceof Error ? error.message.trim() : String(error)}`,
+      problem: `${binDir}/postgres does not run: ${explain(error).trim()}`,
     };
   }
 }

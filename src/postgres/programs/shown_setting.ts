@@ -1,6 +1,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { explain } from "../../platform/errors.js";
 import { type OsUser, spawnIdentity } from "../../platform/os_user.js";
 import { programEnvironment } from "../../platform/program_environment.js";
 import type { Binaries } from "./binaries.js";
@@ -27,6 +28,6 @@ export async function shownSetting({ binaries, user, folder }: ConfigOf, name: s
     return stdout.replace(/\n$/, "");
   } catch (cause) {
     const said = (cause as { stderr?: string }).stderr?.trim() ?? "";
-    throw new Error(said === "" ? (cause as Error).message : said.replaceAll("\n", " "), { cause });
+    throw new Error(said === "" ? explain(cause) : said.replaceAll("\n", " "), { cause });
   }
 }

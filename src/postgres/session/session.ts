@@ -1,5 +1,6 @@
 import { EventEmitter } from "node:events";
 import { Client } from "pg";
+import { explain } from "../../platform/errors.js";
 import { SETTINGS_LOAD } from "../sql/configuration.js";
 import {
   IN_RECOVERY,
@@ -100,7 +101,7 @@ export class Session extends EventEmitter<{ lost: [Error] }> {
       return session;
     } catch (cause) {
       await client.end().catch(ignore);
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = explain(cause);
       throw new Error(
         `no session on ${options.socketDir} port ${options.port} as ${options.superuser} in ${database}: ${reason}`,
         {

@@ -9,6 +9,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import type { OrderRefusal, ReloadRequest, ReloadResult } from "../../core/messages/operators.js";
 import type { SeenCluster } from "../../core/status/reload_refusal.js";
+import { explain } from "../../platform/errors.js";
 import { redactText } from "../../telemetry/redact.js";
 import type { Ending, Sidecar } from "../local_node.js";
 import type { Configured, ReadAgain } from "./read_configuration.js";
@@ -104,17 +105,13 @@ class Reloadable implements Sidecar {
       await this.running?.stop("reload");
       this.running = null;
       await this.begin(next, { atMs, failed: null }).catch((error: unknown) =>
-        this.begin(now, { ...reading, failed: { at: new Date().toISOString(), reason: textOf(error) } }),
+        this.begin(now, { ...reading, failed: { at: new Date().toISOString(), reason: explain(error) } }),
       );
       this.busy = false;
     } catch (error) {
-      this.fail(`it could not begin anew after it had read its configuration: ${textOf(error)}`);
+      this.fail(`it could not begin anew after it had read its configuration: ${explain(error)}`);
     }
   }
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 /* The configuration that a sidecar runs with: what `quorate config diff` compares. */
