@@ -1,5 +1,6 @@
 import picocolors from "picocolors";
 import type { Output } from "../admin/context.js";
+import { formatSeconds } from "../platform/format.js";
 
 const FIRST_MS = 2_000;
 const AGAIN_MS = 5_000;
@@ -69,5 +70,5 @@ export function count(n: number): string {
 
 /** Milliseconds without fractions, from ten seconds on in seconds. */
 export function shortMs(ms: number): string {
-  return ms < 10_000 ? `${count(Math.round(ms))} ms` : `${(ms / 1000).toFixed(1)} s`;
+  return ms < 10_000 ? `${count(Math.round(ms))} ms` : formatSeconds(ms);
 }

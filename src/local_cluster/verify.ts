@@ -1,5 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
+import { deadlineAfter } from "../platform/polling.js";
 import { CONNECT_PATIENTLY_MS, connect, hangUp, type Login } from "./client.js";
 import type { Ledger } from "./ledger.js";
 import { HOST, type NodePlan } from "./plan.js";
@@ -68,13 +69,13 @@ async function withClient<T>(node: NodePlan & Login, work: (client: pg.Client) =
 
 /** A leader opens its door a moment after its status says that it is established. */
 async function enter(node: NodePlan & Login): Promise<pg.Client> {
-  const untilMs = performance.now() + CONNECT_PATIENTLY_MS;
+  const deadline = deadlineAfter(CONNECT_PATIENTLY_MS);
   for (;;) {
     try {
       return await connect({ ...node, host: HOST, port: node.pgPort }, CONNECT_PATIENTLY_MS);
     } catch (error) {
       const { code, message } = error as Error & { readonly code?: string };
-      if (code !== DOOR_SHUT || performance.now() > untilMs)
+      if (code !== DOOR_SHUT || deadline.hasPassed())
         throw new DemoFailed(`${node.id} on port ${node.pgPort} takes no connection: ${message}`);
       await delay(EVERY_MS);
     }

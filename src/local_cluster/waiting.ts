@@ -1,4 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
+import { deadlineAfter } from "../platform/polling.js";
 
 /** The demo cannot go on. The message gives the cause. */
 export class DemoFailed extends Error {
@@ -27,12 +28,12 @@ export async function until<T>(
   probe: () => T | null | undefined | Promise<T | null | undefined>,
   wait: Wait,
 ): Promise<T> {
-  const deadline = performance.now() + wait.deadlineMs;
+  const deadline = deadlineAfter(wait.deadlineMs);
   for (;;) {
     wait.signal.throwIfAborted();
     const answer = await probe();
     if (answer !== null && answer !== undefined) return answer;
-    if (performance.now() > deadline) {
+    if (deadline.hasPassed()) {
       const what = typeof wait.what === "string" ? wait.what : wait.what();
       throw new DemoFailed(`waited ${Math.round(wait.deadlineMs / 1000)} s in vain for ${what}`);
     }

@@ -2,8 +2,10 @@
  * Advisory locks of migration commands. Of two concurrent cutovers the later one proceeds: the earlier one may hang or its host may
  * be down, and it must not touch slots and sequences once the later one has decided.
  */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "pg";
+import { deadlineAfter } from "../platform/polling.js";
 import type { Endpoint } from "./api.js";
 import { MigrationRefused } from "./error.js";
 import { dropSlot } from "./replication/subscription.js";
@@ -32,9 +34,9 @@ export async function takeMigrationLock(client: Client): Promise<void> {
 }
 
 async function take(client: Client, meanwhile: () => Promise<unknown>): Promise<boolean> {
-  const untilMs = performance.now() + WITHIN_MS;
+  const deadline = deadlineAfter(WITHIN_MS);
   while ((await firstValue(client, TAKE, KEY)) !== "true") {
-    if (performance.now() > untilMs) return false;
+    if (deadline.hasPassed()) return false;
     await meanwhile();
     await sleep(TRY_EVERY_MS);
   }

@@ -1,8 +1,9 @@
 /** Sessions on the source and the target cluster. */
 
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "pg";
 import { addressesOf, connected, firstRow, hangUp, intoDatabase, placeOf } from "../feed/sessions.js";
+import { messageOf } from "../platform/errors.js";
+import { withTimeout } from "../platform/polling.js";
 import { MOVE_DATABASE, MOVE_TRUST } from "../postgres/sql/move_notes.js";
 import type { Endpoint } from "./api.js";
 import { MigrationRefused } from "./error.js";
@@ -79,7 +80,7 @@ async function findPrimary(
   };
   const likely = addresses.find((address) => placeOf(address) === lastPrimary.get(uri));
   const first = likely === undefined ? null : attempt(likely);
-  if (first !== null) await Promise.race([Promise.allSettled([first]), sleep(HEAD_START_MS, null, { ref: false })]);
+  if (first !== null) await withTimeout(Promise.allSettled([first]), HEAD_START_MS, () => null, { ref: false });
   if (found && first !== null) return first;
   const attempts = addresses.map((address) => (address === likely && first !== null ? first : attempt(address)));
   try {

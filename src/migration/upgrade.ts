@@ -1,6 +1,8 @@
 /** Corrects a running migration that was started with a password in its subscriptions, or with superuser rights for table owners. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { escapeLiteral } from "pg";
+import { deadlineAfter } from "../platform/polling.js";
 import type { Endpoint } from "./api.js";
 import { storePassword, USE_PASSWORD_FILE } from "./replication/password_file.js";
 import { type Link, preparePublisher } from "./replication/publisher.js";
@@ -35,10 +37,10 @@ async function hidePassword(target: Endpoint, database: MigratedDatabase): Promi
     const connection = escapeLiteral(`${withLogin(uri, user, null)}&${USE_PASSWORD_FILE}`);
     await client.query(`alter subscription ${name} connection ${connection}`);
     // The worker restarts, which the command must not report as a failure.
-    const untilMs = performance.now() + RESTART_MS;
+    const deadline = deadlineAfter(RESTART_MS);
     while (
       worker !== null &&
-      performance.now() < untilMs &&
+      !deadline.hasPassed() &&
       [null, worker].includes(await firstValue(client, WORKER, [name]))
     )
       await sleep(POLL_MS);

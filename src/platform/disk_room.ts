@@ -1,4 +1,5 @@
 import { statfsSync, statSync } from "node:fs";
+import { formatMegabytes } from "./format.js";
 
 /** A clone may be larger than Postgres estimates: WAL is written and files grow while it is copied. */
 const MORE_RATIO = 1.02;
@@ -21,7 +22,9 @@ export function obstacleTo(folder: string, bytes: number, keepFreeBytes: number)
   const { bavail, bsize } = statfsSync(folder);
   const freeBytes = bavail * bsize;
   const neededBytes = bytes * MORE_RATIO + keepFreeBytes;
-  return freeBytes >= neededBytes ? null : `it needs ${megabytes(neededBytes)}, and ${megabytes(freeBytes)} are free`;
+  return freeBytes >= neededBytes
+    ? null
+    : `it needs ${formatMegabytes(neededBytes, Math.ceil)}, and ${formatMegabytes(freeBytes, Math.ceil)} are free`;
 }
 
 export interface RoomNeeded {
@@ -42,8 +45,4 @@ export function checkRoom(needed: readonly RoomNeeded[], keepFreeBytes: number):
     const obstacle = obstacleTo(folder, bytes, keepFreeBytes);
     if (obstacle !== null) throw new NoRoom(folder, obstacle);
   }
-}
-
-function megabytes(bytes: number): string {
-  return `${Math.ceil(bytes / 2 ** 20)} MB`;
 }

@@ -5,8 +5,10 @@
  * this cluster. Otherwise each database is paused by name. The answer to PAUSE is not enough in either case: it also waits for
  * clients in session mode, which keep their server until they disconnect, and for readers on followers.
  */
-import { explain } from "../platform/errors.js";
+
 import { setTimeout as sleep } from "node:timers/promises";
+import { explain } from "../platform/errors.js";
+import { deadlineAfter } from "../platform/polling.js";
 import { type Console, namesOf, type Row, refusalOf, type SpareConsole } from "./console.js";
 import type { Guard } from "./guard.js";
 import type { Place } from "./heard.js";
@@ -254,8 +256,8 @@ async function lacksServers(orders: Console, paused: (database: string) => boole
 async function awaitFirstLogins(spare: Console, lacks: () => Promise<boolean>, withinMs: number): Promise<void> {
   // A PgBouncer that refuses it simply goes on.
   spare.ask("SUSPEND").catch(() => undefined);
-  const untilMs = performance.now() + withinMs;
+  const deadline = deadlineAfter(withinMs);
   // PgBouncer reads its connections in any order. Once it has answered a later question, no RESUME can overtake SUSPEND.
   do await sleep(LOOK_EVERY_MS);
-  while ((await lacks()) && performance.now() < untilMs);
+  while ((await lacks()) && !deadline.hasPassed());
 }

@@ -4,14 +4,16 @@
  * It decides nothing about consensus, and reports nothing that it has not verified. Operations wait in one queue. A
  * clone, an observation, a WAL heartbeat and a checkpoint run beside it.
  */
+
 import { existsSync } from "node:fs";
-import { setTimeout as delay, setImmediate as immediate } from "node:timers/promises";
+import { setImmediate as immediate } from "node:timers/promises";
 import type { OpId, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
 import type { NodeIdentity } from "../core/ruleset/members.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import type { LeadershipLog } from "../core/status/leaderships.js";
 import { explain } from "../platform/errors.js";
 import { OneAtATime } from "../platform/one_at_a_time.js";
+import { withTimeout } from "../platform/polling.js";
 import type { PostgresPort } from "../runtime/ports.js";
 import { finishSwap } from "./clone/rejoin.js";
 import { holdsData, holdsDataOrNothing, isRewindIncomplete } from "./data_directory/data_dir.js";
@@ -211,7 +213,7 @@ export class LocalPostgres implements PostgresPort {
     this.lifetime.closing.abort();
     this.queue.clear();
     this.observer.stop();
-    await Promise.race([this.queue.idle, delay(LEAVE_MS, undefined, { ref: false })]);
+    await withTimeout(this.queue.idle, LEAVE_MS, () => undefined, { ref: false });
     this.names.ownCopy.keep(null, null);
     await Promise.allSettled([
       this.backlog.stop(),
@@ -321,7 +323,7 @@ export class LocalPostgres implements PostgresPort {
     this.observer.stop();
     if (cleanly) {
       // An operation before the stop gets as much time as the stop itself.
-      await Promise.race([this.queue.idle, delay(STOP_DEADLINE_MS, undefined, { ref: false })]);
+      await withTimeout(this.queue.idle, STOP_DEADLINE_MS, () => undefined, { ref: false });
       await this.lifetime.stop();
     }
     await fence({ dataDir: this.options.start.dataDir });

@@ -1,6 +1,6 @@
 /** What a sidecar shows to monitoring, load balancers and systemd. The core does not depend on any of it. */
+
 import { performance } from "node:perf_hooks";
-import { setTimeout as delay } from "node:timers/promises";
 import { snapshot } from "../api/status_snapshot.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
@@ -12,6 +12,7 @@ import { answer, type RouteOptions } from "../http/routes.js";
 import { KeptAnswers, Turns } from "../http/scheduling.js";
 import { HttpServer } from "../http/server.js";
 import type { Look, View } from "../http/view.js";
+import { withTimeout } from "../platform/polling.js";
 import { ServiceManager, Watchdog } from "../platform/systemd/notify.js";
 import type { Loop } from "../runtime/loop.js";
 import type { ClockPort, StorePort } from "../runtime/ports.js";
@@ -170,8 +171,8 @@ export class Endpoints {
 
   private async patroniMetrics(view: View): Promise<string> {
     const { config, postgres, logger } = this.options;
-    const unanswered = delay(TIMES_WAIT_MS, null, { ref: false });
-    const times = await Promise.race([postgres.times.ask(), unanswered]).catch((error: unknown) => {
+    const answer = withTimeout(postgres.times.ask(), TIMES_WAIT_MS, () => null, { ref: false });
+    const times = await answer.catch((error: unknown) => {
       logger.debug({ err: error }, "metrics were asked for, and Postgres could not be asked");
       return null;
     });

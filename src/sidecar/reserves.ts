@@ -1,13 +1,14 @@
 /** The room that a node holds for the time when its disks are full. */
+
 import { rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { MB } from "../platform/format.js";
 import type { LocalPostgresOptions } from "../postgres/local_options.js";
 import { Reserve, SLICE_BYTES } from "../store/reserve.js";
 
 const OF_STATE = "quorate.reserve";
 const OF_POSTGRES = "postgres.reserve";
 
-const MB = 2 ** 20;
 /** Sixteen writes of the state file that find no room at all: elections that fail are rare by then. */
 const STATE_BYTES = 4 * MB;
 /** Beside the segment with which a new timeline begins: the files that a start and a promotion write. */

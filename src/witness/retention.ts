@@ -1,6 +1,8 @@
 /** How much of the log a witness keeps: what the data node that is furthest behind lacks. */
+
 import { statfs } from "node:fs/promises";
 import type { Lsn } from "../core/log/lsn.js";
+import { formatMegabytes } from "../platform/format.js";
 import { inSteps } from "../postgres/watch/room_left.js";
 import type { WitnessOptions } from "./options.js";
 import type { WalLog } from "./wal_log.js";
@@ -60,7 +62,7 @@ export class Retention {
     if (freeBytes !== this.toldBytes) this.options.report({ kind: "room_seen", room: { freeBytes, lacking: false } });
     this.toldBytes = freeBytes;
     const isShort = free < AMPLE_BYTES;
-    const text = `the disk of ${this.options.dir} has ${Math.round(free / 2 ** 20)} MB left: the witness gives up its oldest WAL, and a node that is away may be unable to take over`;
+    const text = `the disk of ${this.options.dir} has ${formatMegabytes(free)} left: the witness gives up its oldest WAL, and a node that is away may be unable to take over`;
     const next = "make room there, but remove no file of the witness";
     this.options.troubles("witness_room", isShort ? [{ code: "witness_room", text, next }] : []);
   }

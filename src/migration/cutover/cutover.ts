@@ -3,9 +3,10 @@
  * is the same procedure with the clusters exchanged. docs/upgrade-postgres.md#what-decides
  */
 
-import { messageOf } from "../../platform/errors.js";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hangUp } from "../../feed/sessions.js";
+import { messageOf } from "../../platform/errors.js";
+import { deadlineAfter } from "../../platform/polling.js";
 import type { CutoverRequest, CutoverResult, Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import { howToFinish } from "../replication/leader_tracking.js";
@@ -194,12 +195,12 @@ async function drain(prepared: PreparedCutover, untilMs: number): Promise<void> 
 
 /** A server that restarted during the write block has lost the statement that lifts the block. */
 async function retryUntilReachable<T>(work: () => Promise<T>, onFirstFailure: () => void): Promise<T> {
-  const untilMs = performance.now() + RECONNECT_LIMIT_MS;
+  const deadline = deadlineAfter(RECONNECT_LIMIT_MS);
   for (let tries = 1; ; tries++) {
     try {
       return await work();
     } catch (error) {
-      if (performance.now() > untilMs) throw error;
+      if (deadline.hasPassed()) throw error;
       if (tries === 1) onFirstFailure();
       await sleep(RECONNECT_INTERVAL_MS);
     }

@@ -1,4 +1,5 @@
 /** A frozen or unplugged host neither answers nor closes its connections, so each step of a cutover has a time limit. */
+import { withTimeout } from "../../platform/polling.js";
 import { MigrationRefused } from "../error.js";
 
 /** For a step that clients wait for after the decision. */
@@ -7,19 +8,9 @@ const CLEANUP_LIMIT_MS = 5_000;
 
 /** @param failure the start of the message, such as "the source cluster did not answer". */
 export async function withTimeLimit<T>(work: Promise<T>, limitMs: number, failure: string): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const expired = new Promise<never>((_, fail) => {
-    timer = setTimeout(
-      () => fail(new MigrationRefused(`${failure} within ${limitMs / 1000} s`, "repeat the command", "no_answer")),
-      limitMs,
-    );
+  return withTimeout(work, limitMs, () => {
+    throw new MigrationRefused(`${failure} within ${limitMs / 1000} s`, "repeat the command", "no_answer");
   });
-  work.catch(() => undefined);
-  try {
-    return await Promise.race([work, expired]);
-  } finally {
-    clearTimeout(timer);
-  }
 }
 
 /** Removes something that also expires by itself, or that the next command removes. A failure is therefore harmless. */

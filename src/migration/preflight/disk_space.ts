@@ -1,9 +1,9 @@
 /** Whether the target has the disk space for the databases, and whether the source retains its WAL until they are copied. */
+import { formatMegabytes, MB } from "../../platform/format.js";
 import type { CheckRequest, Endpoint, Finding } from "../api.js";
 import { firstValue, withSession } from "../session.js";
 import { RATE } from "../status.js";
 
-const MB = 2 ** 20;
 /** A third of what docs/benchmarks.md has: the network may be slower, and tables may have more indexes. */
 const COPIED_BYTES_PER_S = 10 * MB;
 
@@ -24,7 +24,6 @@ export async function diskSpaceFindings(
 ): Promise<readonly Finding[]> {
   // A running migration has copied a part.
   const lacking = bytes - (target === null ? 0 : await sizeOf(target, databases));
-  const megabytes = (of: number) => `${Math.round(of / MB)} MB`;
   const found: Finding[] = freeSpace
     .filter(({ freeBytes }) => freeBytes < lacking)
     .map(({ node, freeBytes }) => ({
@@ -32,7 +31,7 @@ export async function diskSpaceFindings(
       code: "target_disk_space",
       database: null,
       object: node,
-      what: `target node ${node} has ${megabytes(freeBytes)} free, and ${megabytes(lacking)} are to be copied: its disk may fill`,
+      what: `target node ${node} has ${formatMegabytes(freeBytes)} free, and ${formatMegabytes(lacking)} are to be copied: its disk may fill`,
       next: "free enough disk space for the databases and for the WAL of their copy",
     }));
   const [lastsS, copyS] = [await walRetentionS(source), lacking / COPIED_BYTES_PER_S];

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, escapeLiteral } from "pg";
 import { intoDatabase } from "../../feed/sessions.js";
+import { deadlineAfter } from "../../platform/polling.js";
 import { firstValue, majorOf, rowsOf } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
 import { APPLY_ROLE } from "./migration_roles.js";
@@ -176,7 +177,7 @@ export async function dropCopySlotsOf(client: Client, system: string, { name }: 
 }
 
 async function dropNamed(client: Client, name: string): Promise<void> {
-  const untilMs = performance.now() + SLOT_FREE_MS;
+  const deadline = deadlineAfter(SLOT_FREE_MS);
   for (;;) {
     const sql = "select coalesce(active_pid, 0)::text from pg_catalog.pg_replication_slots where slot_name = $1";
     const pid = await firstValue(client, sql, [name]);
@@ -185,7 +186,7 @@ async function dropNamed(client: Client, name: string): Promise<void> {
     const drop = client.query("select pg_catalog.pg_drop_replication_slot($1)", [name]);
     await drop.catch((error: unknown) => {
       // Its walsender is just ending.
-      if (performance.now() > untilMs) throw error;
+      if (deadline.hasPassed()) throw error;
     });
     await sleep(50);
   }

@@ -10,6 +10,7 @@ import type { FoundPostgres, FoundPrimary, FoundStandby } from "../../core/messa
 import type { RestartRecord } from "../../core/messages/postgres_facts.js";
 import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
 import { explain } from "../../platform/errors.js";
+import { deadlineAfter, withTimeout } from "../../platform/polling.js";
 import { readHistory } from "../data_directory/history_file.js";
 import { previousFuse } from "../fuse/fuse.js";
 import { takeRestartRecord } from "../fuse/restart_record.js";
@@ -54,13 +55,6 @@ async function findInTime(options: FindOptions): Promise<FoundInstance | string 
   if (postmaster === null || typeof postmaster === "string") return postmaster;
   const { start } = options;
   let late = false;
-  let timer: NodeJS.Timeout | undefined;
-  const deadline = new Promise<string>((done) => {
-    timer = setTimeout(() => {
-      late = true;
-      done(`it did not answer within ${DEADLINE_MS} ms`);
-    }, DEADLINE_MS);
-  });
   const looked = Instance.attach({ start, superuser: start.hba.superuser, warn: options.warn }, postmaster).then(
     async (instance) => {
       const found = await lookAt(instance, options).catch((error: unknown) => explain(error));
@@ -69,11 +63,10 @@ async function findInTime(options: FindOptions): Promise<FoundInstance | string 
       return found;
     },
   );
-  try {
-    return await Promise.race([looked.catch((error: unknown) => explain(error)), deadline]);
-  } finally {
-    clearTimeout(timer);
-  }
+  return withTimeout(looked.catch(explain), DEADLINE_MS, () => {
+    late = true;
+    return `it did not answer within ${DEADLINE_MS} ms`;
+  });
 }
 
 async function lookAt(instance: Instance, options: FindOptions): Promise<FoundInstance | string> {
@@ -98,8 +91,8 @@ async function lookAt(instance: Instance, options: FindOptions): Promise<FoundIn
 /** What the previous sidecar recorded of the leader's lease and rules. A standby needs no such record. */
 async function restartRecord({ start }: FindOptions, isStandby: boolean): Promise<RestartRecord | null> {
   const burns = await previousFuse(start.stateDir);
-  const untilMs = performance.now() + FUSE_WRITES_MS;
-  const left = await takeRestartRecord(start.stateDir, () => !isStandby && burns() && performance.now() < untilMs);
+  const deadline = deadlineAfter(FUSE_WRITES_MS);
+  const left = await takeRestartRecord(start.stateDir, () => !isStandby && burns() && !deadline.hasPassed());
   return isStandby ? null : left;
 }
 

@@ -3,11 +3,13 @@
  * hba file of ours and a reload. The sidecar believes neither of them, and connects as a client until the answer fits:
  * docs/postgres.md#doors
  */
+
 import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { CodedError } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
+import { type Deadline, deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { ProcessId } from "../../platform/proc_table.js";
 import { identify, isRunning, signal } from "../../platform/proc_table.js";
 import { SIDECAR_ROLE } from "../session/entrance.js";
@@ -136,7 +138,7 @@ const PROBE_TIMEOUT_MS = 1_000;
  * or `waitingForQuorum` names such sessions until their commits are decided: docs/postgres.md#trap-19
  */
 export async function shutDoor(options: ShutOptions): Promise<{ readonly ended: number }> {
-  const deadline = performance.now() + options.deadlineMs;
+  const deadline = deadlineAfter(options.deadlineMs);
   const ended = new Set<number>();
   const sightings = new Map<string, number>();
   // Not the configured superuser: a subscriber that uses it would get changes that no quorum has.
@@ -147,7 +149,7 @@ export async function shutDoor(options: ShutOptions): Promise<{ readonly ended: 
     if (!proven) {
       const answer = await probe(options.target, PROBE_TIMEOUT_MS);
       proven = answer.kind === "shut";
-      if (!proven && performance.now() > deadline) throw unproven("shut", options, answer);
+      if (!proven && deadline.hasPassed()) throw unproven("shut", options, answer);
     }
     // End sessions before the proof too: if all connections are taken, the probe gets none. Do it again after the
     // proof: an older connection may send its startup packet only now, and the view does not show it until then.
@@ -156,7 +158,7 @@ export async function shutDoor(options: ShutOptions): Promise<{ readonly ended: 
     for (const session of sessions) if (!waiting.has(session.pid) && signal(session, "SIGTERM")) ended.add(session.pid);
     // Do not wait for processes that start after the proof: they meet the shut door, and clients may retry for ever.
     if (proven && (await untilGone([...sessions, ...undecided], deadline))) return { ended: ended.size };
-    if (performance.now() > deadline) {
+    if (deadline.hasPassed()) {
       const pids = [...sessions, ...undecided].filter(isRunning).map(({ pid }) => pid);
       throw new Error(
         `the door is shut, but sessions ${pids.join(", ")} did not end within ${options.deadlineMs} ms; fence this Postgres`,
@@ -167,23 +169,18 @@ export async function shutDoor(options: ShutOptions): Promise<{ readonly ended: 
 }
 
 /** Waits for these processes alone, which is cheaper than to list all. False: some still run, so list all again. */
-async function untilGone(processes: readonly ProcessId[], deadline: number): Promise<boolean> {
-  const until = Math.min(deadline, performance.now() + LOOK_AGAIN_MS);
-  while (processes.some(isRunning)) {
-    if (performance.now() > until) return false;
-    await delay(1);
-  }
-  return true;
+function untilGone(processes: readonly ProcessId[], deadline: Deadline): Promise<boolean> {
+  return pollUntil(deadlineAfter(Math.min(deadline.leftMs(), LOOK_AGAIN_MS)), 1, () => !processes.some(isRunning));
 }
 
 /** Lets clients in. Resolves when Postgres asks the probe for a password. */
 export async function openDoor(options: DoorOptions): Promise<void> {
-  const deadline = performance.now() + options.deadlineMs;
+  const deadline = deadlineAfter(options.deadlineMs);
   await applyDoor("open", options);
   for (;;) {
     const answer = await probe(options.target, PROBE_TIMEOUT_MS);
     if (answer.kind === "open") return;
-    if (performance.now() > deadline) throw unproven("open", options, answer);
+    if (deadline.hasPassed()) throw unproven("open", options, answer);
     await delay(PROBE_PAUSE_MS);
   }
 }

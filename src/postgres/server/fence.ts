@@ -2,12 +2,14 @@
  * Fences a Postgres: ends every process of a data directory, whichever sidecar started it. Also a clean stop, and the
  * removal of what a killed Postgres leaves behind. docs/postgres.md#fencing-postgres
  */
+
 import { execFile } from "node:child_process";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { CodedError } from "../../platform/errors.js";
+import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { DataDirProcess, ProcessId } from "../../platform/proc_table.js";
 import { isRunning, listByDataDir, listChildren, signal } from "../../platform/proc_table.js";
 import { findPostmaster, PID_FILE, readPostmasterPid } from "../data_directory/postmaster_pid.js";
@@ -143,12 +145,8 @@ export async function stopFast(options: { readonly dataDir: string; readonly dea
   const postmaster = await findPostmaster(options.dataDir);
   if (postmaster === null) return;
   signal(postmaster, "SIGINT");
-  const deadline = performance.now() + options.deadlineMs;
-  while (isRunning(postmaster)) {
-    if (performance.now() > deadline)
-      throw new Error(`Postgres ${postmaster.pid} did not stop within ${options.deadlineMs} ms; fence it`);
-    await delay(POLL_MS);
-  }
+  if (!(await pollUntil(deadlineAfter(options.deadlineMs), POLL_MS, () => !isRunning(postmaster))))
+    throw new Error(`Postgres ${postmaster.pid} did not stop within ${options.deadlineMs} ms; fence it`);
 }
 
 /**

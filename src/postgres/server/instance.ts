@@ -2,6 +2,7 @@ import { EventEmitter } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
 import { explain, hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
+import { deadlineAfter } from "../../platform/polling.js";
 import { isDying, isRunning, type ProcessId } from "../../platform/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
@@ -183,7 +184,7 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
   }
 
   private async replace(purpose: Purpose, cause: Error): Promise<void> {
-    const untilMs = performance.now() + REOPEN_MS;
+    const deadline = deadlineAfter(REOPEN_MS);
     for (;;) {
       if (this.ending || this.over !== null) return;
       if (!isRunning(this.running.process)) return this.lose("the postmaster is gone");
@@ -195,7 +196,7 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
         return this.watch(purpose);
       } catch (error) {
         const ends = error instanceof Error && hasCode(error.cause, ...IS_ENDING);
-        if (ends || performance.now() > untilMs)
+        if (ends || deadline.hasPassed())
           return this.lose(
             `the sidecar's session ended (${cause.message}), and it cannot open another one: ${explain(error)}`,
           );

@@ -1,9 +1,9 @@
 /** From the free bytes of each disk to what the others and people are told. */
+
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 import type { Room } from "../../core/messages/room.js";
 import { explain, hasCode } from "../../platform/errors.js";
-
-const MB = 2 ** 20;
+import { formatMegabytes, MB } from "../../platform/format.js";
 
 /**
  * Postgres makes a WAL segment as a whole, and panics if it cannot. So a node needs room for the next one, and as much
@@ -91,5 +91,5 @@ export function inSteps(bytes: number): number {
 }
 
 export function megabytes(bytes: number): string {
-  return `${Math.floor(inSteps(bytes) / MB)} MB`;
+  return formatMegabytes(inSteps(bytes), Math.floor);
 }

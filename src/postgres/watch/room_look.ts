@@ -1,8 +1,9 @@
 /** Looks at the room on the disks of this node, whether its Postgres runs or not. */
+
 import { statfs } from "node:fs/promises";
-import { setTimeout as delay } from "node:timers/promises";
 import type { PostgresAction } from "../../core/messages/postgres.js";
 import { explain, hasCode } from "../../platform/errors.js";
+import { withTimeout } from "../../platform/polling.js";
 import { outsideParts, WAL_LINK } from "../data_directory/outside_parts.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { type Disk, type RoomLeft, roomLeft, whyNoSpace } from "./room_left.js";
@@ -41,7 +42,7 @@ export class RoomLook {
 
   /** Why an operation failed, with a look at the disks: the last one may be older than the failure. */
   async explain(error: unknown): Promise<string> {
-    await Promise.race([this.look(), delay(ANSWERS_WITHIN_MS, undefined, { ref: false })]);
+    await withTimeout(this.look(), ANSWERS_WITHIN_MS, () => undefined, { ref: false });
     return whyNoSpace(error, this.left) ?? explain(error);
   }
 

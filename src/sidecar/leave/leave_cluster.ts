@@ -2,6 +2,7 @@
  * Makes a plain Postgres of the stopped data of a node. Until the last leader is proven, nothing changes. From then on the
  * node belongs to no cluster: its state is put aside first, and an interrupted order goes on where it ended.
  */
+
 import { existsSync } from "node:fs";
 import { type FileHandle, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -12,6 +13,7 @@ import type { Durable } from "../../core/state/durable.js";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
+import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import { readControlData } from "../../postgres/data_directory/control_data.js";
 import { holdsData } from "../../postgres/data_directory/data_dir.js";
 import { findPostmaster } from "../../postgres/data_directory/postmaster_pid.js";
@@ -177,19 +179,18 @@ async function readDecided(work: string): Promise<"primary" | "standby" | null> 
 /** The process id of a Postgres that does not end by itself. One that an interrupted order left is ended. */
 async function stillRuns(start: SafeStartOptions, tell: LeaveOrder["warn"]): Promise<number | null> {
   let told = false;
-  for (const untilMs = performance.now() + POSTGRES_ENDS_MS; ; await delay(LOOK_MS)) {
+  for (const deadline = deadlineAfter(POSTGRES_ENDS_MS); ; await delay(LOOK_MS)) {
     const postmaster = await findPostmaster(start.dataDir);
     if (postmaster === null) return null;
     if (!told) tell(`waiting for Postgres (process ${postmaster.pid}), which ends some seconds after its sidecar`);
     told = true;
     if (await wasStartedHere(start, postmaster)) await fence({ dataDir: start.dataDir });
-    else if (performance.now() > untilMs) return postmaster.pid;
+    else if (deadline.hasPassed()) return postmaster.pid;
   }
 }
 
 async function untilItsEnd(fuseBurns: () => boolean): Promise<void> {
-  for (const untilMs = performance.now() + POSTGRES_ENDS_MS; fuseBurns() && performance.now() < untilMs; )
-    await delay(FUSE_LOOK_MS);
+  await pollUntil(deadlineAfter(POSTGRES_ENDS_MS), FUSE_LOOK_MS, () => !fuseBurns());
 }
 
 /** @throws if the state belongs to another node, or to other data. */
