@@ -84,6 +84,7 @@ const MAY_IMPORT = {
   ],
   // A cluster on one machine, for the demo, the tests and the benchmarks.
   local_cluster: [
+    "platform/look_as",
     "config",
     "core/ruleset/(read_)?policy",
     "core/status/cluster_state",

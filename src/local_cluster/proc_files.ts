@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { basename } from "node:path";
-import { type Inside, type Owner, seenAs } from "./seen_as.js";
+import type { Owner } from "../platform/look_as.js";
+import { type Inside, seenAs } from "./seen_as.js";
 
 /** One running process as /proc shows it. Without /proc, as on macOS, none is found. */
 export interface ProcEntry {

@@ -1,15 +1,10 @@
-import { spawnSync } from "node:child_process";
+import { type Owner, runScriptAs } from "../platform/look_as.js";
 
 /** Facts of a process that /proc shows to its own user, and to root only with CAP_SYS_PTRACE. */
 export interface Inside {
   readonly cwd: string;
   /** Of its environment only the variables `QUORATE_*`, without passwords. */
   readonly variables: readonly string[];
-}
-
-export interface Owner {
-  readonly uid: number;
-  readonly gid: number;
 }
 
 /** Prints id, working directory and variables of each process, separated by bytes that no path contains. */
@@ -27,24 +22,13 @@ for pid; do
 done
 exit 0
 `;
-const DEADLINE_MS = 5_000;
 
 /**
  * Looks at processes through a child that runs as their user. In most containers root has no CAP_SYS_PTRACE: it may end other
  * users' processes, and may not look at them (ptrace(2)). A process that is missing in the result is gone or cannot be seen.
  */
-export function seenAs({ uid, gid }: Owner, pids: readonly number[]): ReadonlyMap<number, Inside> {
-  const args = ["--norc", "-p", "-c", LOOK, "quorate-look", ...pids.map(String)];
-  const { stdout } = spawnSync("bash", args, {
-    uid,
-    gid,
-    cwd: "/",
-    encoding: "latin1",
-    timeout: DEADLINE_MS,
-    env: { PATH: process.env.PATH },
-    stdio: ["ignore", "pipe", "ignore"],
-  });
-  const entries = (stdout ?? "").split("\x02").slice(0, -1);
+export function seenAs(owner: Owner, pids: readonly number[]): ReadonlyMap<number, Inside> {
+  const entries = runScriptAs(owner, LOOK, pids.map(String)).stdout.split("\x02").slice(0, -1);
   return new Map(
     entries.map((entry) => {
       const [pid, cwd = "", ...variables] = entry.split("\x01");

@@ -23,18 +23,28 @@ const DEADLINE_MS = 5_000;
  * The processes of one user may look at one another (ptrace(2), "Ptrace access mode checking"). It takes 3 to 8 ms, and
  * up to 60 on a busy machine.
  */
-export function lookAs({ uid, gid }: Owner, dataDir: string): ReadonlySet<number> | null {
-  const args = ["--norc", "-p", "-c", LOOK, "quorate-look", dataDir];
-  const options = {
+export function lookAs(owner: Owner, dataDir: string): ReadonlySet<number> | null {
+  const { status, stdout } = runScriptAs(owner, LOOK, [dataDir]);
+  const lines = status === 0 ? stdout.trimEnd().split("\n") : [];
+  // Without its last line the list is incomplete.
+  return lines.pop() === "end" ? new Set(lines.map(Number)) : null;
+}
+
+/** Runs a bash script as another user, without startup files and with PATH as its only variable. */
+export function runScriptAs(
+  { uid, gid }: Owner,
+  script: string,
+  args: readonly string[],
+): { readonly status: number | null; readonly stdout: string } {
+  const { status, stdout } = spawnSync("bash", ["--norc", "-p", "-c", script, "quorate-look", ...args], {
     uid,
     gid,
     cwd: "/",
     encoding: "latin1",
     timeout: DEADLINE_MS,
     env: { PATH: process.env.PATH },
-  } as const;
-  const { status, stdout } = spawnSync("bash", args, { ...options, stdio: ["ignore", "pipe", "ignore"] });
-  const lines = status === 0 ? stdout.trimEnd().split("\n") : [];
-  // Without its last line the list is incomplete.
-  return lines.pop() === "end" ? new Set(lines.map(Number)) : null;
+    stdio: ["ignore", "pipe", "ignore"],
+  });
+  // It is null if bash could not be started.
+  return { status, stdout: stdout ?? "" };
 }
