@@ -2,7 +2,7 @@ import { sep } from "node:path";
 import { COHORT_MAX } from "../core/limits.js";
 import { lookUp } from "../core/look_up.js";
 import { findNamesake, HOW_NAMES_DIFFER, isNodeName, NAME_RULE } from "../core/ruleset/node_names.js";
-import { refuseSetting } from "../postgres/managed_settings.js";
+import { refusalMessage, refuseSetting } from "../postgres/managed_settings.js";
 import { WITHOUT_LEASES } from "./bounds.js";
 import { type CheckInput, isKeyRefused, isRefused } from "./check_input.js";
 import { membersOf, type NodeConfig } from "./cluster_config.js";
@@ -160,7 +160,7 @@ function checkSettings({ source, file, nodes }: CheckInput): readonly Problem[] 
   return places.flatMap(([path, postgres]) =>
     Object.entries(postgres?.settings ?? {}).flatMap(([name, value]) => {
       const refusal = refuseSetting(name, settingText(value), walSendersNeeded(nodes.length));
-      return refusal === undefined ? [] : [source.problem([...path, name], refusal)];
+      return refusal === undefined ? [] : [source.problem([...path, name], refusalMessage(refusal))];
     }),
   );
 }

@@ -46,46 +46,71 @@ const MANAGED: Readonly<Record<string, string>> = {
   ignore_checksum_failure: "it serves damaged pages",
 };
 
+export interface SettingRefusal {
+  readonly reason: string;
+  /** `managed`: the sidecar sets it. `remove`: it must be removed. `correct`: the reason names what to write instead. */
+  readonly kind: "managed" | "remove" | "correct";
+}
+
+const correct = (reason: string): SettingRefusal => ({ kind: "correct", reason });
+
 /** Settings of which some values are refused. Each function returns the reason, or undefined if the value is fine. */
-const BOUNDED: Readonly<Record<string, (value: string, needed: number) => string | undefined>> = {
+const BOUNDED: Readonly<Record<string, (value: string, needed: number) => SettingRefusal | undefined>> = {
   fsync: mustBeOn("without it an acknowledged commit is on no disk"),
   full_page_writes: mustBeOn("without it a torn page survives a crash"),
   synchronous_commit: (value) =>
     ["on", "true", "yes", "1", "remote_apply"].includes(value)
       ? undefined
-      : `${value} would acknowledge commits that no quorum has; use on or remote_apply (a session may still lower it for itself)`,
+      : correct(
+          `${value} would acknowledge commits that no quorum has; use on or remote_apply (a session may still lower it for itself)`,
+        ),
   wal_level: (value) =>
-    ["replica", "logical"].includes(value) ? undefined : `${value} cannot feed a follower; use replica or logical`,
+    ["replica", "logical"].includes(value)
+      ? undefined
+      : correct(`${value} cannot feed a follower; use replica or logical`),
   // It stands in the titles of Postgres' processes, between blanks and colons.
   cluster_name: (value) =>
     /[\s:]/.test(value)
-      ? "the sidecar tells Postgres' processes apart by their titles, which begin with it; write it without blanks and colons"
+      ? correct(
+          "the sidecar tells Postgres' processes apart by their titles, which begin with it; write it without blanks and colons",
+        )
       : undefined,
   max_wal_senders: atLeast,
   max_replication_slots: atLeast,
 };
 
-function mustBeOn(reason: string): (value: string) => string | undefined {
-  return (value) => (["on", "true", "yes", "1"].includes(value) ? undefined : `${reason}; remove it`);
+function mustBeOn(reason: string): (value: string) => SettingRefusal | undefined {
+  return (value) => (["on", "true", "yes", "1"].includes(value) ? undefined : { kind: "remove", reason });
 }
 
-function atLeast(value: string, needed: number): string | undefined {
+function atLeast(value: string, needed: number): SettingRefusal | undefined {
   return /^\d+$/.test(value) && Number(value) >= needed
     ? undefined
-    : `${value} is too few for the followers of this cluster; use ${needed} or more, or remove it`;
+    : correct(`${value} is too few for the followers of this cluster; use ${needed} or more, or remove it`);
 }
 
 /**
  * Why a setting of the operator is refused, and what to do; undefined if it is passed on. `walSendersNeeded` is the
  * number of walsenders and slots that this cluster needs; 0: too small a number is raised instead of refused.
  */
-export function refuseSetting(name: string, value: string, walSendersNeeded: number): string | undefined {
-  if (name !== name.toLowerCase()) return `Postgres' names are lower case; write ${name.toLowerCase()}`;
-  if (!/^[a-z_][a-z0-9_]*([.][a-z_][a-z0-9_]*)?$/.test(name)) return "not a name of a Postgres setting; correct it";
+export function refuseSetting(name: string, value: string, walSendersNeeded: number): SettingRefusal | undefined {
+  if (name !== name.toLowerCase()) return correct(`Postgres' names are lower case; write ${name.toLowerCase()}`);
+  if (!/^[a-z_][a-z0-9_]*([.][a-z_][a-z0-9_]*)?$/.test(name))
+    return correct("not a name of a Postgres setting; correct it");
   const reason = lookUp(MANAGED, name);
-  if (reason !== undefined) return `managed by Quorate; ${reason}; remove it`;
+  if (reason !== undefined) return { kind: "managed", reason };
   if (name.startsWith("recovery_target"))
-    return "a node recovers as far as its leader says, never to a target; remove it";
-  if (/[\r\n\0]/.test(value)) return "a value must be one line; remove the line break";
+    return { kind: "remove", reason: "a node recovers as far as its leader says, never to a target" };
+  if (/[\r\n\0]/.test(value)) return correct("a value must be one line; remove the line break");
   return lookUp(BOUNDED, name)?.(value.trim().toLowerCase(), walSendersNeeded);
+}
+
+/** Why the setting is refused, without the hint to remove it. */
+export function refusalReason({ kind, reason }: SettingRefusal): string {
+  return kind === "managed" ? `managed by Quorate; ${reason}` : reason;
+}
+
+/** The message for a configuration file that contains the setting. */
+export function refusalMessage(refusal: SettingRefusal): string {
+  return refusal.kind === "correct" ? refusal.reason : `${refusalReason(refusal)}; remove it`;
 }

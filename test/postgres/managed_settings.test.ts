@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { refuseSetting } from "../../src/postgres/managed_settings.js";
+import { refusalMessage, refuseSetting } from "../../src/postgres/managed_settings.js";
 
 const REFUSED: readonly (readonly [name: string, value: string, reason: RegExp])[] = [
   ["synchronous_standby_names", "*", /durability policy/],
@@ -37,8 +37,9 @@ describe("settings of Postgres", () => {
     { tags: ["wording"] },
     (name, value, reason) => {
       const refusal = refuseSetting(name, value, 7);
-      expect(refusal).toMatch(reason);
-      expect(refusal).toMatch(/; \S/);
+      const message = refusal && refusalMessage(refusal);
+      expect(message).toMatch(reason);
+      expect(message).toMatch(/; \S/);
     },
   );
 

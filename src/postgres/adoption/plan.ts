@@ -2,7 +2,7 @@
 import pg from "pg";
 import { explain, hasCode } from "../../platform/errors.js";
 import { findPostmaster, readPostmasterPid } from "../data_directory/postmaster_pid.js";
-import { refuseSetting } from "../managed_settings.js";
+import { refusalReason, refuseSetting } from "../managed_settings.js";
 import { isRaised } from "../server/settings.js";
 import { passwordFileOf } from "../session/conninfo.js";
 import { nameDatabase } from "../session/database_of_uri.js";
@@ -94,6 +94,7 @@ export function planOf(facts: PlanFactsRow, rows: readonly PlanSettingRow[]): Ca
   const hasMaps = /^\s*[^\s#]/m.test(facts.ident);
   for (const { name, value } of rows) {
     if (SAID_ELSEWHERE.has(name) || (name === "ident_file" && !hasMaps)) continue;
+    const refusal = refuseSetting(name.toLowerCase(), value, 0);
     const why =
       name === "log_line_prefix"
         ? LOG_PREFIX
@@ -101,10 +102,9 @@ export function planOf(facts: PlanFactsRow, rows: readonly PlanSettingRow[]): Ca
           ? NO_ARCHIVE
           : isRaised(name, value)
             ? TOO_FEW
-            : refuseSetting(name.toLowerCase(), value, 0);
+            : refusal && refusalReason(refusal);
     if (why === undefined) settings[name.toLowerCase()] = value;
-    // The reason is for a configuration that names it.
-    else left.push({ name, value, why: why.replace(/; remove it$/, "") });
+    else left.push({ name, value, why });
   }
   if (facts.logical_slots.length > 0) settings.wal_level = "logical";
   const notes = [

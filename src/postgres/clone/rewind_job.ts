@@ -5,7 +5,7 @@
  * pg_rewind copies the source's WAL as it was when it looked, and the copied pages may need later WAL. So this first
  * start streams from the source, under a name and through a slot that no commit counts.
  */
-import { explain } from "../../platform/errors.js";
+
 import { spawn } from "node:child_process";
 import { constants } from "node:fs";
 import { access } from "node:fs/promises";
@@ -16,6 +16,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Term } from "../../core/log/position.js";
 import { nothingCopied } from "../../core/messages/postgres_facts.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
+import { explain } from "../../platform/errors.js";
 import { spawnIdentity } from "../../platform/os_user.js";
 import { programEnvironment } from "../../platform/program_environment.js";
 import { readControlData } from "../data_directory/control_data.js";
@@ -181,12 +182,13 @@ async function runProgram({ source, start, signal, onProgress, said }: RewindOpt
     said(line);
   };
   for (const stream of [child.stdout, child.stderr]) createInterface({ input: stream }).on("line", hear);
-  const ended = await new Promise<string>((done, fail) => {
+  // Null: the process succeeded.
+  const ended = await new Promise<string | null>((done, fail) => {
     child.once("error", (cause) => fail(new Error(`cannot run ${program}`, { cause })));
-    child.once("close", (code, signal) => done(signal ?? `exit code ${code}`));
+    child.once("close", (code, signal) => done(code === 0 ? null : (signal ?? `exit code ${code}`)));
   });
   const shown = lines.slice(-LINES_SHOWN).join(" | ");
-  if (ended !== "exit code 0") throw new Error(`pg_rewind ended with ${ended}: ${shown}`);
+  if (ended !== null) throw new Error(`pg_rewind ended with ${ended}: ${shown}`);
   // This node has diverged, so a rewind is required, whatever pg_rewind says.
   if (lines.some((line) => NOTHING_DONE.test(line))) throw new Error(`pg_rewind did nothing: ${shown}`);
 }

@@ -45,10 +45,11 @@ export async function noteFirstSettings({ binaries, user, dataDir, wanted }: Fir
   child.stderr.on("data", (chunk: Buffer) => {
     said = (said + chunk.toString()).slice(-OUTPUT_TAIL_CHARS);
   });
-  const ended = await new Promise<string>((done, fail) => {
+  // Null: the process succeeded.
+  const ended = await new Promise<string | null>((done, fail) => {
     child.once("error", fail);
-    child.once("close", (code, signal) => done(signal ?? `exit code ${code}`));
+    child.once("close", (code, signal) => done(code === 0 ? null : (signal ?? `exit code ${code}`)));
   });
-  if (ended !== "exit code 0")
+  if (ended !== null)
     throw new Error(`a new cluster does not start with ${lower.join(", ")} (${ended}): ${said.trim()}`);
 }

@@ -67,7 +67,7 @@ const OF_A_RESTORE = /^(recovery_target|recovery_end_command$|restore_command$|a
 
 /** Why a value of ALTER SYSTEM is not in force. An adopted Postgres may bring some that no configuration may have. */
 function beaten(name: string, value: string): string {
-  const refused = refuseSetting(name, value, 0)?.replace(/^managed by Quorate; |; remove it$/g, "");
+  const refused = refuseSetting(name, value, 0)?.reason;
   return refused === undefined
     ? "ALTER SYSTEM set it, but the sidecar's command line beats that: set it in postgres.settings"
     : `ALTER SYSTEM set it, and Quorate does not take it: ${refused}; remove it from postgresql.auto.conf`;

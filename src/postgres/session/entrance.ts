@@ -5,9 +5,11 @@
  * It has a role of its own, which the hba file of the sidecar lets in on the private socket. A Postgres that an older
  * sidecar started or founded knows the configured superuser alone, so each of the two stands in for the other.
  */
+
 import { setTimeout as delay } from "node:timers/promises";
 import { explain, hasCode } from "../../platform/errors.js";
 import { makeRoom } from "./make_room.js";
+import { ScramRequired } from "./scram_client.js";
 import { Session, type SessionOptions } from "./session.js";
 import { type ProbeAnswer, probe } from "./startup_probe.js";
 
@@ -70,7 +72,7 @@ export class Entrance {
     const { socketDir, port } = this.options;
     for (let attempt = 1; ; attempt++) {
       const answer = await probe({ host: socketDir, port }, PROBE_TIMEOUT_MS);
-      const full = answer.kind === "unknown" && answer.reason.startsWith(TOO_MANY);
+      const full = answer.kind === "unknown" && answer.code === TOO_MANY;
       if (!full || attempt > ROOM_ATTEMPTS_MAX) return answer;
       await this.makeRoom(attempt);
       await delay(ROOM_PAUSE_MS);
@@ -123,6 +125,7 @@ function refusedFor(error: unknown): keyof Way | null {
   if (hasCode(cause, ...ROLE_REFUSED)) return "role";
   // A limit of the role or the database binds only a role that is no superuser any more.
   if (hasCode(cause, TOO_MANY)) return /for (role|database)/.test(explain(cause)) ? "role" : null;
+  if (cause instanceof ScramRequired) return "role";
   // `pg` refuses by itself to log in without a password, and its error has no code.
   return cause instanceof Error && !("code" in cause) && /password/.test(cause.message) ? "role" : null;
 }

@@ -18,13 +18,16 @@ export interface ProbeTarget {
 export type ProbeAnswer =
   | { readonly kind: "shut" }
   | { readonly kind: "open" }
-  | { readonly kind: "unknown"; readonly reason: string };
+  | {
+      readonly kind: "unknown";
+      readonly reason: string;
+      /** The SQLSTATE, if the server answered with an error. */
+      readonly code?: string | undefined;
+      readonly timedOut?: true;
+    };
 
 /** The role of the probe. It does not exist, and Postgres asks an unknown role for its password all the same. */
 export const PROBE_ROLE = "quorate_probe";
-
-/** How the reason of a timeout begins. */
-export const NO_ANSWER = "no answer within";
 
 const PROTOCOL_3 = 196608;
 const REFUSED_BY_HBA = "28000";
@@ -38,7 +41,10 @@ export function probe(target: ProbeTarget, timeoutMs: number): Promise<ProbeAnsw
     const socket = target.host.startsWith("/")
       ? connect({ path: socketFile(target.host, target.port) })
       : connect({ host: target.host, port: target.port });
-    const deadline = setTimeout(() => finish(unknown(`${NO_ANSWER} ${timeoutMs} ms`)), timeoutMs);
+    const deadline = setTimeout(
+      () => finish({ kind: "unknown", reason: `no answer within ${timeoutMs} ms`, timedOut: true }),
+      timeoutMs,
+    );
     const finish = (answer: ProbeAnswer): void => {
       clearTimeout(deadline);
       socket.destroy();
@@ -80,7 +86,8 @@ export function readAnswer(received: Buffer): ProbeAnswer | null {
   const fields = body.toString("utf8").split("\0");
   const code = fields.find((field) => field.startsWith("C"))?.slice(1);
   const message = fields.find((field) => field.startsWith("M"))?.slice(1);
-  return code === REFUSED_BY_HBA ? { kind: "shut" } : unknown(`${code ?? "no SQLSTATE"}: ${message ?? "no message"}`);
+  if (code === REFUSED_BY_HBA) return { kind: "shut" };
+  return { kind: "unknown", reason: `${code ?? "no SQLSTATE"}: ${message ?? "no message"}`, code };
 }
 
 function unknown(reason: string): ProbeAnswer {

@@ -40,11 +40,12 @@ export async function archive({ command, dataDir, user, path, signal }: ArchiveO
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
     said = (said + text).slice(0, COMPLAINT_CHARS_MAX);
   });
-  const ended = await new Promise<string>((done) => {
+  // Null: the process succeeded.
+  const ended = await new Promise<string | null>((done) => {
     child.once("error", (error) => done(error.message));
-    child.once("close", (code, killedBy) => done(killedBy ?? `exit code ${code}`));
+    child.once("close", (code, killedBy) => done(code === 0 ? null : (killedBy ?? `exit code ${code}`)));
   });
-  if (ended === "exit code 0") return null;
+  if (ended === null) return null;
   const complaint = said.trim().split("\n").slice(0, 2).join(" | ");
   return complaint === "" ? ended : `${ended}: ${complaint}`;
 }

@@ -4,7 +4,7 @@ import { explain, hasCode } from "../../platform/errors.js";
 import type { Instance } from "../server/instance.js";
 import { DATABASE_REFUSED } from "../session/entrance.js";
 import { Session } from "../session/session.js";
-import { NO_ANSWER, probe } from "../session/startup_probe.js";
+import { probe } from "../session/startup_probe.js";
 
 export type Connected =
   | { readonly kind: "connected"; readonly session: Session }
@@ -68,6 +68,6 @@ async function overTcp({ start }: Instance): Promise<Connected> {
   const [address = "*"] = start.listenAddresses;
   const host = address === "*" || address === "0.0.0.0" ? "127.0.0.1" : address === "::" ? "::1" : address;
   const answer = await probe({ host, port: start.port }, TCP_TIMEOUT_MS);
-  if (answer.kind !== "unknown" || answer.reason.startsWith(TOO_MANY)) return REJECTED;
-  return answer.reason.startsWith(NO_ANSWER) ? UNANSWERED : { kind: "failed", error: answer.reason };
+  if (answer.kind !== "unknown" || answer.code === TOO_MANY) return REJECTED;
+  return answer.timedOut ? UNANSWERED : { kind: "failed", error: answer.reason };
 }

@@ -120,6 +120,7 @@ describe("the answer to the probe", () => {
     expect(readAnswer(message("E", Buffer.from("C57P03\0Mstarting up\0\0")))).toEqual({
       kind: "unknown",
       reason: expect.stringContaining("57P03"),
+      code: "57P03",
     });
     expect(readAnswer(Buffer.from("HTTP/1.1 400 Bad"))).toMatchObject({ kind: "unknown" });
   });
