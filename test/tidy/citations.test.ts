@@ -3,20 +3,20 @@ import { anchorsOf, deadCitations } from "./citations.js";
 
 test("a citation of a missing page, heading or document is reported with its line", () => {
   const text = [
-    `// docs/protocol.md#leases exists`,
+    `// docs/development/protocol.md#leases exists`,
     `// docs/nowhere.md`,
-    `// docs/protocol.md#no-such-heading`,
+    `// docs/development/protocol.md#no-such-heading`,
     `// DESIGN 5.3`,
   ].join("\n");
   expect(deadCitations([{ path: "src/core/planted.ts", text }])).toEqual([
     "src/core/planted.ts:2: docs/nowhere.md does not exist",
-    "src/core/planted.ts:3: docs/protocol.md has no heading or anchor #no-such-heading",
+    "src/core/planted.ts:3: docs/development/protocol.md has no heading or anchor #no-such-heading",
     "src/core/planted.ts:4: DESIGN 5: a reader of the repository does not have this document",
   ]);
 });
 
 test("links of a page are relative to it", () => {
-  const text = "[a](protocol.md#fuse) [b](../README.md) [c](#here) [d](gone.md) [e](https://example.org/x.md)\n# Here";
+  const text = "[a](development/protocol.md#leases) [b](../README.md) [c](#here) [d](gone.md) [e](https://example.org/x.md)\n# Here";
   expect(deadCitations([{ path: "docs/planted.md", text }])).toEqual([
     "docs/planted.md:1: docs/planted.md does not exist",
     "docs/planted.md:1: docs/gone.md does not exist",
