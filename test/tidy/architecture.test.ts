@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
-const PAGE = readFileSync(`${ROOT}docs/architecture.md`, "utf8");
+const PAGE = readFileSync(`${ROOT}docs/development/code-layout.md`, "utf8");
 
 /** Names that follow a path, with nothing but a comma or an "and" between them, are defined in that file. */
 const BESIDE = /^(,? |, and | and )$/;
