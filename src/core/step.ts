@@ -56,7 +56,6 @@ import { compact, inForce } from "./ruleset/in_force.js";
 import type { NodeId, RulesetRecord } from "./ruleset/ruleset.js";
 import { onFound } from "./sidecar_restart/adopt.js";
 import { onLeave, watchLeaving } from "./sidecar_restart/leave.js";
-import { CallsAtRest } from "./state/calls_at_rest.js";
 import type { Durable } from "./state/durable.js";
 import type { State } from "./state/state.js";
 import { StepContext } from "./state/step_context.js";
@@ -113,33 +112,16 @@ const CALLS: readonly ((ctx: StepContext) => void)[] = [
   publishIfChanged,
 ];
 
-function makeCalls(ctx: StepContext): void {
-  ctx.callEach(CALLS);
-}
-
-/** What is known of each node's last step: a process may run several, as the simulator does. */
-const KNOWN = new WeakMap<State["config"], CallsAtRest>();
-
 export function step(before: State, event: Event, stamp: Stamp): { readonly state: State; readonly output: Output } {
-  let known = KNOWN.get(before.config);
-  if (known === undefined) {
-    known = new CallsAtRest();
-    KNOWN.set(before.config, known);
-  }
-  return stepWith(known, before, event, stamp);
-}
-
-/** @param atRest what the last step has shown. `step` does the same with it as without it, in less time. */
-export function stepWith(atRest: CallsAtRest, before: State, event: Event, stamp: Stamp): ReturnType<typeof step> {
-  const ctx = new StepContext(before, atRest);
+  const ctx = new StepContext(before);
   const nowMs = Math.max(stamp.nowMs, before.volatile.nowMs);
   const last = before.volatile.heardMs;
   const heardMs = event.kind === "peer_status" ? withEntry(last, event.peer, nowMs) : last;
-  ctx.begin({ nowMs, jitter: stamp.jitter, heardMs });
+  ctx.set({ nowMs, jitter: stamp.jitter, heardMs });
   route(ctx, event);
-  ctx.call(makeCalls);
+  for (const call of CALLS) call(ctx);
   const { durable, after } = ctx;
-  const state = ctx.end();
+  const state = ctx.state();
   checkInvariants(before, state);
   return { state, output: { persist: durable === before.durable ? null : durable, after } };
 }
@@ -152,7 +134,7 @@ function route(ctx: StepContext, event: Event): void {
     case "found":
       return onFound(ctx, event.postgres);
     case "peer_status":
-      return ctx.call(() => heed(ctx, event.peer, event.status), event.status, event.peer);
+      return heed(ctx, event.peer, event.status);
     case "peer_lost":
       return losePeer(ctx, event.peer, event.reason);
     case "recruit":

@@ -3,7 +3,7 @@ import type { Source } from "./sources.js";
 
 /** Which call changes which part of the state, and the argument that names the fields. */
 const WRITERS: readonly { readonly call: RegExp; readonly part: string; readonly argument: number }[] = [
-  { call: /^(ctx|this)\.(set|begin)$/, part: "volatile", argument: 0 },
+  { call: /^(ctx|this)\.set$/, part: "volatile", argument: 0 },
   { call: /^(ctx|this)\.setPostgres$/, part: "postgres", argument: 0 },
   { call: /^ctx\.promise$/, part: "durable", argument: 0 },
   { call: /^updateLeading$/, part: "leading", argument: 1 },

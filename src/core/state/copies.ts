@@ -14,7 +14,7 @@ import type { Volatile } from "./state.js";
 /** All fields, also those that may be absent. */
 type Complete<T> = { [K in keyof Required<T>]: T[K] };
 
-export function copyOfVolatile(v: Volatile): { -readonly [K in keyof Volatile]: Volatile[K] } {
+export function changedVolatile(v: Volatile, change: Partial<Volatile>): Volatile {
   const copy: Complete<Volatile> = {
     nowMs: v.nowMs,
     jitter: v.jitter,
@@ -50,11 +50,7 @@ export function copyOfVolatile(v: Volatile): { -readonly [K in keyof Volatile]: 
     backWithinMs: v.backWithinMs,
     leftWhy: v.leftWhy,
   };
-  return copy;
-}
-
-export function changedVolatile(v: Volatile, change: Partial<Volatile>): Volatile {
-  return Object.assign(copyOfVolatile(v), change);
+  return Object.assign(copy, change);
 }
 
 export function changedPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): LocalPostgres {

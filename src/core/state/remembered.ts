@@ -1,19 +1,13 @@
 import type { State } from "./state.js";
-import { WatchedVolatile } from "./watched_volatile.js";
 
-/** The same function, which within a step computes nothing again that nothing has changed for (`calls_at_rest.ts`). */
+/** Caches the last result of a pure function of the state, which several calls of a step need. */
 export function remembered<T>(compute: (state: State) => T): (state: State) => T {
+  let last: (State & { readonly value: T }) | null = null;
   return (state) => {
-    const { volatile } = state;
-    // Calls may hold on to an older state of the same step.
-    if (!(volatile instanceof WatchedVolatile) || volatile.atRest.now !== volatile) return compute(state);
-    const { atRest, plain } = volatile;
-    const known = atRest.of(compute);
-    if (!atRest.holds(known, plain.nowMs)) {
-      atRest.learn(known);
-      known.value = compute(state);
-      atRest.learned(known, true);
-    }
-    return known.value as T;
+    // The parts are compared, not `state`: it may be a `StepContext`, whose parts are replaced during the step.
+    const { config, durable, volatile } = state;
+    if (last?.volatile !== volatile || last.durable !== durable || last.config !== config)
+      last = { config, durable, volatile, value: compute(state) };
+    return last.value;
   };
 }
