@@ -1,8 +1,10 @@
 import type { ServerWritableStream } from "@grpc/grpc-js";
-import type { Sender } from "../core/messages/nodes.js";
+import type { NodeStatus, Sender } from "../core/messages/nodes.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
+import { sameItems } from "../core/same_items.js";
 import { type Doubled, Places } from "./places.js";
 import { EDGE_LIMITS } from "./wire/edge_limits.js";
+import type { Told } from "./wire/nodes.js";
 
 type Stream = ServerWritableStream<Buffer, Buffer>;
 
@@ -109,6 +111,21 @@ export class Watchers {
     }
     this.watchers.clear();
   }
+}
+
+/**
+ * A follower renews its lease grant several times a second. If nothing else has changed, only its leader needs the new
+ * status; otherwise the result is null. Fields are compared by identity, because the core reuses unchanged objects.
+ */
+export function soleRecipient(before: Told, now: Told): NodeId | null {
+  const [was, is] = [before.status, now.status];
+  if (is.leaseAsk !== null || is.leaseGrant === null || was.leaseGrant?.leader !== is.leaseGrant.leader) return null;
+  const names = Object.keys(is) as (keyof NodeStatus)[];
+  const isRenewal =
+    names.length === Object.keys(was).length &&
+    names.every((name) => was[name] === is[name] || name === "leaseGrant") &&
+    sameItems(before.others, now.others);
+  return isRenewal ? is.leaseGrant.leader : null;
 }
 
 function repeat(watcher: Watcher): void {

@@ -21,8 +21,6 @@ export function writeByProto(name: string, message: Plain): Buffer {
   return Buffer.from(type.encode(type.fromObject(message)).finish());
 }
 
-export const fieldNumber = (message: string, field: string): number | undefined => typeOf(message).fields[field]?.id;
-
 /** The gRPC paths of all methods. */
 export const declaredPaths = (): string[] =>
   ["Consensus", "Admin"].flatMap((service) =>

@@ -36,7 +36,7 @@ const sender = message<NonNullable<Envelope["sender"]>, pb.Sender>({
 
 const cluster = checked(name, (value) => (value === "" ? "is missing" : undefined), "missing");
 
-export const envelope = message<Envelope, pb.Envelope>({
+const envelope = message<Envelope, pb.Envelope>({
   cluster,
   protocol: range,
   sender: orNull(sender),

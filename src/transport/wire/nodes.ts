@@ -239,7 +239,7 @@ const place = arranged(
   ({ node, address: of }) => ({ id: node, ...of }),
 );
 
-export const others = listOf(place, EDGE_LIMITS.members);
+const others = listOf(place, EDGE_LIMITS.members);
 
 export const watchUpdate = codec("status", pb.WatchUpdate, message<Told, pb.WatchUpdate>({ status, others }));
 
