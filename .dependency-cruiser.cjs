@@ -14,7 +14,7 @@ const MAY_IMPORT = {
   transport: ["core", "runtime/ports", "tls"],
   store: ["core", "runtime/ports"],
   telemetry: ["core", "runtime/ports"],
-  config: ["core", "postgres/managed_settings", "tls"],
+  config: ["core", "platform/shell_word", "postgres/managed_settings", "tls"],
   // Pure: data in, SVG out. What the page of a sidecar and a report draw alike.
   drawing: ["core"],
   http: ["core", "drawing", "telemetry", "api/status_snapshot"],

@@ -1,7 +1,7 @@
 import { parseArgs } from "node:util";
 import type { Lsn } from "../src/core/log/lsn.js";
 import { enforcementFor } from "../src/core/quorum/enforcement.js";
-import { quorumLsn } from "../src/core/quorum/quorum_lsn.js";
+import { quorumLsn } from "../src/core/quorum/policy.js";
 import { blocks, missingFor } from "../src/core/quorum/sufficiency.js";
 import type { InForce } from "../src/core/ruleset/in_force.js";
 import type { Policy } from "../src/core/ruleset/policy.js";

@@ -5,7 +5,7 @@ import { formatLsn, LSN_ZERO, maxLsn } from "../core/log/lsn.js";
 import { TERM_NONE } from "../core/log/position.js";
 import { lookUp } from "../core/look_up.js";
 import { type NodeStatus, UNREPORTED_VERSION } from "../core/messages/nodes.js";
-import { lacksRoom } from "../core/messages/room.js";
+import { lacksRoom } from "../core/messages/postgres_facts.js";
 import type { InForce } from "../core/ruleset/in_force.js";
 import { inForce } from "../core/ruleset/in_force.js";
 import type { NodeId, Ruleset } from "../core/ruleset/ruleset.js";

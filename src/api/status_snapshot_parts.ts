@@ -1,7 +1,7 @@
 /** The parts of `quorate status` that need no look at other nodes. */
 
 import { formatLsn } from "../core/log/lsn.js";
-import { type Findings, NOTHING_FOUND } from "../core/messages/findings.js";
+import { type Findings, NOTHING_FOUND } from "../core/messages/informational.js";
 import type { NodeStatus } from "../core/messages/nodes.js";
 import type { RejoinWork } from "../core/messages/postgres_facts.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";

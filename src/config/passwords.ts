@@ -1,7 +1,7 @@
 import { stat } from "node:fs/promises";
 import { lookUp } from "../core/look_up.js";
-import { shellWord } from "../core/shell_word.js";
 import { explain } from "../platform/errors.js";
+import { shellWord } from "../platform/shell_word.js";
 import { readAtMost } from "../tls/files.js";
 import type { Problem } from "./problems.js";
 import { type Passwords, passwordKey, type RoleName, resolvePath } from "./resolve.js";

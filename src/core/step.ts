@@ -6,38 +6,34 @@
  * The loop first makes `persist` durable, then carries out `after`.
  */
 
-import { answerPending, onFollow, onPromote, onRecruit } from "./acceptor/acceptor.js";
+import { answerPending, heedGivenUp, onFollow, onPromote, onRecruit } from "./acceptor/acceptor.js";
 import { advanceCatchUp, answerCatchUp, dropCatchUp, onCatchUp } from "./acceptor/catch_up.js";
 import { settleCopy } from "./acceptor/copied.js";
-import { heedGivenUp } from "./acceptor/given_up.js";
 import { onPromiseRemembered, regainVote } from "./acceptor/restored.js";
 import { onCatchUpResult } from "./coordinator/catching_up.js";
 import { coordinate } from "./coordinator/coordinator.js";
 import { onPromoteResult } from "./coordinator/promoting.js";
 import { onRecruitResult } from "./coordinator/recruiting.js";
-import { detect, noteLeader } from "./detector/detector.js";
-import { wasHeldUp } from "./detector/held_up.js";
-import { rememberMoves } from "./detector/moves.js";
-import { hearPeer, losePeer, noteMembership, rememberCluster } from "./detector/peers.js";
+import { detect, noteLeader, wasHeldUp } from "./detector/detector.js";
+import { hearPeer, losePeer, noteMembership, rememberCluster, rememberMoves } from "./detector/peers.js";
 import { checkInvariants } from "./invariants/invariants.js";
 import { keep } from "./keeper/keeper.js";
 import { noteServed, noteStream, onReport } from "./keeper/reports.js";
 import { onCancelOrder } from "./leader/change/cancel.js";
 import { onChangeRules } from "./leader/change/cohort.js";
 import { callFollowers, onFollowResult, sendFollow } from "./leader/follow_calls.js";
-import { onProbed, watchProbes } from "./leader/health.js";
 import {
   advanceLeader,
   establish,
   onCheckpointed,
   onObserved,
   onPromoted,
+  onRecordsSeen,
   onRecordWritten,
   watchMembers,
 } from "./leader/leader.js";
 import { keepLease, keepLeaseWithoutChange, leaveIfLeftOut } from "./leader/lease.js";
-import { leaveIfUnhealthy, onAnswered, onUnanswered, watchProgress } from "./leader/progress.js";
-import { onRecordsSeen } from "./leader/records.js";
+import { leaveIfUnhealthy, onAnswered, onProbed, onUnanswered, watchProbes, watchProgress } from "./leader/progress.js";
 import { onFollowersSet } from "./leader/slots.js";
 import { withEntry } from "./look_up.js";
 import type { Effect } from "./messages/effects.js";
@@ -48,10 +44,9 @@ import type { ProbeReport } from "./messages/probes.js";
 import { observePace } from "./observe_pace.js";
 import { onAdopt } from "./orders/adopt.js";
 import { concludeLeaderTransfer, onFailover } from "./orders/failover.js";
-import { leaveFullDisk } from "./orders/full_disk.js";
 import { hearPause, onSetPause } from "./orders/pause.js";
 import { advanceRestart, onFlushed, onRestart } from "./orders/restart.js";
-import { handOver, onLook, onSwitchover } from "./orders/switchover.js";
+import { handOver, leaveFullDisk, onLook, onSwitchover } from "./orders/switchover.js";
 import { compact, inForce } from "./ruleset/in_force.js";
 import type { NodeId, RulesetRecord } from "./ruleset/ruleset.js";
 import { onFound } from "./sidecar_restart/adopt.js";

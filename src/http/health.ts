@@ -5,7 +5,7 @@
 
 import { parseLsn } from "../core/log/lsn.js";
 import { lookUp } from "../core/look_up.js";
-import { keepsReadersAway } from "../core/ruleset/no_readers.js";
+import { keepsReadersAway } from "../core/ruleset/ruleset.js";
 import type { Own, View } from "./view.js";
 
 /** Patroni's `maximum_lag_on_failover`, its default for `/readiness`, in bytes. */

@@ -2,7 +2,7 @@
 import { access, constants } from "node:fs/promises";
 import { userInfo } from "node:os";
 import type { ClusterConfig } from "../config/cluster_config.js";
-import { shellWord } from "../core/shell_word.js";
+import { shellWord } from "../platform/shell_word.js";
 import { Console, type ConsolePlace, socketOf } from "./console.js";
 import { DatabasesFile } from "./databases_file.js";
 import { type Finding, wrong } from "./finding.js";

@@ -1,6 +1,5 @@
-import type { MoveNotes } from "../core/messages/move_notes.js";
 import type { FoundPostgres, KeeperReport, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
-import type { BootData, Trouble } from "../core/messages/postgres_facts.js";
+import type { BootData, MoveNotes, Trouble } from "../core/messages/postgres_facts.js";
 import type { ProbeReport } from "../core/messages/probes.js";
 import type { Incarnation, NodeId } from "../core/ruleset/ruleset.js";
 import type { KeptSlot } from "../core/status/kept_slots.js";

@@ -2,7 +2,7 @@
 
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { initialRuleset } from "../config/initial_ruleset.js";
-import { firstRules } from "../core/proposal/first_rules.js";
+import { firstRules } from "../core/proposal/decide.js";
 import { AdoptedPostgres } from "../postgres/adoption/adopted_postgres.js";
 import { runsForeign } from "../postgres/adoption/take_over.js";
 import type { FoundOnDisk } from "../postgres/local_options.js";

@@ -1,6 +1,6 @@
 /** Where poolers lead clients: what the core decides, until Postgres is heard no more, or databases move to another cluster. */
 import { TERM_NONE } from "../core/log/position.js";
-import type { MoveNotes } from "../core/messages/move_notes.js";
+import type { MoveNotes } from "../core/messages/postgres_facts.js";
 import { whoseClientsRun } from "../core/orders/held_clients.js";
 import type { State } from "../core/state/state.js";
 import { type Route, routeInMove, routeOf } from "../core/view/route.js";

@@ -9,7 +9,7 @@ import { LEAVE_WITHIN_MS } from "../core/lease_bounds.js";
 import { leaveStageOf } from "../core/sidecar_restart/leave.js";
 import { restartRecordOf } from "../core/sidecar_restart/restart_record.js";
 import { mustFenceWithinMs } from "../core/term/lease_limits.js";
-import { hasSuccessor } from "../core/view/successor.js";
+import { hasSuccessor } from "../core/view/electability.js";
 import type { OsUser } from "../platform/os_user.js";
 import type { Fuse } from "../postgres/fuse/fuse.js";
 import { writeRestartRecord } from "../postgres/fuse/restart_record.js";

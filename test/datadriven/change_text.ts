@@ -1,4 +1,4 @@
-import type { Enforced } from "../../src/core/messages/leader_shown.js";
+import type { Enforced } from "../../src/core/messages/informational.js";
 import type { ChangeResult, CohortOrder, RulesOrder } from "../../src/core/messages/operators.js";
 import { readPolicy } from "../../src/core/ruleset/read_policy.js";
 import type { Ruleset } from "../../src/core/ruleset/ruleset.js";

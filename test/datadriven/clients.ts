@@ -1,5 +1,5 @@
 import type { Lsn } from "../../src/core/log/lsn.js";
-import { ownCopyIn } from "../../src/core/quorum/own_copy.js";
+import { ownCopyIn } from "../../src/core/quorum/enforcement.js";
 import type { Machine } from "./machine.js";
 import type { PostgresTable } from "./postgres_table.js";
 import type { World } from "./world.js";

@@ -11,7 +11,7 @@ import type {
 } from "../../src/core/messages/postgres.js";
 import type { RestartRecord } from "../../src/core/messages/postgres_facts.js";
 import type { Objection } from "../../src/core/messages/unadopted.js";
-import { ownCopyIn } from "../../src/core/quorum/own_copy.js";
+import { ownCopyIn } from "../../src/core/quorum/enforcement.js";
 import { followerName } from "../../src/core/quorum/sync_standby_names.js";
 import type { Incarnation, NodeId, RulesetRecord } from "../../src/core/ruleset/ruleset.js";
 import { compareNumbers } from "../../src/core/ruleset/ruleset.js";

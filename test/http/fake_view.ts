@@ -1,5 +1,5 @@
 import type { Snapshot } from "../../src/api/status_snapshot.js";
-import { NOTHING_FOUND } from "../../src/core/messages/findings.js";
+import { NOTHING_FOUND } from "../../src/core/messages/informational.js";
 import type { NodeStatus } from "../../src/core/messages/nodes.js";
 import { NEVER_PAUSED } from "../../src/core/messages/nodes.js";
 import type { Own, View } from "../../src/http/view.js";

@@ -2,7 +2,7 @@
 import { rename } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { giveUpShape } from "../../src/api/operation_schemas.js";
-import { GIVEN_UP_ADVICE } from "../../src/core/view/given_up.js";
+import { GIVEN_UP_ADVICE } from "../../src/core/view/membership.js";
 import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import { errorCode } from "../cli/cli_run.js";

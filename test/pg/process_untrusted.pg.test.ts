@@ -7,7 +7,7 @@
 import { appendFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import type { MoveNotes } from "../../src/core/messages/move_notes.js";
+import type { MoveNotes } from "../../src/core/messages/postgres_facts.js";
 import type { Endpoint } from "../../src/migration/api.js";
 import { SOURCE, TARGET } from "../../src/migration/api.js";
 import { MigrationRefused } from "../../src/migration/error.js";

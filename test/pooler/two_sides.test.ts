@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { MoveNotes } from "../../src/core/messages/move_notes.js";
+import type { MoveNotes } from "../../src/core/messages/postgres_facts.js";
 import { type Route, routeInMove } from "../../src/core/view/route.js";
 import { type Access, type StepName, take } from "../../src/migration/cutover/write_block_rules.js";
 import { askedBy, freshHolder, type Holder, hear, type News } from "../../src/pooler/holder.js";

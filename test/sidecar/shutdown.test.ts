@@ -1,11 +1,11 @@
 import { expect, test, vi } from "vitest";
 import type { Event } from "../../src/core/messages/events.js";
-import { hasSuccessor } from "../../src/core/view/successor.js";
+import { hasSuccessor } from "../../src/core/view/electability.js";
 import { SystemClock } from "../../src/runtime/clock.js";
 import type { Loop } from "../../src/runtime/loop.js";
 import { handOverFirst } from "../../src/sidecar/shutdown.js";
 
-vi.mock("../../src/core/view/successor.js");
+vi.mock("../../src/core/view/electability.js");
 
 /** Runs a handover that completes at poll `completesAt`. The process stalls for 400 ms after each poll. */
 async function stalledHandover(successorAt: (poll: number) => boolean, completesAt: number): Promise<boolean> {

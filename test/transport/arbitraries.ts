@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import type { History } from "../../src/core/log/history.js";
 import { POSITION_EMPTY, TERM_MAX } from "../../src/core/log/position.js";
-import { type Findings, NOTHING_FOUND } from "../../src/core/messages/findings.js";
+import { type Findings, NOTHING_FOUND } from "../../src/core/messages/informational.js";
 import type {
   Attempt,
   CatchUpRequest,

@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import { uriOf } from "../../src/tls/identity.js";
-import { type Caller, Callers, GONE } from "../../src/transport/callers.js";
-import { Refusals } from "../../src/transport/refusals.js";
+import { type Caller, Callers, GONE, Refusals } from "../../src/transport/callers.js";
 
 const refusals = new Refusals({ info: () => undefined, warn: () => undefined });
 const callers = new Callers({

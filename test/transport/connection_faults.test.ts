@@ -1,7 +1,7 @@
 import { createServer } from "node:net";
 import { describe, expect, test } from "vitest";
 import { fetchStatus } from "../../src/transport/admin_client.js";
-import { connectionFault } from "../../src/transport/connection_faults.js";
+import { connectionFault } from "../../src/transport/channel.js";
 
 const wrapped = (word: string) => `No connection established. Last error: ${word}. Resolution note: `;
 

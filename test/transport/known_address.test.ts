@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "vitest";
-import { ipIn } from "../../src/transport/known_address.js";
+import { ipIn } from "../../src/transport/channel.js";
 import { closeAll, freePort, HOST, party, sampleStatus, until } from "./cluster_of_transports.js";
 
 afterEach(closeAll);

@@ -3,7 +3,7 @@ import { access, mkdir, readdir } from "node:fs/promises";
 import { userInfo } from "node:os";
 import { join } from "node:path";
 import type { NodeConfig } from "../../config/cluster_config.js";
-import { shellWord } from "../../core/shell_word.js";
+import { shellWord } from "../../platform/shell_word.js";
 
 /** Other users may enter and not list: Postgres runs as one of them if the sidecar is root. */
 const PASSABLE = 0o711;

@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { nearestWord } from "../../core/nearest_word.js";
-import { shellWord } from "../../core/shell_word.js";
+import { shellWord } from "../../platform/shell_word.js";
 
 /** What this knows of the cluster; without a configuration, nothing. */
 export interface KnownNames {

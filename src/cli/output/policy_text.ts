@@ -1,7 +1,7 @@
 /** A change of the rules before it is made: what each side of it needs and survives. */
 
 import type { PolicyJson } from "../../api/ruleset_schemas.js";
-import type { Enforced } from "../../core/messages/leader_shown.js";
+import type { Enforced } from "../../core/messages/informational.js";
 import type { RulesPlan } from "../../core/messages/operators.js";
 import { jointLossesLeft, type Loss, lossesOf, survivalOf } from "../../core/quorum/survival.js";
 import { type Member, type NodeId, priorityOf, type Ruleset } from "../../core/ruleset/ruleset.js";

@@ -9,11 +9,19 @@
 import { PENDING_CALLS_MAX, TERM_REAL_MAX } from "../limits.js";
 import { contains } from "../log/history.js";
 import { formatLsn } from "../log/lsn.js";
-import type { Term } from "../log/position.js";
-import { comparePositions, formatPosition, isEmptyPosition, TERM_NONE } from "../log/position.js";
+import { comparePositions, formatPosition, isEmptyPosition, TERM_NONE, type Term } from "../log/position.js";
 import { lookUp } from "../look_up.js";
-import type { FollowRequest, PromoteRequest, RecruitRequest, Refusal, RefusalCode, Sender } from "../messages/nodes.js";
-import { sameAttempt } from "../messages/nodes.js";
+import {
+  type FollowRequest,
+  type NodeStatus,
+  type PromoteRequest,
+  type RecruitRequest,
+  type Refusal,
+  type RefusalCode,
+  type Sender,
+  sameAttempt,
+} from "../messages/nodes.js";
+import { inForce } from "../ruleset/in_force.js";
 import type { StepContext } from "../state/step_context.js";
 import { leasesLeft } from "../term/lease_granted.js";
 import { beginLease } from "../term/lease_held.js";
@@ -21,13 +29,12 @@ import { beginLeading, stepDown } from "../term/office.js";
 import { whyNotTakenOver } from "../view/adoption.js";
 import { isCopied } from "../view/copied.js";
 import { isLeap } from "../view/leaders.js";
-import { isMember, mayLeadTerm } from "../view/membership.js";
+import { isMember, isNamedBy, mayLeadTerm } from "../view/membership.js";
 import { yields } from "../view/office.js";
 import { allSeen } from "../view/peers.js";
 import { finalPositionOf, flushedPositionOf } from "../view/postgres.js";
 import { foundingText, foundsNothing, hasLostItsData, hasVote, otherSystemId } from "../view/self.js";
 import { move } from "./copied.js";
-import { takeOver } from "./taken_over.js";
 
 const NO_VOTE_YET = "its data_dir is a copy, and another one could still vote";
 
@@ -311,4 +318,38 @@ export function cancelClone(ctx: StepContext): void {
   ctx.setPostgres({ clone: null });
   // `status` would go on showing its progress, also if this node leads next.
   ctx.set({ rejoin: null });
+}
+
+/**
+ * From now on the data that an operator adopts is this node's own. The state file says so before anything is done to its
+ * Postgres, which the keeper then stops and starts as a standby.
+ */
+function takeOver(ctx: StepContext): void {
+  const { unadopted } = ctx.postgres;
+  if (unadopted === null) return;
+  const { systemIdentifier } = unadopted;
+  ctx.promise({ hadData: true, systemIdentifier, adopting: { systemIdentifier } });
+  ctx.setPostgres({ data: "present", unadopted: null });
+  ctx.note("warn", "taken_over", `takes over the Postgres of system ${systemIdentifier}, which an operator adopts`, {
+    system: systemIdentifier,
+  });
+}
+
+// A node that an operator gave up hears of it once it runs again (docs/protocol.md#giving-up-nodes). It then stands still
+// for ever: the others have decided without it, and its data may be the only copy of what they lost.
+
+/** @param status of a member: the order is in the log of every node that has followed since. */
+export function heedGivenUp(ctx: StepContext, status: NodeStatus): void {
+  const { durable, self } = ctx;
+  if (durable.givenUp === true) return;
+  if (!isNamedBy(inForce(status.rulesets), { id: self, incarnation: durable.incarnation })) return;
+  const why = `${status.node} says that an operator gave this node up`;
+  failPending(ctx, "non_voter", why);
+  cancelClone(ctx);
+  stepDown(ctx, "force_removed", why);
+  ctx.set({ following: null });
+  ctx.promise({ givenUp: true });
+  ctx.note("error", "given_up", `${why}: it never leads, votes or follows again, and its data stays as it is`, {
+    peer: status.node,
+  });
 }

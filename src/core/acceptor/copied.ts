@@ -10,8 +10,8 @@ import type { Move } from "../messages/nodes.js";
 import { LEFT, withPromise } from "../state/durable.js";
 import type { StepContext } from "../state/step_context.js";
 import { isCopied, isKnownToHaveMoved } from "../view/copied.js";
+import { isLed } from "../view/electability.js";
 import { rulesKnown } from "../view/membership.js";
-import { isLed } from "../view/tips.js";
 
 /** Lets this node vote and follow in its place once no other copy of it can count. */
 export function settleCopy(ctx: StepContext): void {

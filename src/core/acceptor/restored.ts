@@ -16,10 +16,9 @@ import type { Seen } from "../messages/nodes.js";
 import { hasForgotten, LEFT, withPromise } from "../state/durable.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/office.js";
-import { isCopied } from "../view/copied.js";
-import { isNewer, moveIn } from "../view/moves.js";
+import { isCopied, isNewer, moveIn } from "../view/copied.js";
+import { isLed, mayTipElection } from "../view/electability.js";
 import { isFresh } from "../view/peers.js";
-import { isLed, mayTipElection } from "../view/tips.js";
 import { cancelClone, failPending } from "./acceptor.js";
 
 /** A peer remembers a promise of this node. If this node does not know it, its snapshot is older than the promise. */

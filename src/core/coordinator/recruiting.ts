@@ -1,10 +1,9 @@
 /** Recruiting: one attempt at a term, until the answers suffice or another attempt outbids it. */
 
-import { TERM_FIRST, TERM_NONE } from "../log/position.js";
+import { comparePositions, TERM_FIRST, TERM_NONE } from "../log/position.js";
 import { lookUp } from "../look_up.js";
 import type { Unreachable } from "../messages/events.js";
-import type { RecruitRequest, RecruitResult, Refusal } from "../messages/nodes.js";
-import { sameAttempt } from "../messages/nodes.js";
+import { type RecruitRequest, type RecruitResult, type Refusal, sameAttempt } from "../messages/nodes.js";
 import { canElectWithoutSelf } from "../orders/failover.js";
 import { isReplayed } from "../proposal/decide.js";
 import { isUp } from "../proposal/from_statuses.js";
@@ -16,7 +15,6 @@ import type { StepContext } from "../state/step_context.js";
 import { canOutbid, highestTerm } from "../view/leaders.js";
 import { isMember } from "../view/membership.js";
 import { isFresh, seenOf } from "../view/peers.js";
-import { servesUntilLast } from "./adopted_last.js";
 import { decideOnAnswers, electorate, giveUp, overtaken } from "./answers.js";
 import { acceptsUnreplayed, askingAgain, hasNodeBehindInReplay, hasReplayed } from "./awaiting_replay.js";
 import { carryOut } from "./catching_up.js";
@@ -169,4 +167,19 @@ function conclude(ctx: StepContext, election: Recruiting): void {
     return !hasPassed(ctx, election.graceUntilMs) && isFresh(state, peer) && peer.status.postgres === "running";
   });
   if (worthWaiting.length === 0) carryOut(ctx, election, decision.proposal);
+}
+
+/**
+ * Whether this node still serves clients as the primary that is adopted, and has to go on with that. It recruits itself
+ * last, since it stops then: once every other node has answered, none can hold up its return. If one has more than its
+ * own log, it is not the newest, and is never stopped.
+ */
+function servesUntilLast(ctx: StepContext, election: Recruiting, electorate: readonly NodeId[]): boolean {
+  const { unadopted } = ctx.postgres;
+  if (unadopted === null) return false;
+  return electorate.some((id) => {
+    if (id === ctx.self) return false;
+    const answer = lookUp(election.answers, id);
+    return answer === undefined || !answer.voter || comparePositions(answer.position, unadopted.position) > 0;
+  });
 }

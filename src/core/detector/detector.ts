@@ -12,12 +12,10 @@ import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed, heardMsOf, isLeaderlessFor, isSilentFor, leaderlessSinceMs } from "../state/clock.js";
 import type { Peer, State, Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import type { KnownLeader } from "../view/leaders.js";
-import { isExpectedBack, knownLeader, seesLeader } from "../view/leaders.js";
+import { isExpectedBack, type KnownLeader, knownLeader, seesLeader } from "../view/leaders.js";
 import { membersHeard } from "../view/membership.js";
 import { patience, silenceBorneMs } from "../view/patience.js";
 import { isFresh } from "../view/peers.js";
-import { deafMs } from "./held_up.js";
 
 /** Notes whether a leader is seen in office, and when it was last seen. */
 export function noteLeader(ctx: StepContext): void {
@@ -110,4 +108,18 @@ function suspectNobodyLeads(state: State): Found | null {
       ? "all nodes are heard and none of them leads"
       : `no leader has been known for ${Math.round(volatile.nowMs - leaderlessSinceMs(volatile))} ms`;
   return { term: TERM_NONE, leader: null, firstHand: all, cause };
+}
+
+/**
+ * This node itself was held up: what the others have sent meanwhile waits in its sockets, and is read only after the timers have
+ * run. So a silence of that time is no sign yet.
+ */
+export function wasHeldUp(ctx: StepContext, lateMs: number): void {
+  const { detectMs } = ctx.config.timings;
+  ctx.set({ deafUntilMs: ctx.nowMs + Math.min(lateMs, detectMs) });
+}
+
+/** How much longer others may be silent for that, in ms. Bounded: a node that is held up again and again suspects as well. */
+function deafMs({ volatile, config }: State): number {
+  return hasPassed({ volatile }, volatile.deafUntilMs) ? 0 : config.timings.detectMs;
 }

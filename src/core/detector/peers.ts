@@ -6,14 +6,13 @@
 import { TERM_REAL_MAX } from "../limits.js";
 import { TERM_NONE } from "../log/position.js";
 import { lookUp, withEntry } from "../look_up.js";
-import type { NodeStatus, PromiseMade, Seen } from "../messages/nodes.js";
-import { BOOT_UNKNOWN } from "../messages/nodes.js";
-import type { NodeId } from "../ruleset/ruleset.js";
-import { memberOf } from "../ruleset/ruleset.js";
+import { BOOT_UNKNOWN, type Move, type NodeStatus, type PromiseMade, type Seen } from "../messages/nodes.js";
+import { type Incarnation, memberOf, type NodeId } from "../ruleset/ruleset.js";
 import { sameFields } from "../same_items.js";
 import { hasForgotten } from "../state/durable.js";
 import type { Peer } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
+import { isNewer, moveIn } from "../view/copied.js";
 import { mayCoordinate, rulesKnown } from "../view/membership.js";
 import { isAwaited } from "../view/patience.js";
 
@@ -145,4 +144,23 @@ function neverHeard(ctx: StepContext, id: NodeId): Peer {
     seen: null,
     forgotPromise: false,
   };
+}
+
+/**
+ * The last move of each other node (docs/protocol.md#copied-nodes). Members keep it on disk, since an old copy may show up when
+ * their sidecars have restarted, and the new one is out of reach. They tell it to each other, as a node may hear only one copy.
+ */
+export function rememberMoves(ctx: StepContext, { node, incarnation, moved, seen }: NodeStatus): void {
+  if (moved !== undefined) remember(ctx, node, incarnation, moved);
+  for (const of of seen) if (of.moved !== undefined) remember(ctx, of.node, of.incarnation, of.moved);
+}
+
+function remember(ctx: StepContext, node: NodeId, incarnation: Incarnation, move: Move): void {
+  const rules = rulesKnown(ctx.state());
+  // What others remember of a member that was wiped since would come back for ever.
+  if (node === ctx.self || rules === undefined || memberOf(rules.newest, node)?.incarnation !== incarnation) return;
+  const kept = ctx.durable.moves ?? [];
+  const before = kept.find((one) => one.node === node);
+  if (before?.incarnation === incarnation && !isNewer(move, before)) return;
+  ctx.promise({ moves: [...kept.filter((one) => one.node !== node), { node, incarnation, ...moveIn(move) }] });
 }

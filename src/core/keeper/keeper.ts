@@ -12,7 +12,7 @@ import { comparePositions, formatPosition, isEmptyPosition, POSITION_EMPTY } fro
 import { lookUp } from "../look_up.js";
 import type { PostgresAction } from "../messages/postgres.js";
 import { nothingCopied } from "../messages/postgres_facts.js";
-import { firstRules } from "../proposal/first_rules.js";
+import { firstRules } from "../proposal/decide.js";
 import { enforcementFor } from "../quorum/enforcement.js";
 import { formatNames } from "../quorum/sync_standby_names.js";
 import { inForce } from "../ruleset/in_force.js";
@@ -26,9 +26,8 @@ import { whyNotRecruited, whyNotTimelines } from "../view/end_of_log.js";
 import { seesLeader } from "../view/leaders.js";
 import { isFresh } from "../view/peers.js";
 import { hasLostItsData } from "../view/self.js";
-import { isCloneDue, lastHour, withFailure } from "./clone_pause.js";
-import { cloneSource } from "./clone_source.js";
 import { mayReclone, swapDamaged } from "./damaged_wal.js";
+import { cloneSource, isCloneDue, lastHour, withFailure } from "./next_clone.js";
 import { divergedText, rewindsInstead } from "./rewind.js";
 
 /** Starts the next operation on a Postgres that does not lead. */

@@ -7,8 +7,8 @@ import { compact, inForce } from "../ruleset/in_force.js";
 import { NOT_STREAMING, STOPPED } from "../state/postgres.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/office.js";
-import { nextCloneText, withFailure } from "./clone_pause.js";
 import { clearWalDamage, noteWalDamage } from "./damaged_wal.js";
+import { nextCloneText, withFailure } from "./next_clone.js";
 import { dataAfterFailure, onRewound } from "./rewind.js";
 
 /** `step` has dropped stale reports, except those of clones and of progress: these are checked here. */

@@ -23,7 +23,7 @@ import type { Following } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { isFresh } from "../view/peers.js";
 import { hasVote } from "../view/self.js";
-import { isCloneDue } from "./clone_pause.js";
+import { isCloneDue } from "./next_clone.js";
 
 export interface RejoinChoiceFacts {
   readonly rejoinOptions: RejoinOptions | null;

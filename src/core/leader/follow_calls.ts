@@ -8,8 +8,8 @@ import { hasPassed } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { updateLeading } from "../state/step_context.js";
-import { beginsAt } from "../term/begins_at.js";
-import { isUnawareOfItsMove } from "../view/moves.js";
+import { beginsAt } from "../term/office.js";
+import { isUnawareOfItsMove } from "../view/copied.js";
 import { followersToServe } from "./followers.js";
 import { servedAs } from "./slots.js";
 

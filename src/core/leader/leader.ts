@@ -7,21 +7,19 @@
  */
 
 import { assert } from "../assert.js";
-import type { Lsn } from "../log/lsn.js";
-import { maxLsn } from "../log/lsn.js";
+import { type Lsn, maxLsn } from "../log/lsn.js";
 import { isEmptyPosition, TERM_NONE } from "../log/position.js";
 import { lookUp } from "../look_up.js";
 import type { Observation, OpId } from "../messages/postgres.js";
 import { leaveInOrder } from "../orders/switchover.js";
-import { quorumLsn } from "../quorum/quorum_lsn.js";
+import { quorumLsn } from "../quorum/policy.js";
 import { followerName } from "../quorum/sync_standby_names.js";
-import { compact, recordsInForce } from "../ruleset/in_force.js";
-import type { NodeId, RulesetRecord } from "../ruleset/ruleset.js";
+import { compact, inForce, recordsInForce } from "../ruleset/in_force.js";
+import { compareNumbers, type NodeId, type RulesetRecord, sameRuleset } from "../ruleset/ruleset.js";
 import { entriesAsBefore } from "../same_items.js";
 import { hasPassed } from "../state/clock.js";
 import type { Leading, SenderState } from "../state/leading.js";
-import type { StepContext } from "../state/step_context.js";
-import { updateLeading } from "../state/step_context.js";
+import { type StepContext, updateLeading } from "../state/step_context.js";
 import { mayBeEstablished } from "../term/lease_held.js";
 import { canOutbid } from "../view/leaders.js";
 import { isHandingOver, namesWanted } from "../view/office.js";
@@ -296,4 +294,36 @@ export function watchMembers(ctx: StepContext): void {
   });
   if (refusing === (leading.refusedSinceMs !== null)) return;
   updateLeading(ctx, { refusedSinceMs: refusing ? ctx.nowMs : null });
+}
+
+// The rulesets stand in a table of the database, and a superuser can delete them, or load those of another cluster. An
+// election would then know no rules, or ask for the nodes of that cluster. So the leader looks for its records, and writes
+// them again.
+
+/**
+ * Checks the records only once the mark is durable: then no older ruleset binds, and the same proposal with its mark
+ * says everything. A log that still has both is not changed by a repetition. In a log that lost all records the
+ * proposal is the first one, and so counts as decided. A leader that was replaced meanwhile writes on a tail that no
+ * quorum has.
+ */
+export function onRecordsSeen(ctx: StepContext, records: readonly RulesetRecord[]): void {
+  const { leading } = ctx.volatile;
+  if (leading?.stage !== "established" || leading.mark !== "durable" || leading.change !== null) return;
+  const stands = (state: RulesetRecord["state"]) =>
+    records.some((record) => record.state === state && compareNumbers(record.number, leading.number) === 0);
+  if (stands("proposed") && stands("decided") && saysOurs(records, leading)) return;
+  ctx.set({ leading: { ...leading, mark: "lost" } });
+  ctx.note(
+    "error",
+    "records_lost",
+    `ruleset (${leading.number.term}, ${leading.number.subterm}) was deleted from quorate.ruleset_history, or another one was put in its place: the leader writes it again`,
+    { term: Number(leading.term) },
+  );
+}
+
+/** Whether an election that reads these records would go by the ruleset of this leader, and by no other. */
+function saysOurs(records: readonly RulesetRecord[], { number, ruleset }: Leading): boolean {
+  const rules = inForce(records);
+  if (rules === undefined || !rules.newestDecided) return false;
+  return compareNumbers(rules.decidedNumber, number) === 0 && sameRuleset(rules.decided, ruleset);
 }

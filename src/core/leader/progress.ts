@@ -3,12 +3,13 @@
  *
  * Demand is WAL that no quorum has yet. An idle leader writes a small record now and then to make some. This signal shows
  * a stuck walsender, and a partition between the leader and its followers alone. A server that hangs shows no WAL at all, so
- * an unanswered query counts as well, and so does a failed health probe (`health.ts`). A leader without progress steps down
+ * an unanswered query counts as well, and so does a failed health probe. A leader without progress steps down
  * if the other nodes could elect a successor, and then leaves the election to them for a while.
  */
 
 import { formatLsn } from "../log/lsn.js";
 import { lookUp } from "../look_up.js";
+import type { ProbeKind, ProbeReport } from "../messages/probes.js";
 import { decide } from "../proposal/decide.js";
 import { answersFromStatuses, byRank } from "../proposal/from_statuses.js";
 import { satisfiedAll } from "../quorum/policy.js";
@@ -17,10 +18,10 @@ import type { NodeId } from "../ruleset/ruleset.js";
 import { mayBeGivenUp } from "../state/change.js";
 import { hasPassed } from "../state/clock.js";
 import type { Answer } from "../state/election.js";
-import type { Leading } from "../state/leading.js";
+import type { Leading, ProbeFailure } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/office.js";
-import { PROBE_KINDS, refusesConnections, troubleOf } from "../view/health.js";
+import { PROBE_KINDS, probedAs, refusesConnections, troubleOf } from "../view/health.js";
 import { isConnected } from "../view/office.js";
 import { giveUpChange } from "./lease.js";
 
@@ -193,4 +194,42 @@ function successorWithout(ctx: StepContext, leading: Leading, isUnhealthy: boole
   const heard = new Set([ctx.self, ...voters.map((a) => a.id)]);
   const successor = without !== null || isUnhealthy || satisfiedAll(rules, ctx.self, heard) ? without : elected(all);
   return { successor, waitsForDisks: successor === null && waitsForDisks };
+}
+
+/** Tracks for how long each health probe has failed: docs/protocol.md#health-probes. */
+export function onProbed(ctx: StepContext, { probe, result }: ProbeReport): void {
+  const before = ctx.volatile.progress.probes[probe];
+  if (result.kind === "ok") {
+    if (before?.confirmed === true) ctx.note("info", "probe_recovered", `the ${probe} probe succeeds again`, { probe });
+    if (before !== null) setFailure(ctx, probe, null);
+    return;
+  }
+  const error = result.kind === "failed" ? result.error : null;
+  if (before === null) {
+    const sinceMs = ctx.nowMs - (result.kind === "pending" ? result.ms : 0);
+    setFailure(ctx, probe, { sinceMs, error, flushLsn: ctx.postgres.flushLsn, confirmed: false });
+  } else if (error !== null && error !== before.error) setFailure(ctx, probe, { ...before, error });
+}
+
+/** Confirms a failure that has outlasted a tolerated stall, and drops the results of a server that is no longer probed. */
+export function watchProbes(ctx: StepContext): void {
+  for (const probe of PROBE_KINDS) {
+    const failure = ctx.volatile.progress.probes[probe];
+    if (failure === null) continue;
+    const role = probedAs(ctx.state());
+    if (role === null) setFailure(ctx, probe, null);
+    else if (probe === "flush" && role === "primary" && ctx.postgres.flushLsn !== failure.flushLsn)
+      // The disk is slow, or the probe waits behind a huge record. Neither is a fault while the flush LSN advances.
+      setFailure(ctx, probe, { ...failure, sinceMs: ctx.nowMs, flushLsn: ctx.postgres.flushLsn, confirmed: false });
+    else if (!failure.confirmed && hasPassed(ctx, failure.sinceMs, ctx.config.timings.stallMs)) {
+      setFailure(ctx, probe, { ...failure, confirmed: true });
+      const { code, text } = troubleOf(probe, failure);
+      ctx.note("error", "probe_failed", text, { probe, code });
+    }
+  }
+}
+
+function setFailure(ctx: StepContext, probe: ProbeKind, failure: ProbeFailure | null): void {
+  const { progress } = ctx.volatile;
+  ctx.set({ progress: { ...progress, probes: { ...progress.probes, [probe]: failure } } });
 }

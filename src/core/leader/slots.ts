@@ -13,7 +13,7 @@ import { hasPassed } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { updateLeading } from "../state/step_context.js";
-import { wasGivenUp } from "../view/given_up.js";
+import { wasGivenUp } from "../view/membership.js";
 import { shownIncarnation } from "../view/peers.js";
 import { followersToServe } from "./followers.js";
 

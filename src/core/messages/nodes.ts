@@ -7,11 +7,8 @@ import type { History } from "../log/history.js";
 import type { Lsn } from "../log/lsn.js";
 import type { Position, Term } from "../log/position.js";
 import type { Incarnation, NodeId, NodeIdentity, Ruleset, RulesetNumber, RulesetRecord } from "../ruleset/ruleset.js";
-import type { ElectionPhases } from "./election_phases.js";
-import type { Findings } from "./findings.js";
-import type { ChangeShown, Enforced } from "./leader_shown.js";
-import type { RejoinFacts, SettingsSeen, Trouble } from "./postgres_facts.js";
-import type { Room } from "./room.js";
+import type { ChangeShown, ElectionPhases, Enforced, Findings } from "./informational.js";
+import type { RejoinFacts, Room, SettingsSeen, Trouble } from "./postgres_facts.js";
 import type { Unadopted } from "./unadopted.js";
 
 /** One coordinator's try at a term. The nonce is drawn afresh for each try, so a restart is another attempt. */

@@ -6,7 +6,7 @@
 import type { Term } from "../log/position.js";
 import type { Policy } from "../ruleset/policy.js";
 import type { NodeId, Ruleset, RulesetNumber } from "../ruleset/ruleset.js";
-import type { Enforced } from "./leader_shown.js";
+import type { Enforced } from "./informational.js";
 import type { Pause } from "./nodes.js";
 
 /** Another leader: with the help of the present one (switchover), or without it (failover). */

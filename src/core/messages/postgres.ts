@@ -3,9 +3,16 @@ import type { Lsn } from "../log/lsn.js";
 import type { Position, Term } from "../log/position.js";
 import type { NodeIdentity } from "../ruleset/members.js";
 import type { NodeId, RulesetRecord } from "../ruleset/ruleset.js";
-import type { Findings } from "./findings.js";
-import type { CopyProgress, RejoinOptions, RestartRecord, SettingsSeen, Trouble, WalDamage } from "./postgres_facts.js";
-import type { Room } from "./room.js";
+import type { Findings } from "./informational.js";
+import type {
+  CopyProgress,
+  RejoinOptions,
+  RestartRecord,
+  Room,
+  SettingsSeen,
+  Trouble,
+  WalDamage,
+} from "./postgres_facts.js";
 import type { Unadopted } from "./unadopted.js";
 
 /** Names one operation on the local Postgres; its report carries the number back. */

@@ -140,3 +140,28 @@ export interface RestartRecord {
    */
   readonly settled: RulesetNumber;
 }
+
+/** The room that is left on the disks of a node, where its data, its WAL, its tablespaces and its state file are. */
+export interface Room {
+  /** On the disk that has the least; rounded down, so that it does not change with every file. */
+  readonly freeBytes: number;
+  /** So little that Postgres may be unable to write at any moment. */
+  readonly lacking: boolean;
+}
+
+/** What is not known is no reason to avoid a node: earlier sidecars do not look. */
+export function lacksRoom(status: { readonly room?: Room | null } | null | undefined): boolean {
+  return status?.room?.lacking === true;
+}
+
+/** What the notes of a `quorate move` in the local Postgres say. Its command writes them: src/move/notes.ts */
+export interface MoveNotes {
+  /** *Left:* the move is over, and the other side has the databases. */
+  readonly state: "open" | "shut" | "follows" | "ended" | "left";
+  /** How often the two sides have changed their parts, as this one knows. */
+  readonly turn: number;
+  /** Names the command that wants the clients of poolers to be held; null: none does. */
+  readonly wish: string | null;
+  /** The sides are about to change: each moment counts. */
+  readonly near: boolean;
+}

@@ -12,7 +12,7 @@ import type { Blocked } from "../messages/nodes.js";
 import type { AdoptionPlan, AdoptRequest, OrderRefusal } from "../messages/operators.js";
 import type { Objection, Unadopted } from "../messages/unadopted.js";
 import { UNLOGGED } from "../messages/unadopted.js";
-import { firstRules } from "../proposal/first_rules.js";
+import { firstRules } from "../proposal/decide.js";
 import { satisfied } from "../quorum/policy.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { initialRulesetText } from "../ruleset/ruleset.js";

@@ -9,8 +9,7 @@ import { inForce } from "../ruleset/in_force.js";
 import type { NodeId, NodeIdentity } from "../ruleset/ruleset.js";
 import type { Answer, GivingUp } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
-import { isNamedBy } from "../view/given_up.js";
-import { membersKnown } from "../view/membership.js";
+import { isNamedBy, membersKnown } from "../view/membership.js";
 import { isFresh, shownIncarnation } from "../view/peers.js";
 
 type Named =

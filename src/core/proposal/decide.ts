@@ -4,16 +4,20 @@
  * function, so the two cannot differ.
  */
 
-import type { Position } from "../log/position.js";
-import { comparePositions, isEmptyPosition, POSITION_EMPTY } from "../log/position.js";
+import { comparePositions, isEmptyPosition, POSITION_EMPTY, type Position } from "../log/position.js";
 import { enforcementFor } from "../quorum/enforcement.js";
 import { carries, missingFor, revokes } from "../quorum/sufficiency.js";
-import type { InForce } from "../ruleset/in_force.js";
-import { inForce } from "../ruleset/in_force.js";
-import type { InitialRuleset, NodeId, Ruleset, RulesetNumber } from "../ruleset/ruleset.js";
-import { FOUNDS_NOTHING, initialRulesetText, memberOf } from "../ruleset/ruleset.js";
+import { type InForce, inForce } from "../ruleset/in_force.js";
+import {
+  FOUNDS_NOTHING,
+  type InitialRuleset,
+  initialRulesetText,
+  memberOf,
+  type NodeId,
+  type Ruleset,
+  type RulesetNumber,
+} from "../ruleset/ruleset.js";
 import type { Answer, Decision, FailedCatchUp, Proposal } from "../state/election.js";
-import { firstRules } from "./first_rules.js";
 import { ifVoid, writersMissing } from "./void.js";
 
 /**
@@ -336,4 +340,22 @@ function existsAlready(told: readonly NodeId[], missing: readonly NodeId[]): Dec
 
 function blocked(code: string, reason: string, missing: readonly NodeId[], nextStep: string): Decision {
   return { ok: false, blocked: { code, reason, missing, nextStep } };
+}
+
+/** The rules that a new cluster begins with. */
+export function firstRules(
+  initial: InitialRuleset,
+  nodes: readonly Pick<Answer, "id" | "incarnation">[] = [],
+): Ruleset {
+  const cohort = initial.nodes
+    .map((n) => ({
+      id: n.id,
+      labels: n.labels,
+      eligible: n.witness !== true && n.lead !== false,
+      ...(n.priority === undefined ? {} : { priority: n.priority }),
+      ...(n.witness === true ? { witness: true as const } : {}),
+      incarnation: nodes.find((a) => a.id === n.id)?.incarnation ?? "",
+    }))
+    .sort((a, b) => (a.id < b.id ? -1 : 1));
+  return { policy: initial.policy, cohort };
 }

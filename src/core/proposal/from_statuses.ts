@@ -5,7 +5,7 @@
 
 import { TERM_NONE } from "../log/position.js";
 import type { NodeStatus } from "../messages/nodes.js";
-import { lacksRoom } from "../messages/room.js";
+import { lacksRoom } from "../messages/postgres_facts.js";
 import { inForce } from "../ruleset/in_force.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { priorityOf } from "../ruleset/ruleset.js";

@@ -6,15 +6,12 @@
  * There are many such settings. The best one goes on without a new choice if any one follower is lost.
  */
 
-import type { LiveIncarnations } from "../ruleset/members.js";
-import { followersOf, withLiveIncarnations } from "../ruleset/members.js";
+import { followersOf, type LiveIncarnations, withLiveIncarnations } from "../ruleset/members.js";
 import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
 import { countsUpTo, kindsOf, waysToTake } from "./alike.js";
 import { copiesNeeded } from "./copies_needed.js";
-import { choose, isBetter, type Merit, meritOf } from "./merit.js";
-import { ownCopy } from "./own_copy.js";
 import { satisfiedAll } from "./policy.js";
-import { settingBySteps } from "./setting_by_steps.js";
+import { choose, isBetter, type Merit, meritOf, settingBySteps } from "./setting_by_steps.js";
 
 /** `ANY need (followers)`: any `need` of these followers hold the WAL before a commit returns. */
 export interface NativeRule {
@@ -180,4 +177,17 @@ export function implies(
   if (need === followers.length) return true;
   if (waysToTake(kinds) > WAYS_MAX) return need >= copiesNeeded(rulesets, leader, followers).always;
   return need > (listsOf(kinds, holds).at(-1)?.failing ?? followers.length);
+}
+
+/**
+ * Stands for the copy of a leader that is the last member. Its sidecar streams under this name, since the names must never
+ * be empty (docs/postgres.md#the-last-member). No node has such a name.
+ */
+export function ownCopy(leader: NodeId): NodeId {
+  return `${leader}/own`;
+}
+
+/** The name of a leader's own copy in this setting; null: its followers' copies count. */
+export function ownCopyIn(names: string): string | null {
+  return /"([^"@/]+\/own@\d+)"/.exec(names)?.[1] ?? null;
 }

@@ -2,8 +2,8 @@
 
 import { lookUp } from "../look_up.js";
 import type { Path, Rule, Selector } from "../ruleset/policy.js";
+import { withSecondCopy } from "../ruleset/policy.js";
 import type { Member } from "../ruleset/ruleset.js";
-import { withSecondCopy } from "../ruleset/second_copy.js";
 import { satisfied, selects } from "./policy.js";
 
 export interface Cause {

@@ -1,7 +1,8 @@
+import { LSN_ZERO, type Lsn } from "../log/lsn.js";
 import { lookUp } from "../look_up.js";
+import { type LiveIncarnations, withLiveIncarnations } from "../ruleset/members.js";
 import { type Rule, ruleFor, type Selector } from "../ruleset/policy.js";
-import type { Member, NodeId, Ruleset } from "../ruleset/ruleset.js";
-import { memberOf } from "../ruleset/ruleset.js";
+import { type Member, memberOf, type NodeId, type Ruleset } from "../ruleset/ruleset.js";
 
 /**
  * The only definition of durability: with this leader, are copies on these nodes enough? Commits, quorum LSN, elections
@@ -70,4 +71,25 @@ export function selects(selector: Selector, member: Member, leader: Member): boo
     const [its, leaders] = [lookUp(member.labels, value), lookUp(leader.labels, value)];
     return its !== undefined && leaders !== undefined && (its === leaders) === (key === "same");
   });
+}
+
+/**
+ * The highest LSN that a quorum has flushed, under every ruleset given: most advanced first,
+ * nodes are added until the policy says yes; the LSN of the last one added is the quorum LSN.
+ * The leader's own flushed LSN is among `flushed`. Zero if all of them together are no quorum.
+ */
+export function quorumLsn(
+  rulesets: readonly Ruleset[],
+  leader: NodeId,
+  flushed: ReadonlyMap<NodeId, Lsn>,
+  liveIncarnations: LiveIncarnations = {},
+): Lsn {
+  const rules = withLiveIncarnations(rulesets, liveIncarnations);
+  const sorted = [...flushed].sort(([, a], [, b]) => (a === b ? 0 : a > b ? -1 : 1));
+  const holders = new Set<NodeId>();
+  for (const [id, lsn] of sorted) {
+    holders.add(id);
+    if (satisfiedAll(rules, leader, holders)) return lsn;
+  }
+  return LSN_ZERO;
 }

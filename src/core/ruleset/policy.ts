@@ -70,3 +70,20 @@ function inOrder(_: string, value: unknown): unknown {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
+
+/**
+ * Copies on these nodes, as a file has it. The leader may be one of them, and its own copy alone is never enough: so two
+ * nodes must have one in any case.
+ */
+export function withSecondCopy(of: Selector, copies = 1): string {
+  const selected = Array.isArray(of)
+    ? `[${of.join(", ")}]`
+    : `{ ${Object.entries(of)
+        .map(([key, value]) => `${plain(key)}: ${plain(value)}`)
+        .join(", ")} }`;
+  return `{ all: [{ at_least: 2 }, { at_least: ${copies}, of: ${selected} }] }`;
+}
+
+function plain(text: string): string {
+  return /^[A-Za-z_][\w-]*$/.test(text) ? text : JSON.stringify(text);
+}

@@ -5,7 +5,7 @@ import { nearestWord } from "../nearest_word.js";
 import { isNodeName, NAME_RULE } from "./node_names.js";
 import { type Meant, meantByKey, meantByWord } from "./policies_elsewhere.js";
 import type { Path, Policy, Rule, Selector } from "./policy.js";
-import { withSecondCopy } from "./second_copy.js";
+import { withSecondCopy } from "./policy.js";
 
 export type PolicyRead =
   | { readonly ok: true; readonly policy: Policy }

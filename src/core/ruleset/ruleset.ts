@@ -158,3 +158,8 @@ export function foundersNamed(text: string): NodeId[] | null {
     ([, id]) => id ?? "",
   );
 }
+
+/** Patroni's tag `noloadbalance`, as a label, with the words that Patroni takes for true. A leader does not heed it. */
+export function keepsReadersAway(labels: Readonly<Record<string, string>> | undefined): boolean {
+  return /^(true|yes|on|1)$/i.test(lookUp(labels, "noloadbalance") ?? "");
+}

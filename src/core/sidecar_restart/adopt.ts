@@ -24,7 +24,7 @@ import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { openTerm } from "../term/office.js";
 import { isCopied } from "../view/copied.js";
-import { type Objection, objection } from "./objection.js";
+import { type Objection, objection } from "./leave.js";
 
 /** The first event after a start that found a running Postgres. This node publishes nothing before it has judged it. */
 export function onFound(ctx: StepContext, found: FoundPostgres): void {

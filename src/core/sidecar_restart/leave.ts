@@ -15,7 +15,6 @@ import type { StepContext } from "../state/step_context.js";
 import { askedLeaseMs, mustFenceAtMs, rulesOf } from "../term/lease_held.js";
 import { stepDown } from "../term/office.js";
 import { isHandingOver } from "../view/office.js";
-import { type Objection, objection } from "./objection.js";
 
 /** `waits` for grants; `leaves`: the sidecar may end and Postgres goes on; `fences`: Postgres has to end as well. */
 export type LeaveStage = "waits" | "leaves" | "fences";
@@ -83,4 +82,14 @@ function endWithPostgres(ctx: StepContext, { code, reason: why }: Objection, sil
     reason: why,
   });
   stepDown(ctx, "sidecar_restart", `its sidecar ends, and its Postgres cannot go on without one: ${why}`);
+}
+
+/** Why a running Postgres is not passed from one sidecar to the next. */
+export interface Objection {
+  readonly code: string;
+  readonly reason: string;
+}
+
+export function objection(code: string, reason: string): Objection {
+  return { code, reason };
 }

@@ -1,10 +1,9 @@
 import type { Lsn } from "../log/lsn.js";
 import type { Position, Term } from "../log/position.js";
 import { POSITION_EMPTY, TERM_NONE } from "../log/position.js";
-import { type Findings, NOTHING_FOUND } from "../messages/findings.js";
+import { type Findings, NOTHING_FOUND } from "../messages/informational.js";
 import type { OpId } from "../messages/postgres.js";
-import type { BootData, RejoinOptions, SettingsSeen, Trouble, WalDamage } from "../messages/postgres_facts.js";
-import type { Room } from "../messages/room.js";
+import type { BootData, RejoinOptions, Room, SettingsSeen, Trouble, WalDamage } from "../messages/postgres_facts.js";
 import type { Unadopted } from "../messages/unadopted.js";
 import type { NodeId, RulesetRecord } from "../ruleset/ruleset.js";
 

@@ -1,6 +1,6 @@
 import type { History } from "../log/history.js";
 import type { Position, Term } from "../log/position.js";
-import type { ElectionPhases } from "../messages/election_phases.js";
+import type { ElectionPhases } from "../messages/informational.js";
 import type { Attempt, Blocked, NodeStatus, Seen } from "../messages/nodes.js";
 import { BOOT_UNKNOWN } from "../messages/nodes.js";
 import type { Pooler } from "../messages/poolers.js";

@@ -1,29 +1,28 @@
 /** The status that a node publishes: other nodes act on some of it, and people read the rest. */
 
 import { TERM_NONE } from "../log/position.js";
-import { type Findings, NOTHING_FOUND } from "../messages/findings.js";
-import type { ChangeShown, Enforced } from "../messages/leader_shown.js";
+import { lookUp } from "../look_up.js";
+import { type ChangeShown, type Enforced, type Findings, NOTHING_FOUND } from "../messages/informational.js";
 import type { NodeFacts, NodeStatus } from "../messages/nodes.js";
-import type { Trouble } from "../messages/postgres_facts.js";
+import type { Trouble, WalDamage } from "../messages/postgres_facts.js";
 import type { Unadopted } from "../messages/unadopted.js";
 import { enforcementFor } from "../quorum/enforcement.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { sameFields } from "../same_items.js";
+import { LEFT } from "../state/durable.js";
 import type { Leading } from "../state/leading.js";
 import type { OtherName, State } from "../state/state.js";
 import { grantOf } from "../term/lease_granted.js";
 import { askOf, awaitedMs } from "../term/lease_held.js";
-import { isCopied } from "../view/copied.js";
-import { GIVEN_UP_ADVICE } from "../view/given_up.js";
+import { isCopied, ONLY_COPY, unawareOfMove } from "../view/copied.js";
 import { healthTroubles } from "../view/health.js";
 import { suspectedTerm } from "../view/leaders.js";
+import { GIVEN_UP_ADVICE, mayCoordinate } from "../view/membership.js";
 import { knownQuorumLsn } from "../view/office.js";
-import { allSeen } from "../view/peers.js";
+import { allSeen, isFresh } from "../view/peers.js";
 import { currentPosition, postgresState, settingsShown } from "../view/postgres.js";
 import { foundingText, foundsNothing, hasLostItsData, hasLostItsRulesets, hasVote } from "../view/self.js";
 import { rulesIgnored } from "./configured.js";
-import { whyCopied } from "./why_copied.js";
-import { whyWalDamaged } from "./why_wal_damaged.js";
 
 /** The change of the rules under way, as people see it. */
 export function changeShown({ change, ruleset }: Leading): ChangeShown | null {
@@ -226,4 +225,32 @@ function whyRewindIncomplete({ volatile: { postgres, rejoin } }: State): string 
   const [now, percent] = [postgres.op?.what === "rewind", rejoin?.percent ?? 0];
   const what = now ? `its data is being rewound, ${percent} %` : "a rewind of its data was not finished";
   return `${what}: it votes again once it has caught up with a leader`;
+}
+
+/** Why a node that runs on a copy of its `data_dir` has no vote, and what helps. */
+function whyCopied(state: State): string {
+  const { config, durable, volatile } = state;
+  const only = `Only if no other copy will ever run: make the file ${config.dataDir}/state/${ONLY_COPY}, and restart the sidecar`;
+  if (durable.place === LEFT && durable.moved?.place !== config.place)
+    return `it runs on an old copy of its data_dir, and the node has moved: it comes back here once a leader hears only this copy; next: stop this sidecar for good, or the one in the other place. ${only}`;
+  if (!mayCoordinate(state, config.self, durable.incarnation))
+    return `its data_dir was copied from another place, and it is no member: the members do not remember where it is; next: move its data_dir aside, and it joins as a new node. ${only}`;
+  const unaware = unawareOfMove(state);
+  const isHeard = (id: NodeId) => isFresh(state, lookUp(volatile.peers, id));
+  const silent = unaware.filter((id) => !isHeard(id)).join(" and ");
+  const next =
+    silent === "" ? "this takes a moment, or the others run an older version of Quorate" : `next: start ${silent}`;
+  return `its data_dir was copied from another place, and ${unaware.join(" and ")} could still elect or commit with another copy: it votes once they have heard that it has moved; ${next}. ${only}`;
+}
+
+/** What `quorate status` reports for a node with damaged WAL: the error, and what happens or has to be done next. */
+function whyWalDamaged({ config: { self }, volatile: { postgres } }: State, damage: WalDamage): string {
+  const { clone, clonesFailed, fault } = postgres;
+  const what = `damaged WAL: ${damage.detail}`;
+  if (clone !== null) return `${what}; re-cloning from ${clone.source}, the old data directory is kept`;
+  const failed = fault === null ? what : `${what}; ${fault}`;
+  if (damage.obstacle !== null) return `${failed}; ${damage.obstacle}`;
+  if (clonesFailed.length > 0)
+    return `${failed}; next: fix the cause of the failed clone. If there is no disk space for a second copy, \`sudo quorate reinit ${self}\` on its host removes the damaged data first`;
+  return `${failed}; next: keep the data, and bring the other nodes back: ${self} re-clones automatically once a leader has a quorum without it. If the policy has no such quorum, stop its sidecar and run \`quorate give-up ${self}\``;
 }

@@ -2,7 +2,7 @@
 
 import { isEmptyPosition, type Term } from "../log/position.js";
 import { lookUp } from "../look_up.js";
-import type { ElectionPhases } from "../messages/election_phases.js";
+import type { ElectionPhases } from "../messages/informational.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 

@@ -1,6 +1,6 @@
 /** Which changes of a status other nodes hear of at once, soon, or with the next heartbeat. */
 
-import { type Findings, NOTHING_FOUND } from "../messages/findings.js";
+import { type Findings, NOTHING_FOUND } from "../messages/informational.js";
 import type { NodeStatus } from "../messages/nodes.js";
 import type { Unadopted } from "../messages/unadopted.js";
 

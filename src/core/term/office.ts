@@ -2,6 +2,7 @@
 
 import { assert } from "../assert.js";
 import { LSN_ZERO } from "../log/lsn.js";
+import type { Position } from "../log/position.js";
 import type { PromoteRequest } from "../messages/nodes.js";
 import { enforcementFor } from "../quorum/enforcement.js";
 import { formatNames } from "../quorum/sync_standby_names.js";
@@ -107,4 +108,12 @@ export function stepDown(ctx: StepContext, code: string, why: string): void {
     code,
     reason: why,
   });
+}
+
+/**
+ * Where followers of this promotion may connect meanwhile. Those of a founder log in by roles that its first record creates.
+ * A candidate with a partial record would send it on, and followers would report WAL that its timeline does not contain.
+ */
+export function beginsAt({ founding, partialRecord, position }: PromoteRequest): Position | null {
+  return founding || partialRecord === true ? null : position;
 }

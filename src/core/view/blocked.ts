@@ -7,7 +7,7 @@
 import { TERM_NONE } from "../log/position.js";
 import { lookUp } from "../look_up.js";
 import type { Blocked } from "../messages/nodes.js";
-import { lacksRoom } from "../messages/room.js";
+import { lacksRoom } from "../messages/postgres_facts.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import { unadoptedNodes } from "./adoption.js";

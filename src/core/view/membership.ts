@@ -10,14 +10,13 @@ import type { Term } from "../log/position.js";
 import { lookUp } from "../look_up.js";
 import type { NodeStatus, Sender } from "../messages/nodes.js";
 import { revokes } from "../quorum/sufficiency.js";
-import type { InForce } from "../ruleset/in_force.js";
-import { inForce } from "../ruleset/in_force.js";
-import type { Incarnation, NodeId, NodeIdentity } from "../ruleset/ruleset.js";
-import { compareNumbers, memberOf } from "../ruleset/ruleset.js";
+import { type InForce, inForce } from "../ruleset/in_force.js";
+import { compareNumbers, type Incarnation, memberOf, type NodeId, type NodeIdentity } from "../ruleset/ruleset.js";
 import { sameItems } from "../same_items.js";
 import { hasPassed } from "../state/clock.js";
 import { remembered } from "../state/remembered.js";
 import type { Peer, State } from "../state/state.js";
+import type { StepContext } from "../state/step_context.js";
 import { isFresh } from "./peers.js";
 
 interface Heard extends Peer {
@@ -201,3 +200,18 @@ export function membersKnown(state: State): readonly NodeIdentity[] {
 export function mayCoordinate(state: State, id: NodeId, incarnation: Incarnation, rules = rulesKnown(state)): boolean {
   return isNamed(state, rules === undefined ? [] : [rules], id, incarnation);
 }
+
+/** Whether a log says that this incarnation of a node was given up. */
+export function isNamedBy(rules: InForce | undefined, { id, incarnation }: NodeIdentity): boolean {
+  const givenUp = rules?.givenUpBy?.givenUp ?? [];
+  return givenUp.some((node) => node.id === id && node.incarnation === incarnation);
+}
+
+/** The same by the log of this node. */
+export function wasGivenUp(ctx: StepContext, node: NodeIdentity): boolean {
+  return isNamedBy(inForce(ctx.postgres.rulesets), node);
+}
+
+/** What to do with a node that was given up and runs again. */
+export const GIVEN_UP_ADVICE =
+  "keep its data directory, which may be the only copy of what was lost; to use the machine again, move its data and state directories away: then it joins as a new node";

@@ -1,8 +1,7 @@
 import type { Term } from "../log/position.js";
 import { TERM_NONE } from "../log/position.js";
-import type { MoveNotes } from "../messages/move_notes.js";
-import { keepsReadersAway } from "../ruleset/no_readers.js";
-import { memberOf } from "../ruleset/ruleset.js";
+import type { MoveNotes } from "../messages/postgres_facts.js";
+import { keepsReadersAway, memberOf } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import { refusesConnections } from "./health.js";
 import { rulesKnown } from "./membership.js";

@@ -4,8 +4,8 @@ import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { shellWord } from "../../core/shell_word.js";
 import { programEnvironment } from "../../platform/program_environment.js";
+import { shellWord } from "../../platform/shell_word.js";
 
 /** Units of programs that manage a Postgres. One that runs Postgres itself is known by its main process, whatever its name. */
 const OF_A_MANAGER = /^(postgres|postgresql|pgsql|patroni|repmgr|pgautofailover)[^/]*\.service$/i;

@@ -8,8 +8,8 @@
 import { accessSync, constants, mkdirSync, readdirSync, symlinkSync } from "node:fs";
 import { userInfo } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";
-import { shellWord } from "../../core/shell_word.js";
 import { hasCode } from "../../platform/errors.js";
+import { shellWord } from "../../platform/shell_word.js";
 import { holdsTablespace } from "../data_directory/missing_disks.js";
 import { keyAt, tablespacesOfOthers } from "../data_directory/other_postgres.js";
 import { type OutsidePart, tablespaceLink, WAL_LINK } from "../data_directory/outside_parts.js";

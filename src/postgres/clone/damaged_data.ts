@@ -5,8 +5,8 @@
 import { rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Trouble, WalDamage } from "../../core/messages/postgres_facts.js";
-import { shellWord } from "../../core/shell_word.js";
 import { exists } from "../../platform/exists.js";
+import { shellWord } from "../../platform/shell_word.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { outsideParts } from "../data_directory/outside_parts.js";
 import { isTablespacesDir } from "./clone_marker.js";

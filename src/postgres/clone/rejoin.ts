@@ -6,11 +6,11 @@
 import { readdir, readFile, rename, rm } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import * as z from "zod";
-import { shellWord } from "../../core/shell_word.js";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
+import { shellWord } from "../../platform/shell_word.js";
 import { clearRewindMarker } from "../data_directory/data_dir.js";
 import { readCloneMarker, removeCloneMarker } from "./clone_marker.js";
 import { discardOldParts, exchange, OLD_PART, refuseStrangers, stagedName, stagedParts } from "./part_exchange.js";

@@ -2,9 +2,9 @@
 
 import { access, constants, type FileHandle, mkdir, open, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { shellWord } from "../../core/shell_word.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
 import { giveTo, type OsUser } from "../../platform/os_user.js";
+import { shellWord } from "../../platform/shell_word.js";
 import { type OutsidePart, outsideParts, WAL_LINK } from "./outside_parts.js";
 
 /** Postgres keeps a tablespace in one folder, named after its version. */

@@ -6,7 +6,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Connection, Submittable } from "pg";
 import { formatLsn, type Lsn } from "../../core/log/lsn.js";
-import { ownCopyIn } from "../../core/quorum/own_copy.js";
+import { ownCopyIn } from "../../core/quorum/enforcement.js";
 import { explain } from "../../platform/errors.js";
 import type { Instance } from "../server/instance.js";
 import { connectedTo } from "./connection.js";

@@ -3,7 +3,7 @@
  * not, comes back to it as another one. From version 17 on Postgres lets slots that are marked for failover wait for
  * physical ones: docs/postgres.md#slots-of-users
  */
-import { ownCopyIn } from "../../core/quorum/own_copy.js";
+import { ownCopyIn } from "../../core/quorum/enforcement.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
 import { synchronizesSlots } from "../server/settings.js";
 import type { SafeStartOptions } from "../server/start_options.js";

@@ -3,8 +3,7 @@
  * serves, and hold them while the sides change. The command asks for that by a row, since it has no other way to an old side.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import type { MoveNotes } from "../../core/messages/move_notes.js";
-import type { Trouble } from "../../core/messages/postgres_facts.js";
+import type { MoveNotes, Trouble } from "../../core/messages/postgres_facts.js";
 import type { Instance } from "../server/instance.js";
 import { oneRow } from "../session/runner.js";
 import type { Session } from "../session/session.js";

@@ -1,7 +1,6 @@
 /** From the free bytes of each disk to what the others and people are told. */
 
-import type { Trouble } from "../../core/messages/postgres_facts.js";
-import type { Room } from "../../core/messages/room.js";
+import type { Room, Trouble } from "../../core/messages/postgres_facts.js";
 import { explain, hasCode } from "../../platform/errors.js";
 import { formatMegabytes, MB } from "../../platform/format.js";
 

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { HeardNode, LeaveRefusal } from "../../core/proposal/last_leader.js";
-import { shellWord } from "../../core/shell_word.js";
+import { shellWord } from "../../platform/shell_word.js";
 import { usualConfig } from "../../postgres/adoption/usual_config.js";
 import type { PlainFiles } from "../../postgres/leaving/plain_files.js";
 import { letsStandbysIn } from "../../postgres/leaving/plain_text.js";

@@ -5,9 +5,9 @@
 import { constants, existsSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import { shellWord } from "../../core/shell_word.js";
 import { asUser, becomeForGood } from "../../platform/become_user.js";
 import { closedDirectory, type OsUser } from "../../platform/os_user.js";
+import { shellWord } from "../../platform/shell_word.js";
 import type { Fitting } from "../../postgres/programs/fitting.js";
 import type { TlsFiles } from "../../tls/files.js";
 import type { TlsPaths } from "../../tls/material.js";

@@ -1,6 +1,5 @@
 /** What people want to see of a node: no node acts on it. */
-import type { ElectionPhases } from "../../core/messages/election_phases.js";
-import type { ChangeShown, Enforced } from "../../core/messages/leader_shown.js";
+import type { ChangeShown, ElectionPhases, Enforced } from "../../core/messages/informational.js";
 import type { NodeFacts, NodeStatus } from "../../core/messages/nodes.js";
 import type { RejoinFacts, RejoinWork, Trouble } from "../../core/messages/postgres_facts.js";
 import type { Unadopted } from "../../core/messages/unadopted.js";

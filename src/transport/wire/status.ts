@@ -1,6 +1,6 @@
 /** The status of a node. */
 import { type Blocked, NEVER_PAUSED, type NodeStatus, type Pause, type WitnessLog } from "../../core/messages/nodes.js";
-import type { Room } from "../../core/messages/room.js";
+import type { Room } from "../../core/messages/postgres_facts.js";
 import { isPlainName } from "../../core/ruleset/node_names.js";
 import * as pb from "../gen/quorate/v1/cluster.js";
 import { EDGE_LIMITS } from "./edge_limits.js";

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { Lsn } from "../../../src/core/log/lsn.js";
-import { satisfied } from "../../../src/core/quorum/policy.js";
-import { quorumLsn } from "../../../src/core/quorum/quorum_lsn.js";
+import { quorumLsn, satisfied } from "../../../src/core/quorum/policy.js";
 import { carries, missingFor, revokes, suffices } from "../../../src/core/quorum/sufficiency.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import { byDepth } from "../../depth.js";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { cloneDueMs, nextCloneText, withFailure } from "../../../src/core/keeper/clone_pause.js";
+import { cloneDueMs, nextCloneText, withFailure } from "../../../src/core/keeper/next_clone.js";
 import { CLONE_PAUSE_MAX_MS, CLONES_FAILED_PER_HOUR_MAX } from "../../../src/core/limits.js";
 import type { CloneFailure } from "../../../src/core/state/postgres.js";
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { rulesetWanted } from "../../../src/core/leader/change/wanted.js";
 import { LSN_ZERO } from "../../../src/core/log/lsn.js";
 import { enforcementFor } from "../../../src/core/quorum/enforcement.js";
-import { quorumLsn } from "../../../src/core/quorum/quorum_lsn.js";
+import { quorumLsn } from "../../../src/core/quorum/policy.js";
 import type { LiveIncarnations } from "../../../src/core/ruleset/members.js";
 import { followersOf, withLiveIncarnations } from "../../../src/core/ruleset/members.js";
 import { namesLeader, type Policy } from "../../../src/core/ruleset/policy.js";

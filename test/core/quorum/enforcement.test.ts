@@ -1,8 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { NativeRule } from "../../../src/core/quorum/enforcement.js";
-import { enforcementFor } from "../../../src/core/quorum/enforcement.js";
-import { ownCopy } from "../../../src/core/quorum/own_copy.js";
+import { enforcementFor, ownCopy } from "../../../src/core/quorum/enforcement.js";
 import { formatNames } from "../../../src/core/quorum/sync_standby_names.js";
 import { followersOf } from "../../../src/core/ruleset/members.js";
 import type { Policy } from "../../../src/core/ruleset/policy.js";

@@ -1,8 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { subsetsOfSize } from "../../../src/core/quorum/alike.js";
-import { satisfied } from "../../../src/core/quorum/policy.js";
-import { quorumLsn } from "../../../src/core/quorum/quorum_lsn.js";
+import { quorumLsn, satisfied } from "../../../src/core/quorum/policy.js";
 import { carries, missingFor, revokes, suffices } from "../../../src/core/quorum/sufficiency.js";
 import { followersOf } from "../../../src/core/ruleset/members.js";
 import { anyRuleset, everyRuleset, everySubset, holdsCopy, ids } from "../rulesets.js";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { History } from "../../../src/core/log/history.js";
-import type { ElectionPhases } from "../../../src/core/messages/election_phases.js";
+import type { ElectionPhases } from "../../../src/core/messages/informational.js";
 import type { NodeStatus } from "../../../src/core/messages/nodes.js";
 import type { Election } from "../../../src/core/state/election.js";
 import type { Leading } from "../../../src/core/state/leading.js";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { hasSuccessor } from "../../../src/core/view/successor.js";
+import { hasSuccessor } from "../../../src/core/view/electability.js";
 import { Script } from "../../datadriven/script.js";
 import { World } from "../../datadriven/world.js";
 

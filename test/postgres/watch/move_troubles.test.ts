@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { MoveNotes } from "../../../src/core/messages/move_notes.js";
+import type { MoveNotes } from "../../../src/core/messages/postgres_facts.js";
 import { isOnlyWarning } from "../../../src/core/status/cluster_state.js";
 import { troublesOfMove } from "../../../src/postgres/watch/move_watch.js";
 

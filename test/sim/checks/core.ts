@@ -1,5 +1,5 @@
 import type { Position } from "../../../src/core/log/position.js";
-import { firstRules } from "../../../src/core/proposal/first_rules.js";
+import { firstRules } from "../../../src/core/proposal/decide.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import { hasCaughtUp } from "../schedule/faults.js";
 import type { Machine } from "../world/machine.js";

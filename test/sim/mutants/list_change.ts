@@ -214,7 +214,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "joins-a-namesake",
-    file: "src/core/leader/change/names.ts",
+    file: "src/core/leader/change/cohort.ts",
     find: "    if (other !== undefined)\n",
     replace: "    if (other === null)\n",
     why: "Postgres would count one node's copy for the other's (docs/configuration.md#names-of-nodes)",
@@ -222,7 +222,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "joins-beside-a-namesake-that-observes",
-    file: "src/core/leader/change/names.ts",
+    file: "src/core/leader/change/cohort.ts",
     find: "[...members, ...join, ...served]",
     replace: "[...members, ...join]",
     why: "Postgres would count the copy of an observer that streams already (docs/configuration.md#names-of-nodes)",
@@ -246,7 +246,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "lost-records-not-written-again",
-    file: "src/core/leader/records.ts",
+    file: "src/core/leader/leader.ts",
     find: 'if (stands("proposed") && stands("decided") && saysOurs(records, leading)) return',
     replace: 'if (Boolean(1) || (stands("proposed") && stands("decided") && saysOurs(records, leading))) return',
     why: "If the table was dropped, the leader writes its rulesets again (docs/protocol.md#restored-and-foreign-data)",

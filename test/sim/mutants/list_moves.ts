@@ -66,7 +66,7 @@ export const MOVE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "asks-leaders-alone",
-    file: "src/core/view/tips.ts",
+    file: "src/core/view/electability.ts",
     find: "(peer.status.established || peer.status.streaming)",
     replace: "peer.status.established",
     why: "A leader that this copy does not hear may count another one (docs/protocol.md#copied-nodes)",

@@ -28,7 +28,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "quorum-lsn-of-the-first",
-    file: "src/core/quorum/quorum_lsn.ts",
+    file: "src/core/quorum/policy.ts",
     find: "if (satisfiedAll(rules, leader, holders)) return lsn;",
     replace: "if (satisfiedAll(rules, leader, holders)) return sorted[0]?.[1] ?? lsn;",
     why: "The quorum LSN is what every node of the quorum has flushed, not what the first of them has (docs/protocol.md#commits)",

@@ -28,7 +28,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "witness-founds-without-its-mark",
-    file: "src/core/proposal/first_rules.ts",
+    file: "src/core/proposal/decide.ts",
     find: "      ...(n.witness === true ? { witness: true as const } : {}),\n",
     replace: "",
     why: "The first rules say which member is a witness",

@@ -12,7 +12,7 @@ import type { RulesWanted } from "../../state/change.js";
 import type { Leading } from "../../state/leading.js";
 import type { StepContext } from "../../state/step_context.js";
 import { holdsLease, rulesOf, silentGranters } from "../../term/lease_held.js";
-import { GIVEN_UP_ADVICE, wasGivenUp } from "../../view/given_up.js";
+import { GIVEN_UP_ADVICE, wasGivenUp } from "../../view/membership.js";
 import { changeInTheWay } from "../../view/orders.js";
 import { isFresh, shownIncarnation } from "../../view/peers.js";
 import { faultOfVersions } from "./versions.js";

@@ -1,7 +1,9 @@
-/** Whether the vote of a node that may lack what it acknowledged could do harm. */
+/** Whether another node could be elected, and whether the vote of a node that may lack what it acknowledged could do harm. */
 
+import { lookUp } from "../look_up.js";
 import { kindsOf, someSet } from "../quorum/alike.js";
-import { revokes, sufficesForAny } from "../quorum/sufficiency.js";
+import { revokes, suffices, sufficesForAny } from "../quorum/sufficiency.js";
+import { inForce } from "../ruleset/in_force.js";
 import { memberOf } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import { membersHeard, rulesKnown } from "./membership.js";
@@ -34,4 +36,12 @@ export function mayTipElection(state: State): boolean {
     kindsOf(rules, [...others]),
     (some) => !reachAll(some) && sufficesForAny(rules, new Set([...some, config.self])),
   );
+}
+
+/** Whether the nodes that are heard could elect another one than this. */
+export function hasSuccessor(state: State): boolean {
+  const { config, volatile } = state;
+  const heard = Object.keys(volatile.peers).filter((id) => isFresh(state, lookUp(volatile.peers, id)));
+  const rules = inForce(volatile.postgres.rulesets)?.rulesInForce ?? [];
+  return heard.some((id) => suffices(rules, new Set([...heard, config.self]), id));
 }
