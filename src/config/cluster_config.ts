@@ -2,7 +2,7 @@ import { join } from "node:path";
 import type { Policy } from "../core/ruleset/policy.js";
 import type { TlsPaths } from "../tls/material.js";
 import type { Timings } from "./derive.js";
-import type { LogLevel } from "./schema.js";
+import type { LogLevel } from "./value_types.js";
 
 /** A role of Postgres. The password is not enumerable: no log, JSON or spread ever carries it along. */
 export interface Credentials {

@@ -1,7 +1,18 @@
 import * as z from "zod";
-import { DETECT_MAX_MS, DETECT_MIN_MS } from "./derive.js";
-import { readHost } from "./hosts.js";
-import { kilobytesText, parseDuration, parseKilobytes, readBoolean, readWhole } from "./units.js";
+import {
+  duration,
+  hostName,
+  locale,
+  logLevel,
+  nonEmpty,
+  not,
+  portNumber,
+  settingValue,
+  size,
+  walSegment,
+  whole,
+  yesOrNo,
+} from "./value_types.js";
 
 /*
  * The schema of quorate.yaml checks each value by itself. Every key is optional here: cross_checks.ts asks for the required
@@ -9,57 +20,10 @@ import { kilobytesText, parseDuration, parseKilobytes, readBoolean, readWhole } 
  * the semicolon, what to do.
  */
 
-/** The written value, cut to one line. Never called for a password. */
-function shown(value: unknown): string {
-  if (value === null || value === undefined) return "nothing";
-  const text = typeof value === "bigint" ? String(value) : JSON.stringify(value);
-  return text.length > 60 ? `${text.slice(0, 57)}...` : text;
-}
-
-const not = (what: string, todo: string) => (issue: { readonly input?: unknown }) =>
-  `${shown(issue.input)} is not ${what}; ${todo}`;
-
-/** A value that `read` takes, else one problem. `valid` is asked about what was read. */
-function readable<T>(
-  read: (value: unknown) => T | undefined,
-  error: Refusal,
-  valid: (value: T) => boolean = () => true,
-) {
-  return z.unknown().transform((value, context): T => {
-    const taken = read(value);
-    if (taken !== undefined && valid(taken)) return taken;
-    context.issues.push({ code: "custom", message: error({ input: value }), input: value });
-    return z.NEVER;
-  });
-}
-
-type Refusal = ReturnType<typeof not>;
-
-const whole = (what: string, min: number, max: number) =>
-  readable(readWhole, not(what, `write a whole number from ${min} to ${max}`), (n) => n >= min && n <= max);
-
-const portNumber = whole("a port", 1, 65535);
-
 /** A node that is to lead last has the lowest. One that never leads has `lead: false`. */
 const PRIORITY_MAX = 1000;
 
-const yesOrNo = (key: string) => readable(readBoolean, not("true or false", `write \`${key}: true\` or remove it`));
-
-const nonEmpty = (what: string, todo: string) =>
-  z.string({ error: not(what, todo) }).min(1, { error: not(what, todo) });
-
 const callback = nonEmpty("a command", "write the path of a program, with its arguments").optional();
-
-const hostName = z.unknown().transform((value, context): string => {
-  const read = readHost(value);
-  if ("host" in read) return read.host;
-  context.issues.push({ code: "custom", message: not("a host", read.todo)({ input: value }), input: value });
-  return z.NEVER;
-});
-
-const settingValue = z.union([z.string(), z.number(), z.boolean()], {
-  error: not("a value of a Postgres setting", "write a text, a number or a boolean"),
-});
 
 const role = (what: string) =>
   z.strictObject(
@@ -75,50 +39,6 @@ const role = (what: string) =>
     { error: not(`the ${what} role`, "write { user: NAME, password_file: PATH }") },
   );
 
-const duration = z.unknown().transform((value, context) => {
-  const ms = typeof value === "string" ? parseDuration(value) : undefined;
-  const refuse = (message: string) => {
-    context.issues.push({ code: "custom", message, input: value });
-    return z.NEVER;
-  };
-  const bare = readWhole(value);
-  if (bare !== undefined) return refuse(`${bare} has no unit; write ${bare}${bare < DETECT_MIN_MS ? "s" : "ms"}`);
-  if (ms === undefined) return refuse(`${shown(value)} is not a duration; write it like 1500ms or 2s`);
-  if (ms < DETECT_MIN_MS)
-    return refuse(`${String(value)} would take every hiccup for a failure; use ${DETECT_MIN_MS}ms or more`);
-  if (ms > DETECT_MAX_MS)
-    return refuse(`${String(value)} is too long to be of use; use ${DETECT_MAX_MS / 1000}s or less`);
-  return ms;
-});
-
-interface Size {
-  readonly min: number;
-  readonly max: number;
-  readonly of: string;
-  readonly word?: string;
-  readonly perSecond?: true;
-}
-
-const size = (bounds: Size) =>
-  z.unknown().transform((value, context) => {
-    const refuse = (message: string) => {
-      context.issues.push({ code: "custom", message, input: value });
-      return z.NEVER;
-    };
-    const { min, max, of, word, perSecond } = bounds;
-    if (word !== undefined && typeof value === "string" && value.trim().toLowerCase() === word) return null;
-    const or = word === undefined ? "" : `, or ${word}`;
-    if (readWhole(value) !== undefined) return refuse(`${String(value)} has no unit; write ${value}MB${or}`);
-    const text = typeof value === "string" ? value : "";
-    const kb = parseKilobytes(perSecond ? text.replace(/\/s\s*$/, "") : text);
-    if (kb === undefined) return refuse(`${shown(value)} is not a size; write it like 100MB${or}`);
-    if (kb < min || kb > max)
-      return refuse(
-        `${String(value)} is out of bounds for ${of}; use ${kilobytesText(min)} to ${kilobytesText(max)}${or}`,
-      );
-    return kb;
-  });
-
 /** The bounds of BASE_BACKUP, https://www.postgresql.org/docs/current/protocol-replication.html */
 const RATE = { min: 32, max: 2 ** 20, of: "a rate per second", word: "unlimited", perSecond: true } as const;
 /** With less, a follower that merely restarts could find its WAL gone, and would have to clone. */
@@ -127,28 +47,7 @@ const KEPT_WAL = { min: 256 * 1024, max: 2 ** 31, of: "the WAL that is kept for 
 /** A quarter of it is one file, which has to hold the reason of a failed start. */
 const KEPT_LOG = { min: 1024, max: 2 ** 30, of: "the log of Postgres that is kept" } as const;
 
-const LOCALE_FORM = "write it like C.UTF-8 or de_DE.UTF-8 (`locale -a` lists those of a host)";
-
-const WAL_SEGMENT = { min: 1024, max: 2 ** 20, of: "a WAL segment" } as const;
-const walSegment = size(WAL_SEGMENT).refine((kb) => kb === null || Number.isInteger(Math.log2(kb)), {
-  error: "a WAL segment has 1, 2, 4, 8 MB and so on; write 4MB or 16MB",
-});
-
-/** A new cluster stores UTF-8, and initdb refuses a locale of another encoding. */
-const locale = z.string({ error: not("a locale", LOCALE_FORM) }).regex(/^(C|[A-Za-z][\w@-]*\.(UTF-8|utf-?8)(@\w+)?)$/, {
-  error: not("a locale with UTF-8", LOCALE_FORM),
-});
-
 const atOnce = whole("a number of clones", 1, 8);
-
-const LEVELS = ["trace", "debug", "info", "warn", "error"] as const;
-export type LogLevel = (typeof LEVELS)[number];
-
-/** `WARNING` and `Info` are levels of other programs' files. */
-function readLevel(value: unknown): LogLevel | undefined {
-  const word = typeof value === "string" ? value.trim().toLowerCase() : "";
-  return LEVELS.find((level) => level === (word === "warning" ? "warn" : word));
-}
 
 /** Lines pasted out of a pg_hba.conf: one text, with comments and empty lines. */
 function hbaLines(value: unknown): unknown {
@@ -229,7 +128,7 @@ const perNode = {
   log: z
     .strictObject(
       {
-        level: readable(readLevel, not("a log level", `use one of ${LEVELS.join(", ")}`)).optional(),
+        level: logLevel.optional(),
         postgres: size(KEPT_LOG).optional(),
       },
       { error: not("a block of keys", "write { level: info }, or remove it") },

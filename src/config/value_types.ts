@@ -1,0 +1,122 @@
+/** The types of single values in quorate.yaml, and the errors for invalid ones. */
+import * as z from "zod";
+import { DETECT_MAX_MS, DETECT_MIN_MS } from "./derive.js";
+import { readHost } from "./hosts.js";
+import { kilobytesText, parseDuration, parseKilobytes, readBoolean, readWhole } from "./units.js";
+
+/** The written value, cut to one line. Never called for a password. */
+function shown(value: unknown): string {
+  if (value === null || value === undefined) return "nothing";
+  const text = typeof value === "bigint" ? String(value) : JSON.stringify(value);
+  return text.length > 60 ? `${text.slice(0, 57)}...` : text;
+}
+
+export const not = (what: string, todo: string) => (issue: { readonly input?: unknown }) =>
+  `${shown(issue.input)} is not ${what}; ${todo}`;
+
+/** A value that `read` takes, else one problem. `valid` is asked about what was read. */
+function readable<T>(
+  read: (value: unknown) => T | undefined,
+  error: Refusal,
+  valid: (value: T) => boolean = () => true,
+) {
+  return z.unknown().transform((value, context): T => {
+    const taken = read(value);
+    if (taken !== undefined && valid(taken)) return taken;
+    context.issues.push({ code: "custom", message: error({ input: value }), input: value });
+    return z.NEVER;
+  });
+}
+
+type Refusal = ReturnType<typeof not>;
+
+export const whole = (what: string, min: number, max: number) =>
+  readable(readWhole, not(what, `write a whole number from ${min} to ${max}`), (n) => n >= min && n <= max);
+
+export const portNumber = whole("a port", 1, 65535);
+
+export const yesOrNo = (key: string) =>
+  readable(readBoolean, not("true or false", `write \`${key}: true\` or remove it`));
+
+export const nonEmpty = (what: string, todo: string) =>
+  z.string({ error: not(what, todo) }).min(1, { error: not(what, todo) });
+
+export const hostName = z.unknown().transform((value, context): string => {
+  const read = readHost(value);
+  if ("host" in read) return read.host;
+  context.issues.push({ code: "custom", message: not("a host", read.todo)({ input: value }), input: value });
+  return z.NEVER;
+});
+
+export const settingValue = z.union([z.string(), z.number(), z.boolean()], {
+  error: not("a value of a Postgres setting", "write a text, a number or a boolean"),
+});
+
+export const duration = z.unknown().transform((value, context) => {
+  const ms = typeof value === "string" ? parseDuration(value) : undefined;
+  const refuse = (message: string) => {
+    context.issues.push({ code: "custom", message, input: value });
+    return z.NEVER;
+  };
+  const bare = readWhole(value);
+  if (bare !== undefined) return refuse(`${bare} has no unit; write ${bare}${bare < DETECT_MIN_MS ? "s" : "ms"}`);
+  if (ms === undefined) return refuse(`${shown(value)} is not a duration; write it like 1500ms or 2s`);
+  if (ms < DETECT_MIN_MS)
+    return refuse(`${String(value)} would take every hiccup for a failure; use ${DETECT_MIN_MS}ms or more`);
+  if (ms > DETECT_MAX_MS)
+    return refuse(`${String(value)} is too long to be of use; use ${DETECT_MAX_MS / 1000}s or less`);
+  return ms;
+});
+
+interface Size {
+  readonly min: number;
+  readonly max: number;
+  readonly of: string;
+  readonly word?: string;
+  readonly perSecond?: true;
+}
+
+export const size = (bounds: Size) =>
+  z.unknown().transform((value, context) => {
+    const refuse = (message: string) => {
+      context.issues.push({ code: "custom", message, input: value });
+      return z.NEVER;
+    };
+    const { min, max, of, word, perSecond } = bounds;
+    if (word !== undefined && typeof value === "string" && value.trim().toLowerCase() === word) return null;
+    const or = word === undefined ? "" : `, or ${word}`;
+    if (readWhole(value) !== undefined) return refuse(`${String(value)} has no unit; write ${value}MB${or}`);
+    const text = typeof value === "string" ? value : "";
+    const kb = parseKilobytes(perSecond ? text.replace(/\/s\s*$/, "") : text);
+    if (kb === undefined) return refuse(`${shown(value)} is not a size; write it like 100MB${or}`);
+    if (kb < min || kb > max)
+      return refuse(
+        `${String(value)} is out of bounds for ${of}; use ${kilobytesText(min)} to ${kilobytesText(max)}${or}`,
+      );
+    return kb;
+  });
+
+const LOCALE_FORM = "write it like C.UTF-8 or de_DE.UTF-8 (`locale -a` lists those of a host)";
+
+const WAL_SEGMENT = { min: 1024, max: 2 ** 20, of: "a WAL segment" } as const;
+export const walSegment = size(WAL_SEGMENT).refine((kb) => kb === null || Number.isInteger(Math.log2(kb)), {
+  error: "a WAL segment has 1, 2, 4, 8 MB and so on; write 4MB or 16MB",
+});
+
+/** A new cluster stores UTF-8, and initdb refuses a locale of another encoding. */
+export const locale = z
+  .string({ error: not("a locale", LOCALE_FORM) })
+  .regex(/^(C|[A-Za-z][\w@-]*\.(UTF-8|utf-?8)(@\w+)?)$/, {
+    error: not("a locale with UTF-8", LOCALE_FORM),
+  });
+
+const LEVELS = ["trace", "debug", "info", "warn", "error"] as const;
+export type LogLevel = (typeof LEVELS)[number];
+
+/** `WARNING` and `Info` are levels of other programs' files. */
+function readLevel(value: unknown): LogLevel | undefined {
+  const word = typeof value === "string" ? value.trim().toLowerCase() : "";
+  return LEVELS.find((level) => level === (word === "warning" ? "warn" : word));
+}
+
+export const logLevel = readable(readLevel, not("a log level", `use one of ${LEVELS.join(", ")}`));
