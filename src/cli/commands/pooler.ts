@@ -1,6 +1,6 @@
 import { hostname } from "node:os";
 import { join, resolve } from "node:path";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { noConfig } from "../../admin/configuration/lookup.js";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
@@ -122,7 +122,7 @@ export function registerPooler({ check, start }: PoolerParts) {
       .option("--reads <name=database...>", "databases that lead to the followers")
       .option("--also <file>", "the configuration of the cluster to which quorate move brings the databases")
       .option("--from <host:port>", "the single Postgres whose databases quorate move brings to the cluster")
-      .option("--name <name>", "how status calls this pooler", hostname())
+      .addOption(new Option("--name <name>", "how status calls this pooler").default(hostname(), "the host name"))
       .addHelpText("after", EXAMPLES);
     addCommonOptions(command, "the node whose certificate to use").action(async (_: unknown, self: Command) => {
       const options = self.opts<PoolerOptions>();
