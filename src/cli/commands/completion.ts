@@ -1,4 +1,4 @@
-import { Argument, type Command } from "commander";
+import { Argument, type Command, Option } from "commander";
 import { writeLines } from "../../admin/context.js";
 import type { CliContext } from "../context.js";
 import { commandTree } from "../output/command_tree.js";
@@ -29,6 +29,10 @@ export function registerMan(program: Command, context: CliContext): void {
   program
     .command("man")
     .description("print the manual of all commands, for man")
+    .addOption(new Option("--tree", "print the command tree as JSON, for npm run generate:reference").hideHelp())
     .addHelpText("after", MAN_EXAMPLES)
-    .action(() => writeLines(context.stdout, manPage(commandTree(program), context.version)));
+    .action((options: { readonly tree?: true }) => {
+      const tree = commandTree(program);
+      writeLines(context.stdout, options.tree ? JSON.stringify(tree) : manPage(tree, context.version));
+    });
 }

@@ -1,4 +1,4 @@
-/** The commands as plain data, for everything that is made from their definitions: shell completion and the man page. */
+/** The commands as plain data, for everything that is made from their definitions: shell completion, the man page and the reference. */
 import type { EventEmitter } from "node:events";
 import type { Command, Option } from "commander";
 
@@ -8,6 +8,7 @@ export interface CommandEntry {
   readonly aliases: readonly string[];
   readonly usage: string;
   readonly description: string;
+  readonly arguments: readonly { readonly name: string; readonly description: string }[];
   readonly options: readonly OptionEntry[];
   /** The words that its arguments may be, where only certain ones are allowed. */
   readonly choices: readonly string[];
@@ -35,6 +36,10 @@ export function commandTree(command: Command, above = ""): CommandEntry {
     aliases: command.aliases(),
     usage: `${path} ${command.usage()}`,
     description: command.description(),
+    arguments: help.visibleArguments(command).map((argument) => ({
+      name: argument.name(),
+      description: help.argumentDescription(argument),
+    })),
     options: help.visibleOptions(command).map((option) => optionOf(option, help.optionDescription(option))),
     choices: command.registeredArguments.flatMap(({ argChoices }) => argChoices ?? []),
     children: children.map((child) => commandTree(child, path)),
