@@ -11,6 +11,7 @@ import {
   size,
   walSegment,
   whole,
+  withForm,
   yesOrNo,
 } from "./value_types.js";
 
@@ -20,21 +21,38 @@ import {
  * the semicolon, what to do.
  */
 
+/** A value as it would be written in the file, or a phrase for a default that depends on other values. */
+export type KeyDefault = { readonly value: string | number | boolean } | { readonly text: string } | "required";
+
+/**
+ * An optional key with its entry in docs/reference/configuration.md. This is `describe()` without the copy of the type, which
+ * every command would pay for at startup. resolve.ts applies the defaults.
+ */
+function key<T extends z.ZodType>(type: T, description: string, keyDefault?: KeyDefault) {
+  const optional = type.optional();
+  z.globalRegistry.add(optional, { description, keyDefault });
+  return optional;
+}
+
 /** A node that is to lead last has the lowest. One that never leads has `lead: false`. */
 const PRIORITY_MAX = 1000;
 
-const callback = nonEmpty("a command", "write the path of a program, with its arguments").optional();
+const callback = nonEmpty("a command", "write the path of a program, with its arguments");
 
-const role = (what: string) =>
+const role = (what: string, user: string) =>
   z.strictObject(
     {
-      user: z
-        .string({ error: not("a role name", "write a text") })
-        .regex(/^(?!pg_)[a-z_][a-z0-9_]{0,62}$/, {
+      user: key(
+        z.string({ error: not("a role name", "write a text") }).regex(/^(?!pg_)[a-z_][a-z0-9_]{0,62}$/, {
           error: not("a role name", "use lower-case letters, digits and _, at most 63, not beginning with pg_"),
-        })
-        .optional(),
-      password_file: nonEmpty("a path", "name a file that holds the password alone").optional(),
+        }),
+        "Name of the role: lower-case letters, digits and `_`, at most 63 characters, not beginning with `pg_`.",
+        { value: user },
+      ),
+      password_file: key(
+        nonEmpty("a path", "name a file that holds the password alone"),
+        `File with mode 0600 that contains only the password. \`QUORATE_${what.toUpperCase()}_PASSWORD\` takes precedence. Without either, the password is generated at bootstrap.`,
+      ),
     },
     { error: not(`the ${what} role`, "write { user: NAME, password_file: PATH }") },
   );
@@ -57,98 +75,197 @@ function hbaLines(value: unknown): unknown {
 
 const postgres = z.strictObject(
   {
-    port: portNumber.optional(),
-    bin_dir: nonEmpty("a path", "name the folder that holds `postgres` and `initdb`").optional(),
-    data_dir: nonEmpty("a path", "name the folder that holds PG_VERSION, or will hold it").optional(),
-    wal_segment_size: walSegment.optional(),
-    locale: locale.optional(),
-    settings: z
-      .record(z.string(), settingValue, {
+    port: key(portNumber, "TCP port of PostgreSQL.", { value: 5432 }),
+    bin_dir: key(
+      nonEmpty("a path", "name the folder that holds `postgres` and `initdb`"),
+      "Directory with the PostgreSQL binaries. Without it, a new cluster uses the first PostgreSQL in `PATH`, or else the newest one of the distribution. Existing data always runs with binaries of its own major version.",
+      { text: "detected" },
+    ),
+    data_dir: key(
+      nonEmpty("a path", "name the folder that holds PG_VERSION, or will hold it"),
+      "PostgreSQL data directory (`PGDATA`), for an existing server that is adopted in place. Clones are created next to it, so the sidecar's user needs write access to the parent directory.",
+      { text: "`pgdata` in `data_dir`" },
+    ),
+    wal_segment_size: key(
+      walSegment,
+      "WAL segment size, a power of two. Used only at bootstrap. A promotion copies and syncs one segment, so a smaller size can shorten a failover on a slow disk, but the WAL archive gets more files.",
+      { value: "16MB" },
+    ),
+    locale: key(
+      locale,
+      "Locale (collation and character classification): `C` or a UTF-8 locale such as `de_DE.UTF-8`. Used only at bootstrap, which waits until every host has this locale. With the default, PostgreSQL 15 and 16 fall back to `C` if `C.UTF-8` cannot be confirmed on every host.",
+      { text: "`C.UTF-8`" },
+    ),
+    settings: key(
+      z.record(z.string(), settingValue, {
         error: not("a map of settings", "write NAME: VALUE lines below it, or remove it"),
-      })
-      .optional(),
-    hba: z
-      .preprocess(
-        hbaLines,
-        z.array(
-          z
-            .string({ error: not("a line of pg_hba.conf", "write a text") })
-            .regex(/^\s*(local|host|hostssl|hostnossl|hostgssenc|hostnogssenc)\s+[^\r\n]+$/, {
-              error: not("a line of pg_hba.conf", "write it like `host all all 10.0.0.0/8 scram-sha-256`"),
-            }),
-          { error: not("a list of pg_hba.conf lines", "write each line as `- host ...`") },
+      }),
+      "PostgreSQL parameters, as in `postgresql.conf`. Parameters that Quorate manages, such as `synchronous_standby_names` and `port`, are rejected. A node's parameters are merged with those at the top level.",
+    ),
+    hba: key(
+      withForm(
+        { kind: "hba" },
+        z.preprocess(
+          hbaLines,
+          z.array(
+            z
+              .string({ error: not("a line of pg_hba.conf", "write a text") })
+              .regex(/^\s*(local|host|hostssl|hostnossl|hostgssenc|hostnogssenc)\s+[^\r\n]+$/, {
+                error: not("a line of pg_hba.conf", "write it like `host all all 10.0.0.0/8 scram-sha-256`"),
+              }),
+            { error: not("a list of pg_hba.conf lines", "write each line as `- host ...`") },
+          ),
         ),
-      )
-      .optional(),
-    superuser: role("superuser").optional(),
-    replication: role("replication").optional(),
+      ),
+      "Client authentication rules: lines of `pg_hba.conf`, as a list or as one multi-line string. They replace the default rule.",
+      { text: "`host all all all scram-sha-256`" },
+    ),
+    superuser: key(role("superuser", "postgres"), "The PostgreSQL superuser."),
+    replication: key(role("replication", "quorate_replication"), "The role for streaming replication and cloning."),
   },
   { error: not("a block of keys", "write keys like `port: 5432` below it, or remove it") },
 );
 
 const tls = z.strictObject(
   {
-    ca: nonEmpty("a path", "name the file with the certificate of the authority").optional(),
-    cert: nonEmpty("a path", "name the file with the node's certificate").optional(),
-    key: nonEmpty("a path", "name the file with the private key of that certificate").optional(),
+    ca: key(
+      nonEmpty("a path", "name the file with the certificate of the authority"),
+      "Certificate of the certificate authority.",
+    ),
+    cert: key(nonEmpty("a path", "name the file with the node's certificate"), "Certificate of the node."),
+    key: key(
+      nonEmpty("a path", "name the file with the private key of that certificate"),
+      "Private key for `tls.cert`.",
+    ),
   },
   { error: not("a block of keys", "write { ca: PATH, cert: PATH, key: PATH }, or remove it") },
 );
 
 /** Keys at the top of the file hold for all nodes; the same key inside a node wins. */
 const perNode = {
-  data_dir: nonEmpty("a path", "name the folder for this node's data").optional(),
-  port: portNumber.optional(),
-  postgres: postgres.optional(),
-  http: z
-    .strictObject(
-      { host: hostName.optional(), port: portNumber.optional() },
-      { error: not("a block of keys", "write { port: 8008 }, or remove it") },
-    )
-    .optional(),
-  tls: tls.optional(),
-  rejoin: z
-    .strictObject(
-      { max_rate: size(RATE).optional(), at_once: atOnce.optional(), keep_wal: size(KEPT_WAL).optional() },
-      { error: not("a block of keys", "write { max_rate: 100MB }, or remove it") },
-    )
-    .optional(),
-  callbacks: z
-    .strictObject(
-      { on_role_change: callback, on_start: callback, on_stop: callback },
-      { error: not("a block of keys", "write { on_role_change: COMMAND }, or remove it") },
-    )
-    .optional(),
-  timings: z
-    .strictObject(
-      { detect: duration.optional() },
-      { error: not("a block of keys", "write { detect: 1500ms }, or remove it") },
-    )
-    .optional(),
-  log: z
-    .strictObject(
+  data_dir: key(
+    nonEmpty("a path", "name the folder for this node's data"),
+    "Directory of the node, with the PostgreSQL data in `pgdata/` and the sidecar's state in `state/`. It must not be, or lie inside, the data directory of another PostgreSQL server.",
+    { text: "`/var/lib/quorate/CLUSTER/NODE`" },
+  ),
+  port: key(portNumber, "TCP port for gRPC between the sidecars and for `quorate` commands.", { value: 7432 }),
+  postgres: key(postgres, "The local PostgreSQL server."),
+  http: key(
+    z.strictObject(
       {
-        level: logLevel.optional(),
-        postgres: size(KEPT_LOG).optional(),
+        host: key(hostName, "Listen address, such as `127.0.0.1`.", {
+          text: "all addresses; the node's `host` if that is loopback",
+        }),
+        port: key(
+          portNumber,
+          "TCP port. Nodes that share an address each need their own port; with only the default they serve no HTTP.",
+          { value: 8008 },
+        ),
+      },
+      { error: not("a block of keys", "write { port: 8008 }, or remove it") },
+    ),
+    "The HTTP server for health checks, the REST API, metrics and the web page.",
+  ),
+  tls: key(
+    tls,
+    "Mutual TLS between the sidecars and for `quorate` commands. Set all three files, for all nodes or for none.",
+  ),
+  rejoin: key(
+    z.strictObject(
+      {
+        max_rate: key(size(RATE), "Maximum transfer rate of one clone, per second.", { value: "100MB" }),
+        at_once: key(atOnce, "Maximum number of clones that a leader serves concurrently. Further clones wait.", {
+          value: 2,
+        }),
+        keep_wal: key(
+          size(KEPT_WAL),
+          "Maximum amount of WAL that each node retains for nodes that are down or being cloned.",
+          { value: "4GB" },
+        ),
+      },
+      { error: not("a block of keys", "write { max_rate: 100MB }, or remove it") },
+    ),
+    "Limits for cloning and for WAL retention.",
+  ),
+  callbacks: key(
+    z.strictObject(
+      {
+        on_role_change: key(
+          callback,
+          "Command that runs a few seconds after the sidecar starts, and whenever the node starts or stops accepting writes.",
+        ),
+        on_start: key(callback, "Command that runs when PostgreSQL has started as a primary or a standby."),
+        on_stop: key(callback, "Command that runs when PostgreSQL has stopped."),
+      },
+      { error: not("a block of keys", "write { on_role_change: COMMAND }, or remove it") },
+    ),
+    "Commands that are called as in Patroni, with three arguments: the event, the role (`primary` or `replica`) and the cluster name. They run asynchronously as the sidecar's user, are terminated after 30 s, and are not retried.",
+  ),
+  timings: key(
+    z.strictObject(
+      {
+        detect: key(
+          duration,
+          "Failure detection timeout: how long a node may be unreachable before the others suspect it. Must be the same on all nodes. The lease and the other timeouts are derived from it; `quorate config check --details` prints them. Below `1000ms` leases are disabled, so an isolated primary can serve stale reads.",
+          { value: "1500ms" },
+        ),
+      },
+      { error: not("a block of keys", "write { detect: 1500ms }, or remove it") },
+    ),
+    "Timeouts.",
+  ),
+  log: key(
+    z.strictObject(
+      {
+        level: key(logLevel, "Minimum level of the sidecar's log messages.", { value: "info" }),
+        postgres: key(
+          size(KEPT_LOG),
+          "Disk space for the PostgreSQL server log on each node, including rotated files.",
+          { value: "64MB" },
+        ),
       },
       { error: not("a block of keys", "write { level: info }, or remove it") },
-    )
-    .optional(),
+    ),
+    "Logging.",
+  ),
 };
 
 const node = z.strictObject(
   {
     ...perNode,
-    host: hostName.optional(),
-    observer: yesOrNo("observer").optional(),
-    lead: yesOrNo("lead").optional(),
-    witness: yesOrNo("witness").optional(),
-    priority: whole("a priority", 1, PRIORITY_MAX).optional(),
-    labels: z
-      .record(z.string(), z.string({ error: not("a text", 'write a label as a text, in quotes: "1"') }), {
-        error: not("a map of labels", "write it like { zone: a }"),
-      })
-      .optional(),
+    host: key(
+      hostName,
+      "Host name or IP address at which other nodes and clients reach this node. A sidecar needs DNS when it starts; running sidecars tolerate a DNS outage.",
+      "required",
+    ),
+    observer: key(
+      yesOrNo("observer"),
+      "Makes the node an asynchronous read replica that never becomes leader and does not count toward the quorum. Set it in the file on every host: a leader admits the observers in its own file, at most five.",
+      { value: false },
+    ),
+    lead: key(yesOrNo("lead"), "Whether the node may become leader. With `false` it still counts toward the quorum.", {
+      value: true,
+    }),
+    witness: key(
+      yesOrNo("witness"),
+      "Makes the node a witness, which stores recent WAL but no data. It votes and counts toward the quorum, and never becomes leader.",
+      { value: false },
+    ),
+    priority: key(
+      whole("a priority", 1, PRIORITY_MAX),
+      "Failover priority. Among nodes with the same WAL, the one with the highest priority is elected.",
+      { value: 1 },
+    ),
+    labels: key(
+      z.record(
+        z.string(),
+        withForm({ kind: "label" }, z.string({ error: not("a text", 'write a label as a text, in quotes: "1"') })),
+        {
+          error: not("a map of labels", "write it like { zone: a }"),
+        },
+      ),
+      "Location of the node, such as `{ zone: a, rack: r7 }`. Durability policies select nodes by label, and so does the health check `/replica?tag_zone=a`.",
+    ),
   },
   { error: not("a node", "write it like { host: 10.0.0.1 }") },
 );
@@ -163,21 +280,39 @@ export const CLUSTER_NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/;
 export const fileSchema = z.strictObject(
   {
     ...perNode,
-    cluster: z
-      .string({ error: not("a cluster name", "write a text") })
-      .regex(CLUSTER_NAME, {
-        error: not("a cluster name", "begin with a letter or a digit, then use those, `_`, `.` and `-`, at most 63"),
-      })
-      .optional(),
-    nodes: z
-      .record(z.string(), z.preprocess(hostAlone, node), {
+    cluster: key(
+      withForm(
+        { kind: "name" },
+        z.string({ error: not("a cluster name", "write a text") }).regex(CLUSTER_NAME, {
+          error: not("a cluster name", "begin with a letter or a digit, then use those, `_`, `.` and `-`, at most 63"),
+        }),
+      ),
+      "Name of the cluster: a letter or digit, then letters, digits, `_`, `.` and `-`, at most 63 characters. It is part of the default `data_dir`, so editing it does not rename an existing cluster.",
+      "required",
+    ),
+    nodes: key(
+      z.record(z.string(), withForm({ kind: "node" }, z.preprocess(hostAlone, node)), {
         error: not("a map of nodes", "write it like { n1: { host: 10.0.0.1 }, ... }"),
-      })
-      .optional(),
+      }),
+      "The nodes by name: 2 to 25, and at least three for automatic failover. A name is a letter, then letters, digits, `-`, `_` and `.`, at most 40 characters. Names must differ in more than case, `-`, `_` and `.`.",
+      "required",
+    ),
     // policy.ts checks it: a policy is a word or a map, each with messages of its own.
-    policy: z.unknown().optional(),
-    insecure: yesOrNo("insecure").optional(),
-    founded: yesOrNo("founded").optional(),
+    policy: key(
+      withForm({ kind: "policy" }, z.unknown()),
+      "Durability policy: which nodes must have flushed a commit before it is acknowledged, such as `majority`, `{ at_least: 2 }` or `{ zones: 2 }`. The file sets it at bootstrap. After that, change it, `labels`, `lead` and `priority` with `quorate policy set`.",
+      "required",
+    ),
+    insecure: key(
+      yesOrNo("insecure"),
+      "Allows sidecars to communicate without TLS, on a trusted network. Not needed if all hosts are loopback addresses.",
+      { value: false },
+    ),
+    founded: key(
+      yesOrNo("founded"),
+      "Declares that the cluster has been bootstrapped. Set it to `true` on every host once the cluster exists: a node without data then waits for a leader to clone from, and never bootstraps a second cluster. An explicit `false` allows a bootstrap on hosts that have data under another cluster name.",
+      { text: "not set" },
+    ),
   },
   { error: not("a configuration", "write a map that begins with `cluster: NAME`") },
 );

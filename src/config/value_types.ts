@@ -4,6 +4,20 @@ import { DETECT_MAX_MS, DETECT_MIN_MS } from "./derive.js";
 import { readHost } from "./hosts.js";
 import { kilobytesText, parseDuration, parseKilobytes, readBoolean, readWhole } from "./units.js";
 
+/** What a file may contain for a type that reads its input itself, so that zod cannot describe it. */
+export type ValueForm =
+  | { readonly kind: "integer"; readonly min: number; readonly max: number }
+  | { readonly kind: "duration"; readonly minMs: number; readonly maxMs: number }
+  | { readonly kind: "size"; readonly bounds: Size }
+  | { readonly kind: "log_level"; readonly levels: readonly string[] }
+  | { readonly kind: "boolean" | "host" | "name" | "label" | "hba" | "node" | "policy" };
+
+/** Records the form of a type for the generated reference and JSON Schema. Unlike `meta()`, it does not copy the type. */
+export function withForm<T extends z.ZodType>(form: ValueForm, type: T): T {
+  z.globalRegistry.add(type, { form });
+  return type;
+}
+
 /** The written value, cut to one line. Never called for a password. */
 function shown(value: unknown): string {
   if (value === null || value === undefined) return "nothing";
@@ -31,28 +45,33 @@ function readable<T>(
 type Refusal = ReturnType<typeof not>;
 
 export const whole = (what: string, min: number, max: number) =>
-  readable(readWhole, not(what, `write a whole number from ${min} to ${max}`), (n) => n >= min && n <= max);
+  withForm(
+    { kind: "integer", min, max },
+    readable(readWhole, not(what, `write a whole number from ${min} to ${max}`), (n) => n >= min && n <= max),
+  );
 
 export const portNumber = whole("a port", 1, 65535);
 
 export const yesOrNo = (key: string) =>
-  readable(readBoolean, not("true or false", `write \`${key}: true\` or remove it`));
+  withForm({ kind: "boolean" }, readable(readBoolean, not("true or false", `write \`${key}: true\` or remove it`)));
 
 export const nonEmpty = (what: string, todo: string) =>
   z.string({ error: not(what, todo) }).min(1, { error: not(what, todo) });
 
-export const hostName = z.unknown().transform((value, context): string => {
+const readableHost = z.unknown().transform((value, context): string => {
   const read = readHost(value);
   if ("host" in read) return read.host;
   context.issues.push({ code: "custom", message: not("a host", read.todo)({ input: value }), input: value });
   return z.NEVER;
 });
 
+export const hostName = withForm({ kind: "host" }, readableHost);
+
 export const settingValue = z.union([z.string(), z.number(), z.boolean()], {
   error: not("a value of a Postgres setting", "write a text, a number or a boolean"),
 });
 
-export const duration = z.unknown().transform((value, context) => {
+const readableDuration = z.unknown().transform((value, context) => {
   const ms = typeof value === "string" ? parseDuration(value) : undefined;
   const refuse = (message: string) => {
     context.issues.push({ code: "custom", message, input: value });
@@ -68,6 +87,8 @@ export const duration = z.unknown().transform((value, context) => {
   return ms;
 });
 
+export const duration = withForm({ kind: "duration", minMs: DETECT_MIN_MS, maxMs: DETECT_MAX_MS }, readableDuration);
+
 interface Size {
   readonly min: number;
   readonly max: number;
@@ -76,7 +97,7 @@ interface Size {
   readonly perSecond?: true;
 }
 
-export const size = (bounds: Size) =>
+const readableSize = (bounds: Size) =>
   z.unknown().transform((value, context) => {
     const refuse = (message: string) => {
       context.issues.push({ code: "custom", message, input: value });
@@ -95,6 +116,8 @@ export const size = (bounds: Size) =>
       );
     return kb;
   });
+
+export const size = (bounds: Size) => withForm({ kind: "size", bounds }, readableSize(bounds));
 
 const LOCALE_FORM = "write it like C.UTF-8 or de_DE.UTF-8 (`locale -a` lists those of a host)";
 
@@ -119,4 +142,7 @@ function readLevel(value: unknown): LogLevel | undefined {
   return LEVELS.find((level) => level === (word === "warning" ? "warn" : word));
 }
 
-export const logLevel = readable(readLevel, not("a log level", `use one of ${LEVELS.join(", ")}`));
+export const logLevel = withForm(
+  { kind: "log_level", levels: LEVELS },
+  readable(readLevel, not("a log level", `use one of ${LEVELS.join(", ")}`)),
+);
