@@ -38,17 +38,9 @@ export function registerMove(parts: MoveParts): RegisterCommand {
           if (address !== undefined)
             warnOfPassword(context, "the address", address, "set PGPASSWORD, or write it into ~/.pgpass (mode 600)");
           const invocation = { context, parts, options: self.opts<MoveOptions>(), address };
-          await reportingWaits(`quorate move ${name}`, invocation, action).catch((error: unknown) => {
-            if (error instanceof parts.MigrationRefused)
-              throw new CommandFailed(EXIT.refused, codeOf(error, "refused"), `refused: ${error.message}`);
-            // A TypeError is a bug. Other errors come from PostgreSQL, its client programs or the network.
-            if (!(error instanceof Error) || error instanceof TypeError || error instanceof CommandFailed) throw error;
-            throw new CommandFailed(
-              EXIT.failed,
-              codeOf(error, "migration_failed"),
-              `failed: ${error.message}; next: fix the cause and repeat the command`,
-            );
-          });
+          await reportingWaits(`quorate move ${name}`, invocation, action).catch((error: unknown) =>
+            fail(parts, error),
+          );
         },
       );
     };
@@ -78,10 +70,12 @@ export function registerMove(parts: MoveParts): RegisterCommand {
           "open the target although the source is lost for good; with --force, even an incomplete copy",
         )
         .option("-y, --yes", "confirm --source-lost without a prompt"),
-      add("back", "roll back to the source, with everything written since the cutover", runCutover("back")).option(
-        "--leave-definitions",
-        "roll back despite schema changes on the target, which the source does not get",
-      ),
+      add("back", "roll back to the source, with everything written since the cutover", runCutover("back"))
+        .option(
+          "--discard-schema-changes",
+          "roll back despite schema changes on the target, which the source does not get",
+        )
+        .addOption(new Option("--leave-definitions").implies({ discardSchemaChanges: true }).hideHelp()),
     ];
     for (const cutover of cutovers)
       cutover
@@ -97,4 +91,16 @@ export function registerMove(parts: MoveParts): RegisterCommand {
     add("end", "end the migration after the cutover; no rollback is possible afterwards", runFinish("end"));
     add("cancel", "cancel the migration and restore the settings of the source", runFinish("cancel"));
   };
+}
+
+function fail(parts: MoveParts, error: unknown): never {
+  if (error instanceof parts.MigrationRefused)
+    throw new CommandFailed(EXIT.refused, codeOf(error, "refused"), `refused: ${error.message}`);
+  // A TypeError is a bug. Other errors come from PostgreSQL, its client programs or the network.
+  if (!(error instanceof Error) || error instanceof TypeError || error instanceof CommandFailed) throw error;
+  throw new CommandFailed(
+    EXIT.failed,
+    codeOf(error, "migration_failed"),
+    `failed: ${error.message}; next: fix the cause and repeat the command`,
+  );
 }

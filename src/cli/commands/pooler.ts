@@ -18,7 +18,7 @@ Examples:
   quorate pooler                              beside a PgBouncer of Debian, as its user
   quorate pooler --databases cluster.ini      these database lines follow the leader, with their options
   quorate pooler --reads shop_ro=shop         the database shop_ro leads to shop on the followers
-  quorate pooler --also /etc/quorate/new.yaml       goes along when quorate move brings the databases there
+  quorate pooler --target-config new.yaml           goes along when quorate move brings the databases there
 
 It runs beside each PgBouncer, as the same user. Before the leader changes, it lets running transactions end and holds all
 clients; then it leads them to the next leader. It needs these lines in pgbouncer.ini, below the headings that are there:
@@ -89,7 +89,7 @@ interface PoolerOptions extends CommonOptions {
   readonly reads?: readonly string[];
   readonly databases?: string;
   readonly pinned?: readonly string[];
-  readonly also?: string;
+  readonly targetConfig?: string;
   readonly from?: string;
 }
 
@@ -120,10 +120,12 @@ export function registerPooler({ check, start }: PoolerParts) {
       .option("--databases <file>", "read database lines from this file, and point them at the leader")
       .option("--pinned <name...>", "do not report these databases, which point at one node on purpose")
       .option("--reads <name=database...>", "databases that lead to the followers")
-      .option("--also <file>", "the configuration of the cluster to which quorate move brings the databases")
+      .option("--target-config <file>", "the configuration of the cluster to which quorate move brings the databases")
+      .addOption(new Option("--also <file>").hideHelp())
       .option("--from <host:port>", "the single Postgres whose databases quorate move brings to the cluster")
       .addOption(new Option("--name <name>", "how status calls this pooler").default(hostname(), "the host name"))
       .addHelpText("after", EXAMPLES);
+    command.on("option:also", (file: string) => command.setOptionValue("targetConfig", file));
     addCommonOptions(command, "the node whose certificate to use").action(async (_: unknown, self: Command) => {
       const options = self.opts<PoolerOptions>();
       const asked = read(options);
@@ -159,15 +161,15 @@ export function registerPooler({ check, start }: PoolerParts) {
   };
 }
 
-async function find(context: CliContext, { config, node, also }: PoolerOptions): Promise<AllFound> {
+async function find(context: CliContext, { config, node, targetConfig }: PoolerOptions): Promise<AllFound> {
   const first = await findOne(context, config, node);
-  return { ...first, also: also === undefined ? undefined : await findOne(context, also, undefined) };
+  return { ...first, also: targetConfig === undefined ? undefined : await findOne(context, targetConfig, undefined) };
 }
 
 /** The check needs no certificate, and also runs on a host without a configuration. */
-async function clustersToCheck(context: CliContext, { config, also }: PoolerOptions): Promise<ClusterConfig[]> {
+async function clustersToCheck(context: CliContext, { config, targetConfig }: PoolerOptions): Promise<ClusterConfig[]> {
   if (noConfig(config, context) !== null) return [];
-  const files = also === undefined ? [config] : [config, also];
+  const files = targetConfig === undefined ? [config] : [config, targetConfig];
   return Promise.all(files.map((file) => requireConfig(context, { config: file, secrets: "skip" })));
 }
 
@@ -194,13 +196,13 @@ function read(options: PoolerOptions): PoolerAsked {
   return { console, file: resolve(file), holdMs, databases, pinned, from: singleOf(options) };
 }
 
-function singleOf({ from, also }: PoolerOptions): { readonly host: string; readonly port: number } | undefined {
+function singleOf({ from, targetConfig }: PoolerOptions): { readonly host: string; readonly port: number } | undefined {
   if (from === undefined) return undefined;
-  if (also !== undefined)
+  if (targetConfig !== undefined)
     throw new CommandFailed(
       EXIT.usage,
       "conflicting_arguments",
-      "--from and --also: the databases come from a single Postgres, or from a cluster",
+      "--from and --target-config: the databases come from a single Postgres, or from a cluster",
     );
   // It goes into PgBouncer's configuration as it is.
   const [, host = "", port = "5432"] = /^([a-z0-9._-]+|\[[0-9a-f:.]+\])(?::([1-9]\d{0,4}))?$/i.exec(from) ?? [];

@@ -195,7 +195,7 @@ export const runCutover =
       deadlineMs,
       force: options.force === true,
       accepted: options.accept ?? [],
-      ignoreSchemaChanges: options.leaveDefinitions === true,
+      ignoreSchemaChanges: options.discardSchemaChanges === true,
     };
     const cluster = { config, tls: await requireMaterialOf(context, config, options.node) };
     const settleLeaders = () =>

@@ -59,7 +59,7 @@ export interface MoveOptions extends CommonOptions {
   readonly resync?: boolean;
   readonly verify?: boolean;
   readonly convert?: boolean;
-  readonly leaveDefinitions?: boolean;
+  readonly discardSchemaChanges?: boolean;
   readonly wait?: boolean;
   readonly deadline?: string;
   readonly force?: boolean;

@@ -82,7 +82,7 @@ export async function requireSameSchema(
     throw new MigrationRefused(
       `the schema of ${name} has changed: ${changed.join(", ")}`,
       isRollback
-        ? "make the changes that you need on the source too (as a superuser: set default_transaction_read_only = off), then quorate move back --leave-definitions, which discards the other changes and their data"
+        ? "make the changes that you need on the source too (as a superuser: set default_transaction_read_only = off), then quorate move back --discard-schema-changes, which discards the other changes and their data"
         : "quorate move start applies the changes",
       "schema_changed",
     );
