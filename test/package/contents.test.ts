@@ -44,15 +44,16 @@ describe("the package", () => {
   });
 
   test("has every file that its README and its pages link to", () => {
-    const pages = [...packed].filter((path) => path === "README.md" || /^docs\/.*\.md$/.test(path));
+    const pages = [...packed].filter((path) => /^(docs\/.*|[A-Z]+)\.md$/.test(path));
     expect(pages).toContain("docs/installation/install.md");
     const links = pages.flatMap((page) => linksOf(page).map((target) => ({ page, target })));
     expect(links.filter(({ target }) => !packed.has(target))).toEqual([]);
   });
 
-  test("has its licence, the command and what systemd and Prometheus read", () => {
+  test("has its licence, changelog and JSON Schema, the command and what systemd and Prometheus read", () => {
     const ofSystemd = ["deploy/quorate.service", "deploy/quorate-pooler.service"];
-    const needed = ["LICENSE", "bin/quorate.js", ...ofSystemd, "deploy/quorate.rules.yml"];
+    const documents = ["LICENSE", "CHANGELOG.md", "docs/reference/quorate.schema.json"];
+    const needed = [...documents, "bin/quorate.js", ...ofSystemd, "deploy/quorate.rules.yml"];
     expect([...packed]).toEqual(expect.arrayContaining(needed));
     expect(manifest.license).toBe("Apache-2.0");
     expect(readFileSync(join(ROOT, "LICENSE"), "utf8")).toMatch(/^\s+Apache License\n\s+Version 2\.0, January 2004\n/);
