@@ -1,8 +1,9 @@
 /** What administrative operations use of the process that runs them. */
 
 import { basename, dirname } from "node:path";
-import type { NodeConfig } from "../config/cluster_config.js";
+import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import type { Trouble } from "../core/messages/postgres_facts.js";
+import type { TlsMaterial } from "../tls/material.js";
 
 export interface Output {
   write(text: string): unknown;
@@ -67,4 +68,9 @@ export interface Person {
 
 export function writeLines(output: Output, text: string): void {
   output.write(text.endsWith("\n") ? text : `${text}\n`);
+}
+
+export interface Cluster {
+  readonly config: ClusterConfig;
+  readonly tls: TlsMaterial | null;
 }

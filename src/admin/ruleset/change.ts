@@ -3,13 +3,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { CohortJson } from "../../api/ruleset_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
-import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import type { NodeConfig } from "../../config/cluster_config.js";
 import type { ChangeResult, RulesPlan } from "../../core/messages/operators.js";
 import { deadlineAfter } from "../../platform/polling.js";
-import type { TlsMaterial } from "../../tls/material.js";
-import { type OrderReply, type OrderTo } from "../../transport/order_client.js";
+import type { OrderReply, OrderTo } from "../../transport/order_client.js";
 import { rejoinShown } from "../analysis/rejoin_progress.js";
-import type { AdminContext, Interrupts } from "../context.js";
+import type { AdminContext, Cluster, Interrupts } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { replyUnlessInterrupted } from "../sidecars/cancellation.js";
 import { orderTo, refusalJson, refusedText, withNextStep } from "../sidecars/requests.js";
@@ -20,11 +19,6 @@ import { ask, best } from "../sidecars/status_query.js";
 const ANSWER_MARGIN_MS = 120_000;
 const LEADER_WITHIN_MS = 10_000;
 const LOOK_AGAIN_MS = 500;
-
-export interface Cluster {
-  readonly config: ClusterConfig;
-  readonly tls: TlsMaterial | null;
-}
 
 export interface RulesAsked extends Cluster {
   /** What the leader is asked to do, for the person who waits; null: nothing is said. */

@@ -8,10 +8,10 @@ import { hasPostgres } from "../../core/status/cluster_state.js";
 import { outlookText, rulesShown } from "../../core/status/outlook.js";
 import { giveOrder, ORDERS } from "../../transport/order_client.js";
 import { FOUNDED_ADVICE } from "../analysis/warnings.js";
-import type { AdminContext, Interrupts, Person } from "../context.js";
+import type { AdminContext, Cluster, Interrupts, Person } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { ask, best } from "../sidecars/status_query.js";
-import { askLeader, type Cluster, findLeader, NOTHING, type Outcome } from "./change.js";
+import { askLeader, findLeader, NOTHING, type Outcome } from "./change.js";
 
 /** A name that is in no file, and that no node has heard of, is a mistake: to wait for it would keep other orders away. */
 function unknownNode(config: ClusterConfig, status: StatusJson, id: string): CohortJson["refusal"] {

@@ -3,10 +3,10 @@
 import type { StatusJson } from "../../api/schemas.js";
 import type { RulesOrder } from "../../core/messages/operators.js";
 import { giveOrder, ORDERS } from "../../transport/order_client.js";
-import type { AdminContext } from "../context.js";
+import type { AdminContext, Cluster } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { causeOf } from "../sidecars/requests.js";
-import { askLeader, type Cluster, findLeader, whyNotDone } from "./change.js";
+import { askLeader, findLeader, whyNotDone } from "./change.js";
 
 const WAIT_MS = 10_000;
 

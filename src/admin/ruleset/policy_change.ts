@@ -3,10 +3,9 @@
 import { type ClusterConfig, membersOf } from "../../config/cluster_config.js";
 import type { MemberOrder, RulesOrder, RulesPlan } from "../../core/messages/operators.js";
 import { giveOrder, ORDERS } from "../../transport/order_client.js";
-import type { AdminContext } from "../context.js";
-import { type Interrupts, writeLines } from "../context.js";
+import { type AdminContext, type Cluster, type Interrupts, writeLines } from "../context.js";
 import { causeOf } from "../sidecars/requests.js";
-import { askLeader, type Cluster, findLeader, type Outcome, type RulesAsked } from "./change.js";
+import { askLeader, findLeader, type Outcome, type RulesAsked } from "./change.js";
 import { mustBeKnown } from "./membership.js";
 
 interface PolicyChange extends Pick<RulesOrder, "policy" | "join" | "remove" | "waitMs" | "dryRun"> {

@@ -4,9 +4,8 @@ import type { CancelJson } from "../../api/operation_schemas.js";
 import type { CancelResult } from "../../core/messages/operators.js";
 import { withTimeout } from "../../platform/polling.js";
 import { giveOrder, ORDERS, type OrderReply, type OrderTo } from "../../transport/order_client.js";
-import type { AdminContext, Interrupts } from "../context.js";
+import type { AdminContext, Cluster, Interrupts } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import type { Cluster } from "../ruleset/change.js";
 import { orderTo } from "./requests.js";
 import { type Answer, ask } from "./status_query.js";
 

@@ -1,8 +1,7 @@
 /** The commands of `quorate move`, except `verify`. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { writeLines } from "../../admin/context.js";
+import { type Cluster, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
-import type { Cluster } from "../../admin/ruleset/change.js";
 import { letLead, successors } from "../../admin/ruleset/migration_guard.js";
 import { requireMaterialOf } from "../../admin/sidecars/certificates.js";
 import { ask, best } from "../../admin/sidecars/status_query.js";
