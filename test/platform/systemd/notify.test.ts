@@ -121,7 +121,7 @@ describe("the journal", () => {
   });
 
   test.each(["quorate.service", "quorate@.service", "quorate-pooler.service"])("systemd takes the unit %s", (name) => {
-    const unit = new URL(`../../deploy/${name}`, import.meta.url).pathname;
+    const unit = new URL(`../../../deploy/${name}`, import.meta.url).pathname;
     // systemd-analyze also checks that the programs of the unit exist, which does not matter here.
     const said = (() => {
       try {
