@@ -6,8 +6,9 @@ import type { Trouble } from "../core/messages/postgres_facts.js";
 import type { Route } from "../core/view/route.js";
 import type { TlsMaterial } from "../tls/material.js";
 import { HELD, ROUTE } from "./calls.js";
-import { callUnary, type Failure, failure, isNews, openChannel, type SidecarPlace, whoMayTake } from "./channel.js";
+import { callUnary, type Failure, failure, isNews, openChannel } from "./channel.js";
 import { PROTOCOL, strangeness } from "./envelope.js";
+import { type SidecarPlace, whoMayTake } from "./listening.js";
 import { ROUTE_HEARTBEAT_MS } from "./pooler_desk.js";
 import type { PoolerName } from "./wire/poolers.js";
 
