@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 
 const unit = (name: string): readonly string[] =>
-  readFileSync(new URL(`../../deploy/${name}`, import.meta.url), "utf8")
+  readFileSync(new URL(`../../../deploy/${name}`, import.meta.url), "utf8")
     .split("\n")
     .filter((line) => line !== "" && !line.startsWith("#"));
 
