@@ -24,6 +24,9 @@ const WAL_HEADER_BYTES = 25;
  */
 const NOT_READY = "55000";
 
+/** Since PostgreSQL 17, this function warns with the same code while decoding waits for a standby. No change is skipped. */
+const WAITS_FOR_STANDBY = "StandbySlotsHaveCaughtup";
+
 /** What `pg` has and its types lack. */
 type CopyBoth = Connection & { sendCopyFromChunk(chunk: Buffer): void; endCopyFrom(): void };
 
@@ -70,8 +73,9 @@ export class ChangeStream implements Submittable {
     this.#confirmed = from;
     this.#connection = client.connection as CopyBoth;
     this.#timer = setInterval(() => this.#report(), REPORT_EVERY_MS);
-    client.on("notice", ({ code, message }) => {
-      if (code === NOT_READY) this.#fail(changesMissing(message ?? "Postgres left out changes"));
+    client.on("notice", ({ code, message, routine }) => {
+      if (code === NOT_READY && routine !== WAITS_FOR_STANDBY)
+        this.#fail(changesMissing(message ?? "Postgres left out changes"));
     });
     client.query(this);
   }
