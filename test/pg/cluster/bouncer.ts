@@ -78,6 +78,12 @@ export class Bouncer {
     return this.tells(`"mark":"${event}"`);
   }
 
+  /** Whether the agent has last loaded a route to the PostgreSQL server on this port. */
+  routesTo(port: number): boolean {
+    const loaded = this.said.split("\n").findLast((line) => line.includes('"mark":"route_loaded"'));
+    return loaded?.includes(`:${port}`) === true;
+  }
+
   /** Whether the log of the agent contains this value. */
   tells(text: string): boolean {
     return this.said.includes(text);
