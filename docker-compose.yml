@@ -1,4 +1,4 @@
-# Three nodes in three zones, and before them PgBouncer, whose clients see no switchover, and a load balancer: docs/containers.md
+# Three nodes in three zones, and before them PgBouncer, whose clients see no switchover, and a load balancer: docs/installation/docker.md
 #
 #   docker compose up --build
 x-node: &node

@@ -7,7 +7,7 @@ import { measureCell } from "./rto/cell.js";
 import { type Cell, COLUMNS, describeMeasurement, missedTargets, ROWS, type Row, renderMatrix } from "./rto/matrix.js";
 import { createBridge } from "./rto/network.js";
 
-/** Measures the write downtime for each kind of fault and load. docs/benchmarks.md describes the method and the options. */
+/** Measures the write downtime for each kind of fault and load. docs/reference/benchmarks.md describes the method and the options. */
 
 const ROW_NAMES = Object.keys(ROWS) as Row[];
 

@@ -115,7 +115,7 @@ async function toldBouncer(cluster: LocalCluster, folder: string): Promise<Start
   };
 }
 
-/** As docs/monitoring.md has it. */
+/** As docs/connecting/haproxy.md has it. */
 async function haproxy({ plan }: LocalCluster, folder: string): Promise<Started> {
   const [port = 0] = await freePorts(1);
   const file = join(folder, "haproxy.cfg");

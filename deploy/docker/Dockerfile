@@ -1,4 +1,4 @@
-# One node: a sidecar with its Postgres. PgBouncer, which adds 1 MB, is for `quorate pooler`. docs/containers.md
+# One node: a sidecar with its Postgres. PgBouncer, which adds 1 MB, is for `quorate pooler`. docs/installation/docker.md
 #
 #   docker build -f deploy/docker/Dockerfile -t quorate .
 #

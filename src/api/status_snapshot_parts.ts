@@ -102,7 +102,7 @@ export function roomJson(status: NodeStatus | null) {
 
 /**
  * What a restore to a point in time must name: the leader's timeline, and where it branched off which parent
- * (docs/postgres.md#archive-and-restore).
+ * (docs/development/postgres.md#wal-archiving-and-restore).
  */
 export function timelineJson({ volatile }: State, leader: NodeStatus | null) {
   const history = volatile.leading?.history ?? volatile.following?.ready?.history ?? null;

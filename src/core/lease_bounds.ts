@@ -1,5 +1,5 @@
 /**
- * The durations of a lease (docs/protocol.md#leases), and the bounds on clocks that they rely on.
+ * The durations of a lease (docs/development/protocol.md#leases), and the bounds on clocks that they rely on.
  *
  * A leader counts a lease from the moment it *sent* the status that a follower answered. The follower holds it from the
  * moment it *heard* that status, and for longer: `holdMs`. So the leader's lease ends first, however late the messages

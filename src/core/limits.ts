@@ -12,7 +12,7 @@ export const PENDING_CALLS_MAX = 16;
 /**
  * Terms by which one node may raise the highest term at once. An honest node that was away falls so far behind only
  * after three days of elections that fail without a pause, one a minute. A promotion makes a file for each number that
- * was left out: for so many that takes a fraction of a second (docs/postgres.md#choosing-the-timeline).
+ * was left out: for so many that takes a fraction of a second (docs/development/postgres.md#choosing-the-timeline).
  */
 export const TERM_LEAP_MAX = 5000n;
 
@@ -42,7 +42,7 @@ export const PROMISES_KEPT = 8;
 
 /**
  * A diverged node with this much data or more rewinds. Less is cloned in some 20 s at 1 Gbit/s, and a clone costs no
- * vote (docs/protocol.md#rejoin).
+ * vote (docs/development/protocol.md#rejoining).
  */
 export const REWIND_FROM_BYTES = 2 ** 31;
 

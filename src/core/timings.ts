@@ -3,7 +3,7 @@ import { leaseTimings, NO_LEASES } from "./lease_bounds.js";
 
 /**
  * Every duration of the protocol, in ms, derived from `detect`, the silence after which a node is suspected
- * (docs/protocol.md#timings). Only the leases matter for safety; another wrong value costs time or needless elections.
+ * (docs/development/protocol.md#timings). Only the leases matter for safety; another wrong value costs time or needless elections.
  */
 export interface Timings extends LeaseTimings {
   readonly detectMs: number;

@@ -1,6 +1,6 @@
 /**
  * Proves that a quorum has the log up to some place: by a commit of its own, which returns once a quorum has flushed it, and so all
- * before it. Clients rely on the same (docs/guarantees.md#commits), so this holds for every policy, and needs no right to look
+ * before it. Clients rely on the same (docs/concepts/guarantees.md#commits), so this holds for every policy, and needs no right to look
  * at followers.
  */
 import { setTimeout as delay } from "node:timers/promises";

@@ -95,7 +95,7 @@ function tooOld({ table }: PublishedTable): FeedError {
 
 /**
  * The rows that the filter of a publication lets through. Postgres judges the values alone, without the table: a query that
- * names a table runs functions of its owner (docs/security.md#users-of-the-database).
+ * names a table runs functions of its owner (docs/security/threat-model.md#database-users).
  * @param names of the columns in the rows.
  * @param client a session that nothing else uses meanwhile.
  */

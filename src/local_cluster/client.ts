@@ -81,7 +81,7 @@ interface Notice {
   readonly code?: string | undefined;
 }
 
-/** The wait for the quorum was cancelled: COMMIT returns, but no quorum may have it (docs/postgres.md#trap-14). */
+/** The wait for the quorum was cancelled: COMMIT returns, but no quorum may have it (docs/development/postgres.md#trap-14). */
 export function voidsAcknowledgement({ severity, code }: Notice): boolean {
   return severity === "WARNING" && (code === "01000" || code === "57P01");
 }

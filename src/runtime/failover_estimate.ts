@@ -1,4 +1,4 @@
-/** The replay lag of each node and the expected failover time, for `status` and metrics: docs/monitoring.md#replay-lag */
+/** The replay lag of each node and the expected failover time, for `status` and metrics: docs/operations/monitoring.md#replication-lag-and-expected-failover-time */
 
 import { LSN_ZERO, type Lsn, maxLsn } from "../core/log/lsn.js";
 import type { NodeStatus } from "../core/messages/nodes.js";

@@ -59,7 +59,7 @@ export interface PostgresPort {
   emergencyFence(): void;
 }
 
-/** Stops Postgres if the sidecar is dead or hangs for too long (docs/protocol.md#fuse). */
+/** Stops Postgres if the sidecar is dead or hangs for too long (docs/development/protocol.md#fencing-watchdog). */
 export interface FusePort {
   /** Called after each step, before any effect of it. */
   update(state: State): void;

@@ -1,6 +1,6 @@
 /**
  * Before a restart of the sidecar: whether Postgres may go on alone, and until when
- * (docs/protocol.md#sidecar-restarts).
+ * (docs/development/protocol.md#sidecar-restarts).
  */
 
 import { randomUUID } from "node:crypto";

@@ -1,4 +1,4 @@
-/** PgBouncer and its agent before the cluster, as on the host of an application: docs/clients.md#no-client-sees-a-switchover */
+/** PgBouncer and its agent before the cluster, as on the host of an application: docs/connecting/pgbouncer.md */
 import { spawn } from "node:child_process";
 import { closeSync, constants, openSync } from "node:fs";
 import { mkdir, open } from "node:fs/promises";

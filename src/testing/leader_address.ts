@@ -10,7 +10,7 @@ export interface Backend {
 /** A frozen node does not answer. */
 const CHECK_MS = 500;
 const CHECK_EVERY_MS = 500;
-/** So many failed checks end the sessions of a node, as with the HAProxy of docs/monitoring.md. */
+/** So many failed checks end the sessions of a node, as with the HAProxy of docs/connecting/haproxy.md. */
 const FALL = 2;
 
 interface Session {

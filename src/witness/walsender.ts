@@ -1,5 +1,5 @@
 /**
- * Gives the log of a witness to a candidate, whose own walreceiver takes it as from any standby (docs/protocol.md#choose).
+ * Gives the log of a witness to a candidate, whose own walreceiver takes it as from any standby (docs/development/protocol.md#candidate-selection).
  * Only while the witness stands still, as candidates alone need it.
  */
 
@@ -268,7 +268,7 @@ class Connection {
 
 /**
  * A standby asks for every number up to the last one, also for those that no leader used, and asks again for ever if one is
- * missing. A comment is an answer (docs/postgres.md#trap-10).
+ * missing. A comment is an answer (docs/development/postgres.md#trap-10).
  */
 function historyText({ history }: WalLog, asked: Term): string {
   const isUsed = asked === history.timeline || history.ancestors.some(({ timeline }) => timeline === asked);

@@ -8,7 +8,7 @@ const rules = (policy: Policy, nodes: number) => ({
   cohort: Array.from({ length: nodes }, (_, i) => member(`n${i}`)),
 });
 
-/** From the definition (docs/protocol.md#sufficient-recruitments): how many nodes may be lost, and the others still elect? */
+/** From the definition (docs/development/protocol.md#sufficient-recruitments): how many nodes may be lost, and the others still elect? */
 function failoverSurvives(copies: number, nodes: number): number {
   for (let lost = nodes; lost >= 0; lost--) {
     const alive = nodes - lost;

@@ -32,7 +32,7 @@ export function releaseCommits(world: World, leader: PostgresTable): void {
   }
 }
 
-/** An acknowledgement that a follower sent before it stopped reaches the leader now (docs/protocol.md#h10). */
+/** An acknowledgement that a follower sent before it stopped reaches the leader now (docs/development/protocol.md#h10). */
 export function deliverAck(world: World, link: string): void {
   const [from = "", to = ""] = link.split("->");
   const lsn: Lsn | undefined = world.acksInFlight.get(link);

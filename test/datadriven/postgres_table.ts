@@ -86,7 +86,7 @@ export class PostgresTable {
   private walFrom: Lsn | null = null;
   cannotWrite = false;
   rewindsNothing = false;
-  /** The timeline of its last checkpoint (docs/postgres.md#trap-8). */
+  /** The timeline of its last checkpoint (docs/development/postgres.md#trap-8). */
   checkpointed: Term = 1n;
   clone: { readonly log: readonly Entry[]; readonly system: string } | null = null;
   receiverBusy = false;
@@ -157,7 +157,7 @@ export class PostgresTable {
     this.torn = false;
   }
 
-  /** Whether it starts no walreceiver yet, or asks for WAL that this leader does not have (docs/postgres.md#trap-26). */
+  /** Whether it starts no walreceiver yet, or asks for WAL that this leader does not have (docs/development/postgres.md#trap-26). */
   asksInVain(leader: PostgresTable): boolean {
     const { partOf, emptyTimeline } = this;
     if (this.replayLsn !== null && !this.streaming && !this.isInterim) return true;
@@ -341,7 +341,7 @@ export class PostgresTable {
     this.torn = true;
   }
 
-  /** If the source has no checkpoint of its own timeline, pg_rewind changes nothing and reports success (docs/postgres.md#trap-8). */
+  /** If the source has no checkpoint of its own timeline, pg_rewind changes nothing and reports success (docs/development/postgres.md#trap-8). */
   private rewind(op: number, leader: PostgresTable): PostgresReport {
     if (leader.primary === null) return { kind: "failed", op, reason: `${leader.id} is no primary`, data: "present" };
     if (leader.checkpointed === leader.primary && !this.rewindsNothing) this.replaceLog(leader.log);

@@ -216,7 +216,7 @@ export class World {
 
   /**
    * A frozen machine goes on. Its timers fire before the messages that wait in its sockets. Reads in the moment before its
-   * fence are not judged: the protocol does not exclude them (docs/protocol.md#what-stock-postgres-cannot-promise).
+   * fence are not judged: the protocol does not exclude them (docs/development/protocol.md#postgresql-limitations).
    */
   thaw(machine: Machine): void {
     machine.frozen = false;

@@ -1,4 +1,4 @@
-# A host that is ready for the commands of docs/install.md: Debian with systemd, the distribution's Postgres, Node and git.
+# A host that is ready for the commands of docs/installation/install.md: Debian with systemd, the distribution's Postgres, Node and git.
 # run.ts makes the build context: this machine's node and npm (`node/`), and its own certificate authorities (`ca/`).
 FROM debian:bookworm-slim
 RUN apt-get update -qq \

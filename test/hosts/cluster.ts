@@ -18,7 +18,7 @@ export const PORT = 5432;
 /** The role and its password, the database, and the host of the application. */
 const SHOP = "shop";
 
-/** Three hosts, installed by the commands of docs/install.md, and the machine of the operator who types them. */
+/** Three hosts, installed by the commands of docs/installation/install.md, and the machine of the operator who types them. */
 export class HostCluster {
   readonly nodes = new Map<string, Host>();
   private app: Host | null = null;
@@ -53,7 +53,7 @@ export class HostCluster {
     await host.run(script(commands(PAGE, "3. Set up each host")).replaceAll(/\bn1\b/g, id));
   }
 
-  /** Installs PgBouncer and its agent on a host of an application, by the commands of docs/clients.md. */
+  /** Installs PgBouncer and its agent on a host of an application, by the commands of docs/security/roles.md. */
   async addApplication(leader: string): Promise<void> {
     const [certificate = "", install = "", secret = "", start = ""] = blocks(CLIENTS_PAGE, "Setup", "sh");
     const app = await this.engine.boot("app", `${this.engine.prefix}.8`);
@@ -152,7 +152,7 @@ export class HostCluster {
     }
   }
 
-  /** The superuser's password, read as docs/clients.md says. */
+  /** The superuser's password, read as docs/security/roles.md says. */
   async password(id: string): Promise<string> {
     const text = await this.host(id).run(
       `node -p 'require("/var/lib/quorate/shop/${id}/state/credentials.json").superuserPassword'`,

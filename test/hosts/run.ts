@@ -1,6 +1,6 @@
 /**
- * `npm run -s test:hosts` installs three hosts by the commands of docs/install.md: containers with systemd, each with an
- * address and a Postgres of its own. An application beside them gets its PgBouncer by those of docs/clients.md. Then it breaks
+ * `npm run -s test:hosts` installs three hosts by the commands of docs/installation/install.md: containers with systemd, each with an
+ * address and a Postgres of its own. An application beside them gets its PgBouncer by those of docs/connecting/pgbouncer.md. Then it breaks
  * them in the ways of scenes.ts while clients write. The exit code is 0 only if no host has lost an acknowledged row.
  *
  * It needs root, and a Docker engine on this machine with the image debian:bookworm-slim. It tests the last commit, not the
@@ -86,7 +86,7 @@ async function verdict(cluster: HostCluster, ledger: Ledger): Promise<Verdict> {
 }
 
 async function play(engine: Engine, ledger: Ledger): Promise<Verdict> {
-  say("three hosts are installed, by the commands of docs/install.md");
+  say("three hosts are installed, by the commands of docs/installation/install.md");
   const cluster = await HostCluster.install(engine, IDS);
   const { leader } = await cluster.healthy();
   say(`founded: ${leader} leads`);
@@ -94,7 +94,7 @@ async function play(engine: Engine, ledger: Ledger): Promise<Verdict> {
   const client = await connect({ host: cluster.addressOf(leader ?? "n1"), port: PORT });
   await client.query("create table public.demo_ledger (n bigint primary key)");
   hangUp(client);
-  say("an application is installed, by the commands of docs/clients.md");
+  say("an application is installed, by the commands of docs/connecting/pgbouncer.md");
   await cluster.addApplication(leader ?? "n1");
   const places = ALL_IDS.map((id) => ({ host: cluster.addressOf(id), port: PORT }));
   const writer = new Writer({ places, ledger, clients: CLIENTS });

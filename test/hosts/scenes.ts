@@ -61,7 +61,8 @@ const upgrade: Scene = {
     const restart = commands("docs/operations/rolling-upgrade.md", "Upgrade Quorate").find((line) =>
       line.startsWith("systemctl"),
     );
-    if (restart === undefined) throw new Error("docs/install.md no longer says how to restart for an upgrade");
+    if (restart === undefined)
+      throw new Error("docs/installation/install.md no longer says how to restart for an upgrade");
     for (const host of cluster.nodes.values()) {
       await host.run(restart);
       await cluster.healthy();

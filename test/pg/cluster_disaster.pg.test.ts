@@ -38,7 +38,7 @@ test("a backup of a lost cluster, restored to a point in time, becomes another c
   await waitFor("the log to be archived", HEAL_MS, async () => (await readdir(archive)).includes(last));
   await lost.killNodes(lost.ids);
 
-  // As docs/adopt.md says. The target stays in the file, as backup tools leave it.
+  // As docs/installation/existing-cluster.md says. The target stays in the file, as backup tools leave it.
   const restore = [`restore_command = 'cp ${archive}/%f %p'`, "recovery_target_name = 'wanted'"];
   const target = [...restore, "recovery_target_action = 'promote'", ""].join("\n");
   await writeFile(join(backup, "postgresql.auto.conf"), target);

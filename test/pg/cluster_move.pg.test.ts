@@ -15,7 +15,7 @@ describe("quorate move", () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   const shared = sharedCluster({ settings: { ...SMALL, wal_level: "logical" } });
 
-  test("does what docs/upgrade-postgres.md promises, while an application writes", {
+  test("does what docs/operations/major-upgrade.md promises, while an application writes", {
     tags: ["gate-newest"],
   }, async () => {
     const moving = await Moving.begin(shared());

@@ -10,7 +10,7 @@ import { adoptPlain, plainDir } from "./cluster/plain.js";
 import { ownCluster } from "./cluster/scenarios.js";
 import { waitForValue } from "./cluster/waiting.js";
 
-test("three nodes under Patroni and load are adopted as docs/adopt.md says, and nothing is lost", async (context) => {
+test("three nodes under Patroni and load are adopted as docs/installation/existing-cluster.md says, and nothing is lost", async (context) => {
   context.skip(missing.length > 0, `not installed: ${missing.join(", ")}`);
   const cluster = await ownCluster(context);
   const patroni = await startPatroni(cluster);
@@ -26,7 +26,7 @@ test("three nodes under Patroni and load are adopted as docs/adopt.md says, and 
   await cluster.untilStatus("the data to be reported", ({ blocked }) => blocked?.code === "not_adopted");
   const refused = async () => (await quorate(["adopt", "-c", cluster.home.config, "--dry-run"], HEAL_MS)).stdout;
   await waitForValue("a refusal that names Patroni", HEAL_MS, async () =>
-    (await refused()).includes("docs/other-managers.md") ? true : null,
+    (await refused()).includes("docs/installation/other-ha-tools.md") ? true : null,
   );
   await patroni.ctl("pause", "--wait");
   for (const id of [...cluster.others(leader), leader]) await patroni.stop(id);

@@ -54,7 +54,7 @@ describe("a leader that diverged comes back where its data is rewound", () => {
     expect(votes).toHaveLength(1);
     expect(existsSync(rewindMarkerPath(join(cluster.node(victim).dataDir, "pgdata")))).toBe(false);
     // A leader needs the history files of all timelines up to its own, since followers ask for them:
-    // docs/postgres.md#trap-10
+    // docs/development/postgres.md#trap-10
     const { leader } = await cluster.healed();
     expect(await historiesOf(cluster, victim)).toEqual(expect.arrayContaining(await historiesOf(cluster, leader)));
     await load.settle();

@@ -1,6 +1,6 @@
 /**
  * A dump of all databases sets the superuser's password in its first lines, and then connects anew: what
- * docs/administration.md#load-a-dump says, typed on a real cluster that asks for passwords.
+ * docs/security/roles.md#restoring-a-dump says, typed on a real cluster that asks for passwords.
  */
 
 import { spawn } from "node:child_process";

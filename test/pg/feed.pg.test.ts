@@ -13,7 +13,7 @@ import { tempDir } from "../temp_dir.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { waitFor } from "./cluster/waiting.js";
 
-/** The command `quorate feed`, and the programs of docs/feed.md, as processes of their own. */
+/** The command `quorate feed`, and the programs of docs/connecting/cdc.md, as processes of their own. */
 
 const ROOT = join(import.meta.dirname, "..", "..");
 const DEADLINE_MS = 180_000;

@@ -81,7 +81,7 @@ describe("door of PostgreSQL", () => {
     await expect(instance.client()).rejects.toThrow(/pg_hba.conf/);
   });
 
-  it("ends a connection that has not said yet who it is: docs/postgres.md#trap-20", async () => {
+  it("ends a connection that has not said yet who it is: docs/development/postgres.md#trap-20", async () => {
     await openDoor(door());
     const before = new Set(listChildren(running.pid).map(({ pid }) => pid));
     const silent = connect({ host: "127.0.0.1", port: instance.port });

@@ -17,7 +17,7 @@ describe("fence of PostgreSQL", () => {
     await instance.destroy();
   });
 
-  it("ends a primary with busy sessions, frozen ones too; a second fence does no harm: docs/postgres.md#trap-21", async () => {
+  it("ends a primary with busy sessions, frozen ones too; a second fence does no harm: docs/development/postgres.md#trap-21", async () => {
     const running = await instance.start();
     const session = await instance.session(running);
     await instance.promote(session);
@@ -86,7 +86,7 @@ describe("fence of PostgreSQL", () => {
     await instance.start();
   });
 
-  it("shows no client the row of a commit that waits, while SIGTERM does: docs/postgres.md#trap-19", async () => {
+  it("shows no client the row of a commit that waits, while SIGTERM does: docs/development/postgres.md#trap-19", async () => {
     const running = await instance.start();
     const session = await instance.session(running);
     await instance.promote(session);

@@ -31,7 +31,7 @@ describe("normalization and safe start of PostgreSQL", () => {
     return row?.standby;
   }
 
-  it("comes back as a standby from a crash inside a promotion, where a naive start is writable: docs/postgres.md#trap-5", async () => {
+  it("comes back as a standby from a crash inside a promotion, where a naive start is writable: docs/development/postgres.md#trap-5", async () => {
     const running = await instance.start();
     const session = await instance.session(running);
     session.query("SELECT pg_promote(false)").catch(() => undefined);
@@ -53,7 +53,7 @@ describe("normalization and safe start of PostgreSQL", () => {
     expect(await inRecovery()).toBe(true);
   });
 
-  it("removes placeholders above the own timeline, with which Postgres never gets ready: docs/postgres.md#trap-11", async () => {
+  it("removes placeholders above the own timeline, with which Postgres never gets ready: docs/development/postgres.md#trap-11", async () => {
     await instance.start();
     await fence({ dataDir: instance.dataDir });
     const placeholder = async (timeline: number): Promise<void> => {
@@ -128,7 +128,7 @@ describe("normalization and safe start of PostgreSQL", () => {
     }
   }
 
-  it("forgets a timeline of which it received no record: acknowledged WAL stays: docs/postgres.md#trap-2", async () => {
+  it("forgets a timeline of which it received no record: acknowledged WAL stays: docs/development/postgres.md#trap-2", async () => {
     const { segment, bytes, switchOffset } = await branchOff();
     const before = await readControlData(other.dataDir);
     expect(before.checkpointTimeline).toBe(2n);

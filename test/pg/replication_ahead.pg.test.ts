@@ -66,7 +66,7 @@ describe("a follower connects before its leader is promoted", () => {
     expect(sender?.pid).not.toBe(pid);
   });
 
-  it("the first segment would end a follower that lacks a part of it: docs/postgres.md#trap-3", async () => {
+  it("the first segment would end a follower that lacks a part of it: docs/development/postgres.md#trap-3", async () => {
     const { lsn } = await n2.position();
     await n2.promote(3n, { followers: ["n4"] });
     const behind = await cluster.node("n4");

@@ -1,5 +1,5 @@
 /** @module-tag gate */
-/** What a cluster that subscribes to another Postgres has after a failover: docs/postgres.md#subscriptions */
+/** What a cluster that subscribes to another Postgres has after a failover: docs/development/postgres.md#subscriptions */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { listProc } from "../../src/local_cluster/proc_files.js";
 import { releaseSharedMemory } from "../../src/postgres/server/fence.js";

@@ -80,7 +80,7 @@ describe.runIf(open.length > 0)("faults that are known and open: once mended, mo
   }
 });
 
-describe("the world has the traps of Postgres (docs/postgres.md#trap-17)", () => {
+describe("the world has the traps of Postgres (docs/development/postgres.md#trap-17)", () => {
   const config: SimConfig = {
     ...drawConfig(1),
     nodes: 3,

@@ -1,4 +1,4 @@
-/** The table in docs/architecture.md#files-and-power-failures: each file is synced, or tolerated when it is damaged. */
+/** The table in docs/development/code-layout.md#files-and-power-failures: each file is synced, or tolerated when it is damaged. */
 import { constants, existsSync } from "node:fs";
 import { chmod, mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";

@@ -1,6 +1,6 @@
 /**
  * `npm run test:world`: draws Postgres as other people have it, checks that it works without Quorate, and lives through a
- * founding or an adoption and some failovers with it. docs/testing.md has the options. The last line is `N passed, N failed`.
+ * founding or an adoption and some failovers with it. docs/development/testing.md has the options. The last line is `N passed, N failed`.
  */
 import { existsSync } from "node:fs";
 import { clusterBinaries } from "../pg/cluster/binaries.js";

@@ -12,7 +12,7 @@ import { PlainPostgres } from "./plain.js";
 /** By then the sidecars have looked at everything: what they refuse, they go on to refuse. */
 const LOOKED_MS = 12_000;
 
-/** From Postgres 17 on: docs/operations.md names what to do instead. */
+/** From Postgres 17 on: docs/operations/parameters.md names what to do instead. */
 const NO_ALTER_SYSTEM = "ALTER SYSTEM is not allowed in this environment";
 
 /** Quorate refuses the world, and says why in a sentence that names a part of it: that is a right answer. */

@@ -2,7 +2,7 @@ import type { Rng } from "../sim/world/prng.js";
 import type { YearCluster } from "./cluster.js";
 import type { YearLoad } from "./load.js";
 
-/** What the act is about: docs/testing.md#an-ordinary-year has the list. */
+/** What the act is about: docs/development/testing.md#routine-administration-tests has the list. */
 export type Kind = 1 | 2 | 3 | 4 | 5 | 6 | 7;
 
 /** What an act may use. */

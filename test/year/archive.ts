@@ -7,7 +7,7 @@ import { segmentsBetween } from "./segments.js";
 
 const ARCHIVED_MS = 40_000;
 
-/** A folder that takes the WAL of all nodes by a plain copy, as docs/backup.md has it, and that can be out of reach. */
+/** A folder that takes the WAL of all nodes by a plain copy, as docs/operations/backup.md has it, and that can be out of reach. */
 export class Archive {
   constructor(private readonly folder: string) {}
 

@@ -128,7 +128,7 @@ export class YearCluster {
     return established && members.every((node) => node.reachable && node.term === term && serves(node));
   }
 
-  /** Restarts the sidecars one by one, followers first, as docs/operations.md says. Postgres runs on. */
+  /** Restarts the sidecars one by one, followers first, as docs/operations/maintenance.md#restart-a-sidecar says. Postgres runs on. */
   async restartSidecars(): Promise<void> {
     const { leader } = await this.status();
     const last = leader ?? this.tested.ids[0] ?? "";

@@ -1,6 +1,6 @@
 /**
  * `npm run test:year`: a cluster under load lives through what its administrators do in a year, in the order of a seed, and
- * loses its leader after each act. docs/testing.md has the options. The last line is `N passed, N failed`.
+ * loses its leader after each act. docs/development/testing.md has the options. The last line is `N passed, N failed`.
  */
 import { CALENDAR, QUICK } from "./calendar.js";
 import { messageOf } from "./deadline.js";

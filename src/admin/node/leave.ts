@@ -124,7 +124,7 @@ function stillNeeded(others: readonly Answer[], node: string): Refused | null {
       code: "member",
       missing: [],
       reason: `${leader} leads, and its commits count on the copy of ${node}`,
-      next_step: `to go on without ${node}: quorate remove ${node}. To end the cluster, begin with ${leader}: docs/adopt.md says how`,
+      next_step: `to go on without ${node}: quorate remove ${node}. To end the cluster, begin with ${leader}: docs/installation/uninstall.md says how`,
     };
   if (leads || paused) return null;
   return {

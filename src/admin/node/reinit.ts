@@ -14,7 +14,8 @@ import { isHere, type NodeDataPorts, removeData, whyNotWhole } from "./data_remo
 import { mayRemoveData, type Removable } from "./reinit_safety.js";
 import type { SidecarUnit } from "./systemd_unit.js";
 
-const BY_HAND = 'see "Disks and tablespaces" in docs/operations.md, which says how to rebuild such a node';
+const BY_HAND =
+  'see "Reinitialize a node" in docs/operations/nodes.md#reinitialize-a-node, which says how to rebuild such a node';
 const LOOK_EVERY_MS = 500;
 
 interface Asked {

@@ -15,7 +15,8 @@ const RELOAD =
 const JOIN = "quorate join NODE makes a node a member";
 const START =
   "systemctl start quorate starts the sidecar of this host, and with it Postgres; quorate run does so in this terminal";
-const STOP = "quorate has no command for that: docs/operations.md says how to stop a sidecar or a node";
+const STOP =
+  "quorate has no command for that: docs/operations/nodes.md#reinitialize-a-node says how to stop a sidecar or a node";
 const CONFIG = "the configuration is one file: edit it, then quorate config check";
 const PSQL = "quorate psql opens psql on the leader; quorate uri prints the address for clients";
 const CANCEL = "quorate cancel takes back an order that waits";
@@ -23,7 +24,10 @@ const CANCEL = "quorate cancel takes back an order that waits";
 /** The words of other systems and of habit, by what they mean here. None leads to a command that takes a node away. */
 const MEANT: readonly (readonly [string, string])[] = [
   ["promote lead leader elect takeover move transfer failback", SWITCHOVER],
-  ["reinitialize rebuild resync", "docs/operations.md says how to rebuild a node, and what that removes"],
+  [
+    "reinitialize rebuild resync",
+    "docs/operations/nodes.md#reinitialize-a-node says how to rebuild a node, and what that removes",
+  ],
   ["list ls show topology members nodes node cluster info ps state health", STATUS],
   ["monitor top follow tail", WATCH],
   ["log logs events audit", HISTORY],
@@ -40,7 +44,7 @@ const MEANT: readonly (readonly [string, string])[] = [
   ["support bundle sos sosreport diagnostics", "quorate report writes one archive for the person who helps"],
   ["bounce reboot", "quorate restart NODE restarts the Postgres of one node"],
   ["cert certs certificate certificates", "quorate tls init makes certificates"],
-  ["backup restore dump", "Postgres' own tools make backups of any node: docs/backup.md"],
+  ["backup restore dump", "Postgres' own tools make backups of any node: docs/operations/backup.md"],
 ];
 
 /** Never suggested, however close the word is: a node, or its data, is gone before the person notices. */

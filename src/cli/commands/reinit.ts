@@ -23,8 +23,8 @@ Run it on the host of the node. It stops the sidecar and its Postgres, removes t
 which copies everything from the leader. A sidecar that systemd does not run is stopped and started by you.
 
 It refuses if the node leads, or if its copy may be needed: every other member must stream, and writes must go on
-without the node. Tablespaces and WAL on disks of their own are not removed: see "Disks and tablespaces" in
-docs/operations.md.
+without the node. Tablespaces and WAL on disks of their own are not removed: see "Reinitialize a node" in
+docs/operations/nodes.md#reinitialize-a-node.
 
 Exit codes: 0 done, 1 failed (the message says what to do), 3 no sidecar answered, 4 refused, the data is untouched.`;
 

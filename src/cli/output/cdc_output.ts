@@ -124,7 +124,7 @@ export class FeedOutput {
   }
 }
 
-/** The lines of `quorate feed`: docs/feed.md#lines says what they mean, and `feedLineShape` what they look like. */
+/** The lines of `quorate feed`: docs/connecting/cdc.md#output-format says what they mean, and `feedLineShape` what they look like. */
 export function beginLine({ lsn, snapshot, committedAt }: Transaction): string {
   return line({ kind: "begin", lsn, snapshot, at: committedAt.toISOString() });
 }

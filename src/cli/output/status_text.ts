@@ -36,7 +36,7 @@ export function postgresText(node: StatusJson["nodes"][number]): string {
   return `${postgres ?? "?"}${works && percent !== null ? ` ${percent} %` : ""}`;
 }
 
-/** The value for `recovery_target_timeline`: `latest` may pick a timeline of no leader (docs/postgres.md#trap-9). */
+/** The value for `recovery_target_timeline`: `latest` may pick a timeline of no leader (docs/development/postgres.md#trap-9). */
 function timelineFields({ timeline }: StatusJson): [string, string][] {
   if (timeline == null) return [];
   const { id, parent, switch_lsn } = timeline;

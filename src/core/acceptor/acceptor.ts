@@ -1,5 +1,5 @@
 /**
- * The acceptor: keeps this node's promises (docs/protocol.md#recruit).
+ * The acceptor: keeps this node's promises (docs/development/protocol.md#recruitment).
  *
  * A node promises a term to one attempt, ever. It follows no leader whose term is below its promise. It begins at most
  * one promotion a term. Each of the three is on disk before the node answers. The answer to a `Recruit` needs the final
@@ -43,7 +43,7 @@ export function refuse(ctx: StepContext, code: RefusalCode, reason: string): { o
 }
 
 /**
- * Refuses a sender that no rules name, and a term far above all that members show (docs/protocol.md#strangers). The
+ * Refuses a sender that no rules name, and a term far above all that members show (docs/development/protocol.md#unknown-nodes). The
  * code makes an honest sender ask again: this node may not have heard the newer rules or the other members yet.
  */
 function refusesStranger(
@@ -79,7 +79,7 @@ export function onRecruit(ctx: StepContext, call: string, from: Sender, request:
   const other = otherSystemId(ctx, from);
   if (other !== null) return reply("foreign_cluster", other);
   // The coordinator was restored from a snapshot and does not know it yet. It would count its own answer, although it
-  // has forgotten promises (docs/protocol.md#restored-and-foreign-data).
+  // has forgotten promises (docs/development/protocol.md#restored-and-foreign-data).
   if (lookUp(ctx.volatile.peers, from.node)?.forgotPromise === true)
     return reply("non_voter", `${from.node} was restored from a snapshot and has not caught up: it may not elect`);
   if (yields(ctx)) return reply("not_ready", `${ctx.self} gave up its term so that another node can lead`);
@@ -252,7 +252,7 @@ export function onFollow(ctx: StepContext, call: string, from: Sender, request: 
   }
   const { following } = ctx.volatile;
   if (following !== null && following.term === request.term && following.leader !== request.leader) {
-    // A term has one leader (docs/protocol.md#i3), and this request names a second one.
+    // A term has one leader (docs/development/protocol.md#i3), and this request names a second one.
     return reply("already_follows", `${ctx.self} follows ${following.leader} under term ${request.term}`);
   }
   if (ctx.postgres.data === "unadopted")
@@ -335,7 +335,7 @@ function takeOver(ctx: StepContext): void {
   });
 }
 
-// A node that an operator gave up hears of it once it runs again (docs/protocol.md#giving-up-nodes). It then stands still
+// A node that an operator gave up hears of it once it runs again (docs/development/protocol.md#force-removing-lost-nodes). It then stands still
 // for ever: the others have decided without it, and its data may be the only copy of what they lost.
 
 /** @param status of a member: the order is in the log of every node that has followed since. */

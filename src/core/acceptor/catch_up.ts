@@ -1,5 +1,5 @@
 /**
- * The candidate's side of catching up (docs/protocol.md#choose): the newest log is on a node that may not lead, so this
+ * The candidate's side of catching up (docs/development/protocol.md#candidate-selection): the newest log is on a node that may not lead, so this
  * candidate first streams the WAL that it lacks from there. Both nodes have promised the term to the same attempt, and
  * both stand still. The candidate moves to exactly the position asked for, stands still again, and answers.
  */

@@ -1,6 +1,6 @@
 /**
  * A node whose `data_dir` was copied to another place may run twice: the old machine is switched on again, and has the same
- * name, promises and vote. Then there could be two majorities, each with one of the two (docs/protocol.md#copied-nodes).
+ * name, promises and vote. Then there could be two majorities, each with one of the two (docs/development/protocol.md#copied-nodes).
  *
  * So a copy first *moves*: it counts its moves, and promises its present term once more. The members remember both on disk, and
  * tell them to a node of this name that lacks them. The copy votes and follows as soon as no election can succeed with another.

@@ -3,7 +3,7 @@
  * remember the last promise that they saw of it, and tell it with each status and each `Recruit`. The node then
  * promises that term again and becomes a non-voter, both on disk before it answers anything more. It votes again once
  * it has flushed the LSN that its leader reported after this sidecar started
- * (docs/protocol.md#restored-and-foreign-data).
+ * (docs/development/protocol.md#restored-and-foreign-data).
  *
  * Two losses stay unnoticed: a promise that no running peer remembers, because none heard it or their sidecars have
  * restarted since, and WAL that was lost without a promise.

@@ -1,4 +1,4 @@
-/** The part of an election that depends on answers of nodes that are behind in replay (docs/protocol.md#replay-lag). */
+/** The part of an election that depends on answers of nodes that are behind in replay (docs/development/protocol.md#replay-lag). */
 
 import { LAG_CAUGHT_UP_BYTES } from "../limits.js";
 import { comparePositions } from "../log/position.js";
@@ -29,7 +29,7 @@ export function hasReplayed({ answers }: Recruiting, id: NodeId): boolean {
   return answer !== undefined && isReplayed(answer);
 }
 
-/** Whether the rules of this proposal were read as of its position (docs/protocol.md#h6). */
+/** Whether the rules of this proposal were read as of its position (docs/development/protocol.md#h6). */
 export function hasRulesOfItsPosition(election: Recruiting, { recruited, position }: Proposal): boolean {
   return recruited.some((id) => {
     const answer = lookUp(election.answers, id);

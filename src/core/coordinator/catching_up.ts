@@ -1,5 +1,5 @@
 /**
- * The coordinator's side of catching up (docs/protocol.md#choose): the chosen candidate first takes the newest log from
+ * The coordinator's side of catching up (docs/development/protocol.md#candidate-selection): the chosen candidate first takes the newest log from
  * a node that may not lead, or that is behind in replay.
  */
 

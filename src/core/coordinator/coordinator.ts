@@ -1,5 +1,5 @@
 /**
- * The coordinator: changes the leader (docs/protocol.md#changing-the-leader).
+ * The coordinator: changes the leader (docs/development/protocol.md#leader-election).
  *
  * idle → recruiting a term → catching up, if the newest log is on a node that may not lead → promoting → idle. It
  * begins when this node suspects the leader and the statuses show that an election would succeed. With too few answers

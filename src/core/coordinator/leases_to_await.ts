@@ -1,4 +1,4 @@
-/** Which leases of earlier leaders a new leader has to wait for (docs/protocol.md#leases). */
+/** Which leases of earlier leaders a new leader has to wait for (docs/development/protocol.md#leases). */
 
 import { TERM_NONE, type Term } from "../log/position.js";
 import { lookUp } from "../look_up.js";

@@ -64,7 +64,7 @@ function isBecoming(ctx: StepContext, leading: Leading, what: "cloning" | "start
 /**
  * The leader has marked a ruleset decided, and nodes that the older rules need are gone. A mark is never taken back,
  * and without these nodes the leader may not leave the older rules. An election among nodes that have the mark goes by
- * the new rules alone, and the connected ones suffice for it (docs/protocol.md#the-decided-mark).
+ * the new rules alone, and the connected ones suffice for it (docs/development/protocol.md#the-decided-mark).
  */
 function marksInVain(ctx: StepContext, leading: Leading): Suspicion | null {
   const mark = undurableMark(ctx, leading);

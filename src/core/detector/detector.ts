@@ -1,5 +1,5 @@
 /**
- * The detector: turns what this node heard, and when, into a suspicion (docs/protocol.md#noticing-failure).
+ * The detector: turns what this node heard, and when, into a suspicion (docs/development/protocol.md#failure-detection).
  *
  * First-hand evidence stands alone: the leader's own sidecar says that it leads no more. Silence is second-hand, since
  * this node may be the one that is cut off: the coordinator elects only if other nodes hear nothing either.

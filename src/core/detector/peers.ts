@@ -147,7 +147,7 @@ function neverHeard(ctx: StepContext, id: NodeId): Peer {
 }
 
 /**
- * The last move of each other node (docs/protocol.md#copied-nodes). Members keep it on disk, since an old copy may show up when
+ * The last move of each other node (docs/development/protocol.md#copied-nodes). Members keep it on disk, since an old copy may show up when
  * their sidecars have restarted, and the new one is out of reach. They tell it to each other, as a node may hear only one copy.
  */
 export function rememberMoves(ctx: StepContext, { node, incarnation, moved, seen }: NodeStatus): void {

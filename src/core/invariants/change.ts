@@ -7,11 +7,11 @@ import type { Leading } from "../state/leading.js";
 import { namesWanted } from "../view/office.js";
 
 /**
- * Asserts I7 as far as a leader can see it (docs/protocol.md#i7): a ruleset is decided only under itself and every
+ * Asserts I7 as far as a leader can see it (docs/development/protocol.md#i7): a ruleset is decided only under itself and every
  * ruleset in force before it, and the older rulesets stay in force until then.
  */
 export function checkChange(before: Leading | null, after: Leading, self: NodeId): void {
-  // I8: before that, an older leader may still hold a lease under the rules that it knows (docs/protocol.md#h13).
+  // I8: before that, an older leader may still hold a lease under the rules that it knows (docs/development/protocol.md#h13).
   const untouched = after.mark === "none" && after.change === null && !after.voidWritten;
   assert(
     after.stage === "established" || untouched,

@@ -6,7 +6,7 @@ import { isCopied } from "../view/copied.js";
 import { checkChange } from "./change.js";
 
 /**
- * Asserts what one node can see of the invariants (docs/protocol.md#invariants), after every step, in production too.
+ * Asserts what one node can see of the invariants (docs/development/protocol.md#invariants), after every step, in production too.
  * If one is broken, the sidecar fences its Postgres and ends: the cluster loses a node rather than a commit.
  */
 export function checkInvariants(before: State, after: State): void {

@@ -1,7 +1,7 @@
 /**
- * A node whose PostgreSQL cannot start because its WAL is damaged (docs/protocol.md#damaged-wal).
+ * A node whose PostgreSQL cannot start because its WAL is damaged (docs/development/protocol.md#damaged-wal).
  *
- * Its old position is unknown, so no clone can be shown to cover it (docs/protocol.md#h7). The node does not vote while its
+ * Its old position is unknown, so no clone can be shown to cover it (docs/development/protocol.md#h7). The node does not vote while its
  * data is `wal_damaged`. It becomes a non-voter durably in the step that orders the swap, and `regainVote` ends that. Before
  * the swap the state file does not change: if an operator restores the WAL, the next start succeeds and the node votes again.
  */

@@ -209,7 +209,7 @@ function connectAhead(ctx: StepContext, following: Following): void {
 }
 
 /**
- * Whether a walreceiver could not stream now (docs/protocol.md#replay-lag): PostgreSQL starts none before the end of replay, and
+ * Whether a walreceiver could not stream now (docs/development/protocol.md#replay-lag): PostgreSQL starts none before the end of replay, and
  * asks for the rest of a partial record. A leader that still writes this timeline has that rest.
  */
 function needsInterimReceiver({ replayLsn, partialRecord, position }: FinalPosition, { term }: Following): boolean {
@@ -272,7 +272,7 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
   const { ready } = postgres.clone;
   if (ready === null || following.ready === null) return;
   const old = postgres.data !== "present" ? POSITION_EMPTY : (postgres.finalPosition?.position ?? null);
-  // A clone replaces the data only at or above the old position, and within the leader's history (docs/protocol.md#h7).
+  // A clone replaces the data only at or above the old position, and within the leader's history (docs/development/protocol.md#h7).
   const fits =
     old !== null && comparePositions(ready.position, old) >= 0 && contains(following.ready.history, ready.position);
   if (!fits || ready.systemIdentifier !== following.ready.systemIdentifier) {

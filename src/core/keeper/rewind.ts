@@ -1,5 +1,5 @@
 /**
- * How a diverged node rejoins: by a clone beside its data, or by a rewind in place (docs/protocol.md#rejoin).
+ * How a diverged node rejoins: by a clone beside its data, or by a rewind in place (docs/development/protocol.md#rejoining).
  *
  * A clone costs no vote. The node clones if that is quick, if its vote may be needed meanwhile, and in doubt. A rewind
  * destroys the log that the node would answer with. So the node is durably a non-voter before the rewind begins, until

@@ -1,5 +1,5 @@
 /**
- * Out of which followers the names in force are chosen (docs/policies.md#enforced-by-postgres).
+ * Out of which followers the names in force are chosen (docs/concepts/durability.md#enforcement-by-postgresql).
  *
  * An exact setting never changes: it lets every sufficient set of followers through. A stricter one may need a follower
  * that is away or slow, although the others would do. So the leader chooses anew at once when one is gone. One that came

@@ -30,7 +30,7 @@ export function sendFollow(ctx: StepContext, urgently: boolean): void {
     const due = urgently || last === undefined || hasPassed(ctx, last, ctx.config.timings.followAgainMs);
     if (!due || (!urgently && follows(ctx, leading, id))) continue;
     const incarnation = servedAs(leading, id);
-    // A wiped node must not stream under its old name: its copy would count (docs/protocol.md#h8).
+    // A wiped node must not stream under its old name: its copy would count (docs/development/protocol.md#h8).
     if (incarnation === undefined || (peer?.status != null && peer.status.incarnation !== incarnation)) continue;
     if (!urgently && peer?.connected !== true) continue;
     if (peer?.status != null && peer.status.promise > leading.term) continue;

@@ -152,7 +152,7 @@ function holdNames(ctx: StepContext, shown: string | null): void {
       ? "emptied by another program: commits wait for no follower"
       : `set to '${shown}' by another program: the leader undoes that`;
   ctx.note("error", "foreign_names", `synchronous_standby_names was ${what}`, { term: Number(leading.term), shown });
-  // Postgres enforces names late if they were empty (docs/postgres.md#trap-16): only a new term is safe then.
+  // Postgres enforces names late if they were empty (docs/development/postgres.md#trap-16): only a new term is safe then.
   if (shown === "")
     return leaveInOrder(
       ctx,
@@ -209,7 +209,7 @@ export function advanceLeader(ctx: StepContext): void {
   // The mark must have been there before this step: a quorum may have it before this node hears that it is written.
   const { mark } = ctx.before.leading ?? leading;
   if (typeof mark === "bigint" && leading.mark === mark && leading.quorumLsn >= mark) {
-    // Only a durable mark ends the older rulesets (docs/protocol.md#the-decided-mark).
+    // Only a durable mark ends the older rulesets (docs/development/protocol.md#the-decided-mark).
     updateLeading(ctx, { mark: "durable", rulesInForce: [leading.ruleset] });
     ctx.note("info", "decided", `ruleset (${leading.term}, 0) is decided`, { term: Number(leading.term) });
   }
@@ -263,7 +263,7 @@ function recordDue(ctx: StepContext, leading: Leading): RulesetRecord {
   return leading.stage === "writing" || leading.mark === "lost" ? proposal(ctx, leading) : mark(ctx, leading);
 }
 
-/** Only once established: until then an older leader may hold a lease under the old rules (docs/protocol.md#h13). */
+/** Only once established: until then an older leader may hold a lease under the old rules (docs/development/protocol.md#h13). */
 function voidsFirst(leading: Leading): boolean {
   return leading.stage === "established" && leading.request.voids !== null && !leading.voidWritten;
 }

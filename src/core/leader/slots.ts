@@ -2,7 +2,7 @@
  * Which incarnation may stream under which name in this term, and the slots for them.
  *
  * Postgres counts a copy for each name in `synchronous_standby_names`. So a wiped node gets its old name only once the
- * names in force do not count it (docs/protocol.md#h8), and a node may dial only once it has a slot of its own.
+ * names in force do not count it (docs/development/protocol.md#h8), and a node may dial only once it has a slot of its own.
  */
 
 import { lookUp } from "../look_up.js";

@@ -3,7 +3,7 @@ import { formatLsn, LSN_ZERO } from "./lsn.js";
 
 /**
  * The number of an attempt to change the leader, and the timeline of the leader that won it.
- * Postgres keeps a timeline as int4, so terms stay below 2^31 (docs/postgres.md#choosing-the-timeline).
+ * Postgres keeps a timeline as int4, so terms stay below 2^31 (docs/development/postgres.md#choosing-the-timeline).
  */
 export type Term = bigint;
 
@@ -14,7 +14,7 @@ export const TERM_FIRST: Term = 2n;
 
 export const TERM_MAX: Term = (1n << 31n) - 1n;
 
-/** Timeline and LSN of the last complete WAL record: they order all logs (docs/protocol.md#a-timeline-is-a-term). */
+/** Timeline and LSN of the last complete WAL record: they order all logs (docs/development/protocol.md#terms-and-timelines). */
 export interface Position {
   readonly timeline: Term;
   readonly lsn: Lsn;

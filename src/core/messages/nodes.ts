@@ -72,7 +72,7 @@ export interface Seen extends PromiseMade {
 
 /**
  * A node has come to another place with its state file, or back to one. Of two copies the one with the higher number is the
- * node (docs/protocol.md#copied-nodes). The promise is one that it made for that alone: sidecars that know no moves see by it
+ * node (docs/development/protocol.md#copied-nodes). The promise is one that it made for that alone: sidecars that know no moves see by it
  * that the other copy has forgotten something.
  */
 export interface Move extends PromiseMade {
@@ -95,13 +95,13 @@ export interface RecruitRequest {
   /** An operator adopts the data of this system: the receiver takes its Postgres over if it holds that. */
   readonly adopts?: string;
   /**
-   * Whether the receiver may answer before it has replayed its WAL (docs/protocol.md#replay-lag). Absent: the coordinator runs
+   * Whether the receiver may answer before it has replayed its WAL (docs/development/protocol.md#replay-lag). Absent: the coordinator runs
    * an earlier version, which also ignores `partialRecord`.
    */
   readonly acceptsUnreplayed?: boolean;
 }
 
-/** The answer of a node that has promised the term, with its final position (docs/protocol.md#recruit). */
+/** The answer of a node that has promised the term, with its final position (docs/development/protocol.md#recruitment). */
 export interface RecruitAnswer {
   readonly position: Position;
   /** Set if replay has come only this far. */
@@ -186,7 +186,7 @@ export interface FollowRequest {
   readonly attempt: Attempt;
   readonly leader: NodeId;
   readonly leaderIncarnation: Incarnation;
-  /** The receiver's incarnation in the ruleset: a wiped node has another one, and refuses (docs/protocol.md#h8). */
+  /** The receiver's incarnation in the ruleset: a wiped node has another one, and refuses (docs/development/protocol.md#h8). */
   readonly memberIncarnation: Incarnation;
   /** Null until the leader is out of recovery. */
   readonly ready: { readonly history: History; readonly systemIdentifier: string } | null;
@@ -215,7 +215,7 @@ export interface NodeStatus extends Findings {
   readonly term: Term;
   readonly leader: NodeId | null;
   readonly established: boolean;
-  /** Of a leader: it has checkpointed in its term. Before that `pg_rewind` does nothing (docs/postgres.md#trap-8). */
+  /** Of a leader: it has checkpointed in its term. Before that `pg_rewind` does nothing (docs/development/postgres.md#trap-8). */
   readonly checkpointed: boolean;
   /** Of a follower: it receives WAL from the leader of its term. */
   readonly streaming: boolean;
@@ -279,7 +279,7 @@ export interface NodeStatus extends Findings {
   readonly unreached?: readonly NodeId[];
   /** Of a follower: it takes no WAL because it is busy with what it has, mostly with its disk. */
   readonly receiverBusy?: boolean;
-  /** A health probe of this node's server fails or hangs, however briefly (docs/protocol.md#health-probes). */
+  /** A health probe of this node's server fails or hangs, however briefly (docs/development/protocol.md#health-probes). */
   readonly cannotConnect?: boolean;
   readonly cannotFlush?: boolean;
   readonly facts: NodeFacts;

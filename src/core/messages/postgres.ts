@@ -50,7 +50,7 @@ export type PostgresAction =
       readonly leader: NodeId;
       readonly term: Term;
       readonly begins: Lsn | null;
-      /** The interim receiver streams from this position, until a walreceiver can (docs/protocol.md#replay-lag). */
+      /** The interim receiver streams from this position, until a walreceiver can (docs/development/protocol.md#replay-lag). */
       readonly interimFrom?: Position;
     }
   /**
@@ -96,7 +96,7 @@ export type PostgresAction =
    */
   | { readonly kind: "drain"; readonly deadlineMs: number }
   /**
-   * Put names in force on a running leader, and wait until every walsender has loaded them (docs/postgres.md#trap-15).
+   * Put names in force on a running leader, and wait until every walsender has loaded them (docs/development/postgres.md#trap-15).
    */
   | { readonly kind: "set_names"; readonly syncStandbyNames: string }
   /**
@@ -129,7 +129,7 @@ export type PostgresAction =
       readonly as: "leader" | "follower" | "idle";
       readonly closely: boolean;
     }
-  /** Write a small WAL record: commits may wait for it after a follower has reconnected (docs/postgres.md#trap-13). */
+  /** Write a small WAL record: commits may wait for it after a follower has reconnected (docs/development/postgres.md#trap-13). */
   | { readonly kind: "write_wal_heartbeat" }
   /**
    * Checkpoint; on a standby, make a restartpoint. Reports `checkpointed` when it is done, and nothing if it failed.
@@ -177,7 +177,7 @@ export type KeeperReport =
       readonly door: "open" | "shut";
       /**
        * Behind the position there is a part of one more record, and its rest would be in a later segment. Postgres asks each
-       * leader for that (docs/protocol.md#the-end-of-a-log).
+       * leader for that (docs/development/protocol.md#partial-wal-records).
        */
       readonly partialRecord?: true;
       /** The walreceiver got WAL beyond the position, however little. PostgreSQL would send it on to its own standbys. */

@@ -1,4 +1,4 @@
-/** Health probes of the local PostgreSQL server: docs/protocol.md#health-probes */
+/** Health probes of the local PostgreSQL server: docs/development/protocol.md#health-probes */
 
 /** `connect`: open a new connection. `flush`: flush WAL on a primary, sync a small file on a standby. */
 export type ProbeKind = "connect" | "flush";

@@ -1,4 +1,4 @@
-/** What a sidecar tells of a Postgres that it does not know yet (docs/protocol.md#founding-from-data). */
+/** What a sidecar tells of a Postgres that it does not know yet (docs/development/protocol.md#bootstrap-from-existing-data). */
 
 import type { Lsn } from "../log/lsn.js";
 import type { Position, Term } from "../log/position.js";

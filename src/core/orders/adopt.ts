@@ -1,6 +1,6 @@
 /**
  * An operator adopts a Postgres that ran before Quorate: its primary becomes the first leader, with all its data
- * (docs/protocol.md#founding-from-data).
+ * (docs/development/protocol.md#bootstrap-from-existing-data).
  *
  * Everything that could stand in the way is looked at before any Postgres is touched, and told at once. Then the election
  * that founds every cluster runs, and this node coordinates it.

@@ -1,7 +1,7 @@
 /**
  * Before a leader shuts its door for a planned change, the poolers that listen hold their clients: then no client meets the
  * shut door, and all of them merely wait. Before a follower restarts, they lead its readers elsewhere.
- * See docs/clients.md#no-client-sees-a-switchover.
+ * See docs/connecting/pgbouncer.md.
  */
 
 import { POOLER_SILENT_MS } from "../limits.js";

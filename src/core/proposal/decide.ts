@@ -1,6 +1,6 @@
 /**
  * From the answers of nodes to the one proposal that is safe, or to the reason why there is none
- * (docs/protocol.md#sufficient-recruitments). The pre-vote asks it about statuses, the election about promises: one
+ * (docs/development/protocol.md#sufficient-recruitments). The pre-vote asks it about statuses, the election about promises: one
  * function, so the two cannot differ.
  */
 
@@ -131,7 +131,7 @@ export function choose(
   return null;
 }
 
-/** The rules of the log that all these answers have. If none has replayed it, they are provisional (docs/protocol.md#replay-lag). */
+/** The rules of the log that all these answers have. If none has replayed it, they are provisional (docs/development/protocol.md#replay-lag). */
 export function rulesOf(equal: readonly Answer[]): InForce | undefined {
   return inForce((equal.find(isReplayed) ?? equal[0])?.rulesets ?? []);
 }
@@ -162,12 +162,12 @@ function mayLead(ruleset: Ruleset, answer: Answer): boolean {
 
 /**
  * A wiped node that came back under its old name does not count in rulesets that name its old incarnation
- * (docs/protocol.md#h8).
+ * (docs/development/protocol.md#h8).
  */
 function sufficesByIncarnation(rules: InForce, recruited: readonly Answer[], candidate: NodeId): boolean {
   return rules.all.every((ruleset) => {
     const known = membersAmong(ruleset, recruited);
-    // A candidate that is no member there needs a quorum of some eligible member (docs/protocol.md#h5). If the ruleset
+    // A candidate that is no member there needs a quorum of some eligible member (docs/development/protocol.md#h5). If the ruleset
     // names another incarnation of it, its answer must not count.
     const withCandidate = memberOf(ruleset, candidate) === undefined ? new Set([...known, candidate]) : known;
     return revokes(ruleset, known) && carries(ruleset, withCandidate, candidate);
@@ -244,7 +244,7 @@ function missingBeside(rules: InForce, known: ReadonlySet<NodeId>): NodeId[][] {
 }
 
 /**
- * A new cluster needs all its nodes, all with the same initial ruleset (docs/protocol.md#h9). All are empty, or the one
+ * A new cluster needs all its nodes, all with the same initial ruleset (docs/development/protocol.md#h9). All are empty, or the one
  * with the newest of the data that an operator adopts leads: no other one has all that was ever acknowledged.
  */
 function found(

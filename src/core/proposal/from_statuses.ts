@@ -1,5 +1,5 @@
 /**
- * The pre-vote (docs/protocol.md#ask-first): what a recruitment would answer, read from statuses, and in which order
+ * The pre-vote (docs/development/protocol.md#pre-vote): what a recruitment would answer, read from statuses, and in which order
  * nodes coordinate.
  */
 

@@ -1,5 +1,5 @@
 /**
- * The proposal without members that an operator gives up (docs/protocol.md#giving-up-nodes). It is made only where no
+ * The proposal without members that an operator gives up (docs/development/protocol.md#force-removing-lost-nodes). It is made only where no
  * ordinary one exists.
  *
  * The recruitment must contain every remaining member of every ruleset in force. So two such recruitments share a node,

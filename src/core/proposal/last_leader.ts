@@ -1,7 +1,7 @@
 /**
  * Whether a stopped node has every acknowledged commit, so that it may go on as a plain primary. No I/O here.
  *
- * It is proven as in an election (docs/protocol.md#sufficient-recruitments): the node led the last term that any of the
+ * It is proven as in an election (docs/development/protocol.md#sufficient-recruitments): the node led the last term that any of the
  * nodes heard of, and those that are silent are too few to have acknowledged anything without one of these.
  */
 import { comparePositions, formatPosition, type Position, type Term } from "../log/position.js";

@@ -6,7 +6,7 @@ import type { Answer } from "../state/election.js";
 
 /**
  * The rules without the undecided rulesets of the newest log, if the recruitment proves these void
- * (docs/protocol.md#void). It does if it contains the writer of each, and each writer's own log has its proposal
+ * (docs/development/protocol.md#voiding-a-change). It does if it contains the writer of each, and each writer's own log has its proposal
  * without a mark. A leader leaves the old rules only after its mark, which is in its own log first. So no writer has
  * left them, and once recruited none will. Null if nothing is undecided, if a writer is missing, or if one has marked
  * its ruleset.

@@ -34,7 +34,7 @@ export function copiesNeeded(
     rulesets.map((ruleset) => {
       const member = memberOf(ruleset, leader);
       if (member?.eligible) return neededBy(ruleset, member, more, held);
-      // Its own copy does not count (docs/protocol.md#h5).
+      // Its own copy does not count (docs/development/protocol.md#h5).
       return untilOneLeads(more, held, (id, rest, others) => {
         const other = memberOf(ruleset, id);
         return other?.eligible ? neededBy(ruleset, other, rest, others) : never(rest);

@@ -1,5 +1,5 @@
 /**
- * By which `synchronous_standby_names` Postgres enforces the rules (docs/policies.md#enforced-by-postgres).
+ * By which `synchronous_standby_names` Postgres enforces the rules (docs/concepts/durability.md#enforcement-by-postgresql).
  *
  * Postgres knows one kind of quorum: any so many out of one list. Where the rules say just that, the setting is exact.
  * Else it implies them: every commit that it lets through satisfies the rules, and some commits wait for more copies than that.
@@ -181,7 +181,7 @@ export function implies(
 
 /**
  * Stands for the copy of a leader that is the last member. Its sidecar streams under this name, since the names must never
- * be empty (docs/postgres.md#the-last-member). No node has such a name.
+ * be empty (docs/development/postgres.md#single-remaining-member). No node has such a name.
  */
 export function ownCopy(leader: NodeId): NodeId {
   return `${leader}/own`;

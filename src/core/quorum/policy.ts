@@ -6,13 +6,13 @@ import { type Member, memberOf, type NodeId, type Ruleset } from "../ruleset/rul
 
 /**
  * The only definition of durability: with this leader, are copies on these nodes enough? Commits, quorum LSN, elections
- * and leases all ask it (docs/protocol.md#i6). It is monotone: a larger set never gets a no.
+ * and leases all ask it (docs/development/protocol.md#i6). It is monotone: a larger set never gets a no.
  */
 export function satisfied(ruleset: Ruleset, leader: NodeId, holders: ReadonlySet<NodeId>): boolean {
   const member = memberOf(ruleset, leader);
   if (member?.eligible) return holders.has(leader) && quorumOf(ruleset, member, holders);
   // A leader that is no eligible member (it is being removed, or the ruleset is its predecessor's) needs a quorum of
-  // some eligible member; its own copy does not count (docs/protocol.md#h5).
+  // some eligible member; its own copy does not count (docs/development/protocol.md#h5).
   const others = new Set([...holders].filter((id) => id !== leader));
   return ruleset.cohort.some((m) => m.eligible && others.has(m.id) && quorumOf(ruleset, m, others));
 }

@@ -1,4 +1,4 @@
-/** Whether a recruitment is large enough for an election (docs/protocol.md#sufficient-recruitments). */
+/** Whether a recruitment is large enough for an election (docs/development/protocol.md#sufficient-recruitments). */
 
 import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
 import { kindsOf, setsThatPass } from "./alike.js";
@@ -36,7 +36,7 @@ export function carries(ruleset: Ruleset, recruited: ReadonlySet<NodeId>, candid
 
 /**
  * Whether a recruitment lets `candidate` be promoted: revocation and candidacy under *each* ruleset in force. The
- * newest alone is not enough (docs/protocol.md#h1).
+ * newest alone is not enough (docs/development/protocol.md#h1).
  */
 export function suffices(rulesets: readonly Ruleset[], recruited: ReadonlySet<NodeId>, candidate: NodeId): boolean {
   return rulesets.every((ruleset) => revokes(ruleset, recruited) && carries(ruleset, recruited, candidate));

@@ -1,4 +1,4 @@
-/** `synchronous_standby_names`, by which Postgres releases a commit (docs/protocol.md#commits). */
+/** `synchronous_standby_names`, by which Postgres releases a commit (docs/development/protocol.md#commits). */
 
 import type { Term } from "../log/position.js";
 import type { NodeId } from "../ruleset/ruleset.js";
@@ -6,7 +6,7 @@ import type { NativeRule } from "./enforcement.js";
 
 /**
  * The name under which a follower of this term streams: a connection of another term never counts
- * (docs/postgres.md#trap-1).
+ * (docs/development/postgres.md#trap-1).
  */
 export function followerName(id: NodeId, term: Term): string {
   return `${id}@${term}`;

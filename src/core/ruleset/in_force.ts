@@ -1,4 +1,4 @@
-/** Reads the ruleset records of a log: which rulesets bind a recruitment and a leader (docs/protocol.md#h2). */
+/** Reads the ruleset records of a log: which rulesets bind a recruitment and a leader (docs/development/protocol.md#h2). */
 
 import { assert } from "../assert.js";
 import type { NodeId, NodeIdentity, Ruleset, RulesetNumber, RulesetRecord } from "./ruleset.js";
@@ -40,7 +40,7 @@ export interface Pending {
 const readBefore = new WeakMap<readonly RulesetRecord[], { readonly rules: InForce | undefined }>();
 
 /**
- * Reads a log's records, oldest first. A log's first ruleset counts as decided (docs/protocol.md#founding).
+ * Reads a log's records, oldest first. A log's first ruleset counts as decided (docs/development/protocol.md#bootstrap).
  * Undefined for a log without any ruleset: such a log counts as empty.
  */
 export function inForce(records: readonly RulesetRecord[]): InForce | undefined {

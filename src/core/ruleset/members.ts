@@ -1,5 +1,5 @@
 /**
- * A wiped node that comes back under its name is another node (docs/protocol.md#h8). The *live* incarnation of a name
+ * A wiped node that comes back under its name is another node (docs/development/protocol.md#h8). The *live* incarnation of a name
  * is the one that may stream under it. Its copy never counts in a ruleset that names another incarnation.
  */
 

@@ -49,7 +49,7 @@ export interface RulesetRecord {
   readonly writtenBy: NodeId;
   /**
    * Only of a proposal without members that an operator gave up: it counts as decided, and ends all rulesets before it
-   * (docs/protocol.md#giving-up-nodes). It names all nodes that were ever given up.
+   * (docs/development/protocol.md#force-removing-lost-nodes). It names all nodes that were ever given up.
    */
   readonly givenUp?: readonly NodeIdentity[];
 }

@@ -1,5 +1,5 @@
 /**
- * A sidecar that is restarted on purpose leaves its Postgres running (docs/protocol.md#sidecar-restarts).
+ * A sidecar that is restarted on purpose leaves its Postgres running (docs/development/protocol.md#sidecar-restarts).
  *
  * The Postgres of a leader may serve only while its lease runs. So the leader first asks for a lease that covers the
  * whole absence of its sidecar. If too few nodes grant it, the leader leaves office, so that the others elect at once.

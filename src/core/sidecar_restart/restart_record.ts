@@ -17,7 +17,7 @@ import { isHandingOver } from "../view/office.js";
 export function restartRecordOf(state: State, untilMs: number): RestartRecord | null {
   const { leading } = state.volatile;
   if (leading?.stage !== "established" || leading.mark !== "durable" || isHandingOver(state)) return null;
-  // The next sidecar would take a wiped node for the member whose name it has, and count its copy (docs/protocol.md#h8).
+  // The next sidecar would take a wiped node for the member whose name it has, and count its copy (docs/development/protocol.md#h8).
   if (!leading.ruleset.cohort.every((m) => lookUp(leading.liveIncarnations, m.id) === m.incarnation)) return null;
   return { term: leading.term, untilMs, settled: leading.number };
 }

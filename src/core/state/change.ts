@@ -28,7 +28,7 @@ export interface WantedMember {
 }
 
 /**
- * A change of the rules under way, and its stages (docs/protocol.md#changing-the-rules):
+ * A change of the rules under way, and its stages (docs/development/protocol.md#ruleset-changes):
  *
  * - waiting: until the new quorum is connected and caught up.
  * - joining: the leader sets names that satisfy the old and the new rules.

@@ -6,7 +6,7 @@ import type { Timings } from "../timings.js";
 import type { Durable } from "./durable.js";
 
 /**
- * What a node knows of leases (docs/protocol.md#leases), in ms of its own clock. A sidecar that restarts has forgotten
+ * What a node knows of leases (docs/development/protocol.md#leases), in ms of its own clock. A sidecar that restarts has forgotten
  * what it granted: `restartedUntilMs` and `restartedTerm` stand for that.
  */
 export interface LeaseState {

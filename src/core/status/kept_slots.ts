@@ -1,5 +1,5 @@
 /**
- * The slots that a follower keeps in case it is elected: one for each other member (docs/postgres.md#slots). So a
+ * The slots that a follower keeps in case it is elected: one for each other member (docs/development/postgres.md#replication-slots). So a
  * member that is away during a failover still finds the WAL that it lacks. No decision depends on these slots: a
  * missing or lost one costs a clone.
  */

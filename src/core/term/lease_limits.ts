@@ -1,5 +1,5 @@
 /**
- * Leases: quorums stop the writes of a replaced leader, leases its reads (docs/protocol.md#leases).
+ * Leases: quorums stop the writes of a replaced leader, leases its reads (docs/development/protocol.md#leases).
  *
  * The status of a leader carries a stamp of its own clock, and a follower's answer echoes it. The follower then helps
  * no other leader for as long as this one counts on the grant, and a little longer. The two halves are in

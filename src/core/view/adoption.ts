@@ -1,4 +1,4 @@
-/** Which Postgres waits to be adopted, and which an operator's word covers (docs/protocol.md#founding-from-data). */
+/** Which Postgres waits to be adopted, and which an operator's word covers (docs/development/protocol.md#bootstrap-from-existing-data). */
 
 import { lookUp } from "../look_up.js";
 import type { Unadopted } from "../messages/unadopted.js";

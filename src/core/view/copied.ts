@@ -60,7 +60,7 @@ function isAware(state: State, id: NodeId): boolean {
   );
 }
 
-// Which copy of a node is the node, after it has moved with its `data_dir` (docs/protocol.md#copied-nodes).
+// Which copy of a node is the node, after it has moved with its `data_dir` (docs/development/protocol.md#copied-nodes).
 
 /** Two copies that moved without a word of each other have the same number: all nodes then take the same one for the node. */
 export function isNewer(move: Move, than: Move | undefined): boolean {

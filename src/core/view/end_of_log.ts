@@ -1,6 +1,6 @@
 /**
  * What Postgres has beyond the position at which it stands still, and whether it has to start again without it
- * (docs/protocol.md#the-end-of-a-log).
+ * (docs/development/protocol.md#partial-wal-records).
  */
 
 import type { Term } from "../log/position.js";

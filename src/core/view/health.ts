@@ -1,4 +1,4 @@
-/** Which health probes this node runs, and what their results mean for clients: docs/protocol.md#health-probes */
+/** Which health probes this node runs, and what their results mean for clients: docs/development/protocol.md#health-probes */
 
 import { lookUp } from "../look_up.js";
 import type { NodeStatus } from "../messages/nodes.js";

@@ -105,7 +105,7 @@ export function seesLeader(state: State, known = knownLeader(state)): boolean {
 }
 
 /**
- * Whether this node waits for the leader's sidecar, which said that it restarts (docs/protocol.md#sidecar-restarts):
+ * Whether this node waits for the leader's sidecar, which said that it restarts (docs/development/protocol.md#sidecar-restarts):
  * for as long as the leader asked, within this node's own limit, and only while its Postgres streams to this node.
  */
 export function isExpectedBack({ volatile, config }: State, known: Pick<KnownLeader, "leader" | "term">): boolean {

@@ -1,5 +1,5 @@
 /**
- * Which nodes this node believes: the members (docs/protocol.md#strangers). A message of any other node, a stranger,
+ * Which nodes this node believes: the members (docs/development/protocol.md#unknown-nodes). A message of any other node, a stranger,
  * moves no promise, and what a stranger tells changes no election.
  *
  * Members are the nodes, by name and incarnation, that the rules in this node's own log name. This node may be behind:

@@ -29,7 +29,7 @@ export interface Route {
   readonly part?: MovePart | undefined;
 }
 
-/** The part of a cluster in a `quorate move`: docs/upgrade-postgres.md#what-decides */
+/** The part of a cluster in a `quorate move`: docs/operations/major-upgrade.md#how-the-cutover-works */
 export interface MovePart {
   /** False: clients belong to the other cluster. */
   readonly serves: boolean;

@@ -22,7 +22,7 @@ export function hasVote(state: State): boolean {
 
 /**
  * Whether a user has dropped the rulesets that this node needs to read at its final position. Those that it read
- * earlier are of an earlier position: a ruleset proposed in between would bind, and be hidden (docs/protocol.md#h6).
+ * earlier are of an earlier position: a ruleset proposed in between would bind, and be hidden (docs/development/protocol.md#h6).
  */
 export function hasLostItsRulesets({ volatile: { postgres } }: Pick<State, "volatile">): boolean {
   return postgres.data === "present" && postgres.finalPosition !== null && postgres.finalPosition.rulesets === null;
@@ -36,7 +36,7 @@ export function foundingText({ config, durable }: Word): string {
 }
 
 /**
- * Whether this node founds no cluster (docs/protocol.md#founding). Empty nodes cannot know that a cluster exists, so an
+ * Whether this node founds no cluster (docs/development/protocol.md#bootstrap). Empty nodes cannot know that a cluster exists, so an
  * operator tells them (`founded: true`), or a node remembers that it heard of it before it held data, or finds its data under
  * another name of the cluster. One such node is enough, since all nodes of the configuration found a cluster together. A node that held data needs no such memory:
  * without the data it has no vote.

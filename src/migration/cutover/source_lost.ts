@@ -1,6 +1,6 @@
 /**
  * Opens the target when the source is lost for good. Nothing can fence the source or confirm that its last changes arrived, so this
- * is the one operation that can lose acknowledged rows. docs/upgrade-postgres.md#if-the-source-is-lost
+ * is the one operation that can lose acknowledged rows. docs/operations/major-upgrade.md#if-the-source-is-lost
  */
 import { type Client, DatabaseError } from "pg";
 import { addressesOf, connected, hangUp, intoDatabase, placeOf } from "../../feed/sessions.js";

@@ -4,7 +4,7 @@ import type { CheckRequest, Endpoint, Finding } from "../api.js";
 import { firstValue, withSession } from "../session.js";
 import { RATE } from "../status.js";
 
-/** A third of what docs/benchmarks.md has: the network may be slower, and tables may have more indexes. */
+/** A third of what docs/reference/benchmarks.md has: the network may be slower, and tables may have more indexes. */
 const COPIED_BYTES_PER_S = 10 * MB;
 
 const SIZE =

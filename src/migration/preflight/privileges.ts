@@ -1,4 +1,4 @@
-/** What would keep the subscriptions from running with the least privileges. docs/security.md#online-migration */
+/** What would keep the subscriptions from running with the least privileges. docs/security/threat-model.md#online-migration */
 import type { Endpoint } from "../api.js";
 import { APPLY_ROLE, REPLICATION_ROLE, roleNameTaken, roleStatus } from "../replication/migration_roles.js";
 import { OWN_TABLES } from "../replication/publication.js";
@@ -51,7 +51,7 @@ export async function privilegeProblems(
           code: "applies_as_superuser",
           database,
           what: `PostgreSQL 15 applies rows as a superuser: while ${asSuperuser.map(({ endpoint }) => endpoint.name).join(" or ")} subscribes, these table owners can run code there as one: ${owners}`,
-          next: "migrate only if you trust these roles: see docs/security.md",
+          next: "migrate only if you trust these roles: see docs/security/threat-model.md",
         });
     });
   return found;

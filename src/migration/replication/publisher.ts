@@ -1,4 +1,4 @@
-/** How the subscriber logs in to the publisher. docs/security.md#online-migration */
+/** How the subscriber logs in to the publisher. docs/security/threat-model.md#online-migration */
 
 import { randomBytes } from "node:crypto";
 import { escapeLiteral } from "pg";

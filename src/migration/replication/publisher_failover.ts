@@ -1,7 +1,7 @@
 /**
  * After a failover of the publishing cluster, the subscriber may be ahead of the new primary. It then keeps rows that the publisher
  * has lost, and PostgreSQL skips the new primary's changes up to the subscriber's LSN, without any error. Afterwards neither cluster
- * shows whether that happened, so every failover counts unless Quorate performed it. docs/postgres.md#subscriptions
+ * shows whether that happened, so every failover counts unless Quorate performed it. docs/development/postgres.md#subscriptions
  */
 import type { Client } from "pg";
 import { addressesOf, connected, hangUp, intoDatabase } from "../../feed/sessions.js";

@@ -44,7 +44,7 @@ export async function objectionsOfFiles(
     against(
       "adopted_before",
       "a sidecar of Quorate has run it before",
-      "bring back the state directory that belongs to it; docs/adopt.md says how to make a plain Postgres of it",
+      "bring back the state directory that belongs to it; docs/installation/uninstall.md says how to make a plain Postgres of it",
     );
   if (userSettings?.wal_level !== "logical" && (await hasLogicalSlot(dataDir)))
     against(

@@ -39,7 +39,7 @@ export async function objectionsOfRunning(
     against(
       "old_manager",
       `${facts.manager} still manages it, and would start it again`,
-      `${pauseOf(facts.manager)}end ${facts.manager} on every host; docs/other-managers.md has the steps`,
+      `${pauseOf(facts.manager)}end ${facts.manager} on every host; docs/installation/other-ha-tools.md has the steps`,
     );
   const supervisor = supervisorOf(postmaster.pid);
   if (supervisor !== null)

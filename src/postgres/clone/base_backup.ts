@@ -1,4 +1,4 @@
-/** Clones a running Postgres by BASE_BACKUP, in a child process: docs/postgres.md#clones */
+/** Clones a running Postgres by BASE_BACKUP, in a child process: docs/development/postgres.md#clones */
 
 import { type ChildProcess, fork } from "node:child_process";
 import { constants } from "node:fs";

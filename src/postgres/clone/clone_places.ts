@@ -1,5 +1,5 @@
 /**
- * Decides where the tablespaces and the WAL of a clone go: docs/postgres.md#disks. Runs as Postgres' user, when the
+ * Decides where the tablespaces and the WAL of a clone go: docs/development/postgres.md#tablespaces-and-wal-directories. Runs as Postgres' user, when the
  * source has named its tablespaces and has not sent the first byte.
  *
  * A directory outside of the data directory may be a mount point, and its parent may be closed to Postgres. So the clone

@@ -1,5 +1,5 @@
 /**
- * Runs pg_rewind on a stopped data directory: docs/postgres.md#pg_rewind
+ * Runs pg_rewind on a stopped data directory: docs/development/postgres.md#pg_rewind
  *
  * A durable marker exists from before the first change until Postgres has started on the result and is consistent.
  * pg_rewind copies the source's WAL as it was when it looked, and the copied pages may need later WAL. So this first
@@ -105,7 +105,7 @@ export async function letRewindFrom(session: SqlRunner, replicationUser: string)
 
 type SourceCheckpointRow = { timeline: number; in_recovery: boolean; has_tablespaces: boolean };
 
-/** The timeline by which pg_rewind judges its source (docs/postgres.md#trap-8). */
+/** The timeline by which pg_rewind judges its source (docs/development/postgres.md#trap-8). */
 const SOURCE_CHECKPOINT = `
   select timeline_id as timeline, pg_is_in_recovery() as in_recovery,
     exists (select from pg_tablespace where spcname not in ('pg_default', 'pg_global')) as has_tablespaces

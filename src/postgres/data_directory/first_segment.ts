@@ -27,7 +27,7 @@ const ROOM_FOR = 8;
  * segment of zeros before it takes the leader's first record, and commits wait for that.
  *
  * Only for a log that ends exactly where the timeline begins. One that lacks a part of the segment needs it from the old
- * timeline, and Postgres ends once it has opened a file of the new one before: docs/postgres.md#trap-3
+ * timeline, and Postgres ends once it has opened a file of the new one before: docs/development/postgres.md#trap-3
  *
  * An existing file stays as it is. If no record of the timeline ever arrives, the next start deletes the file
  * (`normalize.ts`). @returns whether it was made.

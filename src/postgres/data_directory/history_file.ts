@@ -128,7 +128,7 @@ export interface TimelineFile {
 
 /**
  * The history files below a timeline that the archive may lack. A recovery to the timeline `latest` counts upwards until
- * a file is missing, so there has to be one for each number: docs/postgres.md#latest
+ * a file is missing, so there has to be one for each number: docs/development/postgres.md#latest
  *
  * For a number that no leader used, the file says what Postgres would have written if it had branched off where the next
  * used one did. So it is valid for every tool, and all later leaders write the same text: the history of an established

@@ -1,4 +1,4 @@
-/** Finds the end of a standby's log in its WAL files, without waiting for replay: docs/postgres.md#replay-lag */
+/** Finds the end of a standby's log in its WAL files, without waiting for replay: docs/development/postgres.md#replay-lag */
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { History } from "../../core/log/history.js";

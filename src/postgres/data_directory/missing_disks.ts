@@ -1,4 +1,4 @@
-/** Finds disks that are not mounted or cannot be written before Postgres starts: docs/postgres.md#disks */
+/** Finds disks that are not mounted or cannot be written before Postgres starts: docs/development/postgres.md#tablespaces-and-wal-directories */
 
 import { access, constants, type FileHandle, mkdir, open, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";

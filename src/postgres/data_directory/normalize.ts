@@ -35,7 +35,7 @@ const FIRST_RECORD_BYTES_MAX = 64 * 1024;
  *
  * A follower that changes to a new timeline fetches its history, and receives the segment of the switch point again
  * from its start. A crash in between leaves a torn segment. Postgres would prefer it to the whole one of the old
- * timeline, and WAL that was acknowledged would be gone: docs/postgres.md#trap-2. Placeholders above the node's own
+ * timeline, and WAL that was acknowledged would be gone: docs/development/postgres.md#trap-2. Placeholders above the node's own
  * timeline must go too: with them Postgres waits for WAL that no node has.
  */
 export async function normalize(dataDir: string): Promise<NormalizeReport> {

@@ -3,7 +3,7 @@
  * in it was ever acknowledged.
  *
  * Postgres asks for the page that holds the rest. If the part fills its segment, that page is in the next one, and no other
- * timeline goes on there: docs/postgres.md#trap-26
+ * timeline goes on there: docs/development/postgres.md#trap-26
  */
 import { constants } from "node:fs";
 import { open, readdir, rename, rm } from "node:fs/promises";

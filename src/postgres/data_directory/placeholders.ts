@@ -23,7 +23,7 @@ const SOURCE = "quorate_gap.tmp";
 const GAP_MAX = 50_000n;
 
 /**
- * Makes the next promotion choose timeline `term`: docs/postgres.md#choosing-the-timeline. Postgres counts upwards from
+ * Makes the next promotion choose timeline `term`: docs/development/postgres.md#choosing-the-timeline. Postgres counts upwards from
  * its own timeline to the first number without a history file. Existing files stay, and placeholders are never removed
  * from a running node. Returns how many were made.
  */

@@ -1,7 +1,7 @@
 /**
  * The fuse: a child process that stops Postgres if this sidecar dies, or hangs for longer than Postgres may go on
  * without it. The fuse also writes the restart record of a sidecar that dies. It outlives the sidecar, and the next
- * sidecar replaces it. docs/protocol.md#fuse says when it fires, docs/postgres.md#the-fuse how it is built.
+ * sidecar replaces it. docs/development/protocol.md#fencing-watchdog says when it fires, docs/development/postgres.md#fencing-watchdog how it is built.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { readFile } from "node:fs/promises";

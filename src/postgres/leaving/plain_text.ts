@@ -35,7 +35,7 @@ export function letsStandbysIn(lines: readonly string[]): boolean {
   return lines.some((line) => /^\s*host\w*\s+("?[\w,]*\b)?replication\b/.test(line));
 }
 
-/** Settings that stop or promote a standby at a point of an old restore: docs/postgres.md#settings-of-every-start */
+/** Settings that stop or promote a standby at a point of an old restore: docs/development/postgres.md#managed-parameters */
 const OF_A_RESTORE =
   /^(recovery_target(_lsn|_name|_time|_timeline|_xid)?|recovery_min_apply_delay|promote_trigger_file)$/;
 /** They would hang commits, or fetch a log that is not this one's. */

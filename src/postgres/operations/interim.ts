@@ -1,4 +1,4 @@
-/** Runs the interim receiver of a follower until its walreceiver can take over: docs/postgres.md#replay-lag */
+/** Runs the interim receiver of a follower until its walreceiver can take over: docs/development/postgres.md#replay-lag */
 import { setTimeout as delay } from "node:timers/promises";
 import { formatLsn, type Lsn, maxLsn } from "../../core/log/lsn.js";
 import type { Position, Term } from "../../core/log/position.js";

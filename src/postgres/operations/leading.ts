@@ -83,7 +83,7 @@ export class Leading {
     if (action.founding && isEmptyPosition(position)) position = await this.initCluster();
     let outcome = await this.tryPromote(action, position, permitted);
     if (outcome.kind === "refused" && outcome.code === "history_above") {
-      // A safe start removes the history files of timelines that this node never reached: docs/postgres.md#trap-4
+      // A safe start removes the history files of timelines that this node never reached: docs/development/postgres.md#trap-4
       await lifetime.fence();
       const { position: again } = await following.revoke();
       if (comparePositions(again, position) !== 0)
@@ -131,7 +131,7 @@ export class Leading {
 
   /**
    * Makes a new cluster. The core asks for it only when every node is empty, and never once data was adopted. So a directory that exists is one that
-   * this node founded before, and its log holds no ruleset: docs/protocol.md#founding
+   * this node founded before, and its log holds no ruleset: docs/development/protocol.md#bootstrap
    */
   private async initCluster(): Promise<Position> {
     const { start, walSegmentSizeMb, localeWanted, troubles, warn } = this.options;

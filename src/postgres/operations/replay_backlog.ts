@@ -1,6 +1,6 @@
 /**
  * What runs beside the operations while a standby is behind in replay: the wait for its end during an election, and the
- * interim receiver afterwards (docs/postgres.md#replay-lag).
+ * interim receiver afterwards (docs/development/postgres.md#replay-lag).
  */
 import { type Lsn, maxLsn } from "../../core/log/lsn.js";
 import type { Observation } from "../../core/messages/postgres.js";

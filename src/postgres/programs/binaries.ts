@@ -1,4 +1,4 @@
-/** Finds a Postgres installation that this node can use: docs/postgres.md#postgres-from-npm */
+/** Finds a Postgres installation that this node can use: docs/development/postgres.md#postgresql-from-npm */
 import { execFile } from "node:child_process";
 import { constants } from "node:fs";
 import { access, readdir, realpath } from "node:fs/promises";

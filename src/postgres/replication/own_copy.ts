@@ -1,5 +1,5 @@
 /**
- * Reports a leader's own copy to its Postgres, which makes each commit wait for a follower (docs/postgres.md#the-last-member).
+ * Reports a leader's own copy to its Postgres, which makes each commit wait for a follower (docs/development/postgres.md#single-remaining-member).
  * It streams this Postgres' WAL to the sidecar, and keeps none of it. A walsender sends only what its server has flushed: so
  * what arrives is on this node's disk, and is reported as flushed.
  */

@@ -1,4 +1,4 @@
-/** Promotes a revoked standby to the timeline of its term, and verifies the result: docs/postgres.md#promotion */
+/** Promotes a revoked standby to the timeline of its term, and verifies the result: docs/development/postgres.md#promotion */
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { History } from "../../core/log/history.js";
@@ -113,7 +113,7 @@ async function unfit({ session, dataDir, position, term }: PromoteOptions): Prom
   }
   if (start.receivers !== "0")
     return refused("position_moved", "a walreceiver runs: revoke and recruit this node again");
-  // The new history would claim a timeline that this node never reached: docs/postgres.md#trap-4
+  // The new history would claim a timeline that this node never reached: docs/development/postgres.md#trap-4
   const [above] = await realHistoriesAbove(dataDir, position.timeline);
   if (above === undefined) return undefined;
   return refused(

@@ -1,6 +1,6 @@
 /**
- * Stops a standby from receiving WAL, and proves where its log ends: docs/postgres.md#stopping-replication and
- * docs/postgres.md#the-final-position
+ * Stops a standby from receiving WAL, and proves where its log ends: docs/development/postgres.md#stopping-replication and
+ * docs/development/postgres.md#the-final-position
  */
 import type { History } from "../../core/log/history.js";
 import type { Lsn } from "../../core/log/lsn.js";
@@ -69,7 +69,7 @@ const CONFLICTS_MAX = 20;
 
 /**
  * Stops streaming for good. An empty primary_conninfo alone does not: with replay paused or in conflict, the startup
- * process does not look at it, and the walreceiver goes on and acknowledges (docs/postgres.md#trap-6). `finalPosition`
+ * process does not look at it, and the walreceiver goes on and acknowledges (docs/development/postgres.md#trap-6). `finalPosition`
  * must follow: it proves that the startup process has loaded the empty value.
  */
 export async function revoke({ session, control, deadlineMs, alongside, reloaded }: RevocationOptions): Promise<void> {

@@ -1,6 +1,6 @@
 /**
  * The physical slots through which followers stream. A slot admits one connection, so no follower counts twice. It also
- * keeps the WAL that an absent follower needs: docs/postgres.md#slots
+ * keeps the WAL that an absent follower needs: docs/development/postgres.md#replication-slots
  */
 import { formatLsn, type Lsn } from "../../core/log/lsn.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
@@ -26,7 +26,7 @@ const SQLSTATE_OBJECT_IN_USE = "55006";
 /**
  * The slot of a follower, such as `quorate_n2_8f3a09c2b71d4e`. No two nodes have the same `nameInPostgres`, and an
  * incarnation has no `_`, so no two followers share a slot. The incarnation is part of it: a wiped node streams under its old id, and the remains of
- * the old incarnation must find no slot (docs/protocol.md#h8).
+ * the old incarnation must find no slot (docs/development/protocol.md#h8).
  */
 export function slotName({ id, incarnation }: NodeIdentity): string {
   const short = incarnation

@@ -1,6 +1,6 @@
 /**
  * Rows that a publisher has sent, and that the next leader may lack. The publisher keeps only what the apply worker has
- * not confirmed, so they never come again: docs/postgres.md#subscriptions
+ * not confirmed, so they never come again: docs/development/postgres.md#subscriptions
  */
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 
@@ -45,7 +45,7 @@ export function troublesOfSubscriptions(subscriptions: readonly Subscription[]):
     troubles.push({
       code: "subscription_may_lose_rows",
       text: `if the postmaster alone is killed, the failover may lose the last rows of ${named(waiting)}`,
-      next: "after such a failover compare the tables with the publisher's, or copy them anew: docs/clients.md",
+      next: "after such a failover compare the tables with the publisher's, or copy them anew: docs/connecting/cdc.md#subscribing-to-another-server",
     });
   return troubles;
 }

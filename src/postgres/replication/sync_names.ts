@@ -1,6 +1,6 @@
 /**
  * Changes `synchronous_standby_names`, the setting by which Postgres makes a commit wait for its quorum, and proves
- * that the new value is in force: docs/postgres.md#changing-the-names
+ * that the new value is in force: docs/development/postgres.md#changing-synchronous_standby_names
  */
 import { randomBytes } from "node:crypto";
 import { type Deadline, deadlineAfter, poll } from "../../platform/polling.js";
@@ -118,7 +118,7 @@ export async function putNamesBeforePromotion(
 
 function refusal(names: string, before: string): Failed | null {
   if (names === "") return failed("synchronous_standby_names must never be empty: commits would not wait for a quorum");
-  // After empty names new ones take effect late, and thousands of commits return unprotected: docs/postgres.md#trap-16
+  // After empty names new ones take effect late, and thousands of commits return unprotected: docs/development/postgres.md#trap-16
   return before === ""
     ? failed("synchronous_standby_names is empty, so a new value would take effect late: start this Postgres safely")
     : null;

@@ -1,7 +1,7 @@
 /**
  * Logical subscribers must not be ahead of what a failover keeps: a row that a subscriber has, and the next leader has
  * not, comes back to it as another one. From version 17 on Postgres lets slots that are marked for failover wait for
- * physical ones: docs/postgres.md#slots-of-users
+ * physical ones: docs/development/postgres.md#user-slots
  */
 import { ownCopyIn } from "../../core/quorum/enforcement.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
@@ -23,7 +23,7 @@ export function slotsToWaitFor(
   walsenders: readonly WalsenderRow[],
   named: readonly string[],
 ): readonly string[] | null {
-  // The last member waits for its own copy, which no slot serves (docs/postgres.md#the-last-member).
+  // The last member waits for its own copy, which no slot serves (docs/development/postgres.md#single-remaining-member).
   if (ownCopyIn(names) !== null) return [];
   const [, need = "", followers = ""] = ANY.exec(names) ?? [];
   const streaming = walsenders

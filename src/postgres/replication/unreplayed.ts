@@ -1,4 +1,4 @@
-/** The final position of a revoked standby that is behind in replay: docs/postgres.md#replay-lag */
+/** The final position of a revoked standby that is behind in replay: docs/development/postgres.md#replay-lag */
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Position } from "../../core/log/position.js";
 import { deadlineAfter } from "../../platform/polling.js";

@@ -1,7 +1,7 @@
 /**
  * The slots of users belong on the leader: `pg_receivewal`, Barman, change data capture connect to the leader. Each
  * follower keeps a copy of the leader's physical slots, and what a former leader had ends with its role:
- * docs/postgres.md#slots-of-users
+ * docs/development/postgres.md#user-slots
  */
 import { parseLsn } from "../../core/log/lsn.js";
 import type { SqlRunner } from "../session/runner.js";

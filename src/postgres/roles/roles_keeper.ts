@@ -1,7 +1,7 @@
 /**
  * What the sidecars stand on inside the database is their own: a superuser for their sessions, a role for the followers,
  * and the database with their tables. A standby cannot change any of them, so the leader puts them right before the next
- * failover needs them: docs/administration.md#roles-and-passwords
+ * failover needs them: docs/security/roles.md#automatic-repair
  */
 
 import type { Trouble } from "../../core/messages/postgres_facts.js";
@@ -130,7 +130,7 @@ export class RolesKeeper {
     this.trouble = trouble;
     const text = `the roles and the database of the sidecars could not be checked or put right: ${trouble}`;
     const next =
-      "mend the cause, or the next failover may find no leader; docs/administration.md lists what the sidecars need";
+      "mend the cause, or the next failover may find no leader; docs/security/roles.md lists what the sidecars need";
     this.options.troubles(SOURCE, trouble === "" ? [] : [{ code: "roles_damaged", text, next }]);
     if (trouble !== "") this.options.warn(text, trouble);
   }

@@ -1,6 +1,6 @@
 /**
  * Whether the superuser gets in with the password that the sidecars keep. Anybody may change it by SQL, and a dump of
- * another Postgres does so in its first lines: docs/administration.md#load-a-dump
+ * another Postgres does so in its first lines: docs/security/roles.md#restoring-a-dump
  */
 import { Entrance } from "../session/entrance.js";
 import { ITERATIONS, refutes, scramVerifier } from "../session/scram_verifier.js";

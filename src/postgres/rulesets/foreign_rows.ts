@@ -1,6 +1,6 @@
 /**
  * Rulesets that this cluster never had. Who loads a dump of another cluster with `--clean` has them in the table, under
- * the numbers of our own, and an election would ask for the nodes of that cluster: docs/postgres.md#rulesets-in-the-wal
+ * the numbers of our own, and an election would ask for the nodes of that cluster: docs/development/postgres.md#rulesets-in-the-wal
  */
 import { compact } from "../../core/ruleset/in_force.js";
 import { compareNumbers, type RulesetRecord, sameRuleset } from "../../core/ruleset/ruleset.js";

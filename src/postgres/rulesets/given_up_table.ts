@@ -4,7 +4,7 @@ import type { SqlRunner } from "../session/runner.js";
 
 /**
  * The nodes that were given up, by the ruleset record that did it. A table of its own: earlier versions refuse a ruleset
- * with a field that they do not know, and a new column would lock readers out (docs/postgres.md#rulesets-in-the-wal).
+ * with a field that they do not know, and a new column would lock readers out (docs/development/postgres.md#rulesets-in-the-wal).
  */
 const GIVEN_UP_CREATE = `
   create table if not exists quorate.given_up (

@@ -1,6 +1,6 @@
 /**
  * The table of rulesets, which the leader writes and every node reads. Users may lock, drop or change the table, so
- * each function here copes with that: docs/postgres.md#rulesets-in-the-wal
+ * each function here copes with that: docs/development/postgres.md#rulesets-in-the-wal
  */
 import type { Lsn } from "../../core/log/lsn.js";
 import { parseLsn } from "../../core/log/lsn.js";
@@ -132,7 +132,7 @@ const RULESET_CURRENT_CREATE = `
      order by p.seq desc
      limit 1`;
 
-/** `seq` uses no sequence: its numbers may repeat after a failover (docs/postgres.md#trap-24). */
+/** `seq` uses no sequence: its numbers may repeat after a failover (docs/development/postgres.md#trap-24). */
 const RULESET_HISTORY_CREATE = `
   create table if not exists quorate.ruleset_history (
     seq bigint primary key,

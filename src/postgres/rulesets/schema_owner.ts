@@ -1,6 +1,6 @@
 /**
  * A role with CREATE on database `postgres` can create schema `quorate` whenever it is missing. The sidecar is a superuser, so it
- * must not use that role's views, indexes or constraints: docs/security.md#users-of-the-database
+ * must not use that role's views, indexes or constraints: docs/security/threat-model.md#database-users
  */
 import { randomBytes } from "node:crypto";
 import { oneRow, type SqlRunner } from "../session/runner.js";

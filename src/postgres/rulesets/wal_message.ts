@@ -1,5 +1,5 @@
 /**
- * Tells witnesses the rules by the WAL, since they have no table to read: docs/postgres.md#rules-for-witnesses
+ * Tells witnesses the rules by the WAL, since they have no table to read: docs/development/postgres.md#rulesets-on-witnesses
  *
  * Each transaction that writes a record also writes all records in force as a message. Any role may write such a message. So
  * a restore point stands beside it in the same transaction, and only a superuser may make one.

@@ -1,7 +1,7 @@
 /**
  * Only an established leader archives: two nodes that archive different contents under one name ruin a backup.
  * Everywhere else `archive_command` is empty, and Postgres keeps the segments that wait:
- * docs/postgres.md#archive-and-restore
+ * docs/development/postgres.md#wal-archiving-and-restore
  */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";

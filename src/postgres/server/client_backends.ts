@@ -1,6 +1,6 @@
 /**
  * Finds the sessions of clients in the process table. A connection that has not sent its startup packet yet is in no
- * view of Postgres, and would be let in later: docs/postgres.md#trap-20
+ * view of Postgres, and would be let in later: docs/development/postgres.md#trap-20
  */
 import type { ProcessId } from "../../platform/proc_table.js";
 import { HAS_PROC, listChildren, title } from "../../platform/proc_table.js";

@@ -1,7 +1,7 @@
 /**
  * The door decides who may connect to a Postgres: shut, the sidecar and the followers; open, clients as well. It is an
  * hba file of ours and a reload. The sidecar believes neither of them, and connects as a client until the answer fits:
- * docs/postgres.md#doors
+ * docs/development/postgres.md#client-access
  */
 
 import { readFile } from "node:fs/promises";
@@ -135,7 +135,7 @@ const PROBE_TIMEOUT_MS = 1_000;
  *
  * It sends SIGTERM: a killed backend takes the postmaster with it. If a session does not end in time, this rejects, and
  * the caller fences. SIGTERM also shows the row of a commit that waits for its quorum. So a leader is fenced instead,
- * or `waitingForQuorum` names such sessions until their commits are decided: docs/postgres.md#trap-19
+ * or `waitingForQuorum` names such sessions until their commits are decided: docs/development/postgres.md#trap-19
  */
 export async function shutDoor(options: ShutOptions): Promise<{ readonly ended: number }> {
   const deadline = deadlineAfter(options.deadlineMs);

@@ -1,6 +1,6 @@
 /**
  * Fences a Postgres: ends every process of a data directory, whichever sidecar started it. Also a clean stop, and the
- * removal of what a killed Postgres leaves behind. docs/postgres.md#fencing-postgres
+ * removal of what a killed Postgres leaves behind. docs/development/postgres.md#fencing
  */
 
 import { execFile } from "node:child_process";
@@ -45,7 +45,7 @@ export interface FenceOptions {
  * Ends this Postgres and every process of it. Resolves when none is left. A second call does no harm.
  *
  * A commit that waits for its quorum must never become visible:
- * - SIGQUIT, not SIGTERM: SIGTERM cancels the wait, and the row shows (docs/postgres.md#trap-19).
+ * - SIGQUIT, not SIGTERM: SIGTERM cancels the wait, and the row shows (docs/development/postgres.md#trap-19).
  * - SIGKILL to the backends before the postmaster: a backend that sees its postmaster die gives up waiting, and shows
  *   its row for some milliseconds. The postmaster is frozen meanwhile, so that it starts no other process.
  */

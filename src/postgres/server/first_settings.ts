@@ -1,6 +1,6 @@
 /**
  * initdb notes 100 connections and the like in the control data of a new cluster, whatever the user wants. Each start is that
- * of a standby, which must have as many as its primary had, so they could never be fewer: docs/postgres.md#safe-start
+ * of a standby, which must have as many as its primary had, so they could never be fewer: docs/development/postgres.md#safe-start
  */
 
 import { spawn } from "node:child_process";

@@ -1,4 +1,4 @@
-/** Which letters a new cluster knows, and how it orders texts: docs/configuration.md#letters */
+/** Which letters a new cluster knows, and how it orders texts: docs/installation/configuration.md#locale-and-collation */
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import type { Trouble } from "../../core/messages/postgres_facts.js";

@@ -3,7 +3,7 @@
  *
  * Postgres and each of its backends inherit the open file, so it cannot be replaced while they run, and a pipe would
  * hang them whenever nobody reads it. So the sidecar copies a file that has grown, and empties it in place: Postgres
- * appends, and goes on at its new end (docs/postgres.md#the-log).
+ * appends, and goes on at its new end (docs/development/postgres.md#server-log).
  */
 import { constants } from "node:fs";
 import { type FileHandle, open, rename, rm, stat } from "node:fs/promises";

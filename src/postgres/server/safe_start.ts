@@ -1,4 +1,4 @@
-/** The only way in which a sidecar starts Postgres: docs/postgres.md#safe-start */
+/** The only way in which a sidecar starts Postgres: docs/development/postgres.md#safe-start */
 import { open, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -180,7 +180,7 @@ async function preparePlaces({ stateDir, user, port }: SafeStartOptions): Promis
   return placesOf(stateDir);
 }
 
-/** Without standby.signal a Postgres that crashed inside a promotion comes back writable: docs/postgres.md#trap-5 */
+/** Without standby.signal a Postgres that crashed inside a promotion comes back writable: docs/development/postgres.md#trap-5 */
 async function makeStandby(dataDir: string, user: OsUser): Promise<void> {
   const path = join(dataDir, "standby.signal");
   const handle = await open(path, "a", 0o600);

@@ -1,6 +1,6 @@
 /**
  * The command line of Postgres. Settings that must hold stand there, because neither ALTER SYSTEM nor a reload can
- * change them: docs/postgres.md#settings-of-every-start
+ * change them: docs/development/postgres.md#managed-parameters
  */
 
 import { release } from "node:os";
@@ -15,7 +15,7 @@ import { archiveCommandOf } from "./archiving.js";
  */
 export const SLOT_TIMEOUT = "idle_replication_slot_timeout";
 
-/** Names that no follower satisfies. The names must never be empty: docs/postgres.md#trap-16 */
+/** Names that no follower satisfies. The names must never be empty: docs/development/postgres.md#trap-16 */
 export const NAMES_NOBODY = 'ANY 1 ("quorate_nobody")';
 
 export interface CommandLineOptions {

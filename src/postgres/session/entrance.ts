@@ -1,6 +1,6 @@
 /**
  * How the sidecar gets into its own Postgres, whatever an administrator did to one role or one database:
- * docs/administration.md#roles-and-passwords
+ * docs/security/roles.md#automatic-repair
  *
  * It has a role of its own, which the hba file of the sidecar lets in on the private socket. A Postgres that an older
  * sidecar started or founded knows the configured superuser alone, so each of the two stands in for the other.

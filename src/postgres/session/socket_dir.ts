@@ -1,5 +1,5 @@
 /**
- * Where the socket of this node's Postgres is: docs/postgres.md#the-socket
+ * Where the socket of this node's Postgres is: docs/development/postgres.md#unix-socket
  *
  * It lies in the state directory, which no cleaner of temporary files touches. A path that is too long for the address of a
  * socket, or has a comma, is reached by a link in the temporary directory, which Postgres needs at its start alone.

@@ -1,6 +1,6 @@
 /**
  * Connects to Postgres as a client would, and reads its first answer. A reload of the hba file proves nothing, so this
- * is how the sidecar knows whether the door is open: docs/postgres.md#doors
+ * is how the sidecar knows whether the door is open: docs/development/postgres.md#client-access
  */
 import { connect } from "node:net";
 import { socketFile } from "./socket_dir.js";

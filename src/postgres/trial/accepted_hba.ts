@@ -33,7 +33,7 @@ const TRIED = "# Quorate tries the lines below; nobody gets as far as that.";
 
 /**
  * The operator's hba lines that Postgres takes. With one wrong line it keeps the lines that it has, and at its next
- * start it has none: docs/postgres.md#doors
+ * start it has none: docs/development/postgres.md#client-access
  */
 export class AcceptedHba {
   private known: Outcome | null | undefined;

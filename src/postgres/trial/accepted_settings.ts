@@ -33,7 +33,7 @@ interface Seen {
 
 /**
  * The settings with which Postgres starts: those of the operator that it takes, and for a refused one the last value
- * that worked: docs/postgres.md#dry-start
+ * that worked: docs/development/postgres.md#parameter-validation
  *
  * They are tried when something has changed on which the answer depends. A start needs no trial: it is one. Only if it
  * fails, and these settings never worked before, the refused ones are looked for.

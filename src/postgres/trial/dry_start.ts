@@ -1,5 +1,5 @@
 /**
- * Starts Postgres with a configuration as far as it goes without data: docs/postgres.md#dry-start
+ * Starts Postgres with a configuration as far as it goes without data: docs/development/postgres.md#parameter-validation
  *
  * Asked for a value that it computes, `postgres -C` reads all settings, loads the libraries and opens the files of TLS
  * before it answers and ends. It refuses a directory in which a Postgres runs, so it gets one of its own.

@@ -1,4 +1,4 @@
-/** Streams from the leader into `pg_wal` while PostgreSQL can run no walreceiver: docs/protocol.md#replay-lag */
+/** Streams from the leader into `pg_wal` while PostgreSQL can run no walreceiver: docs/development/protocol.md#replay-lag */
 import { setTimeout as delay } from "node:timers/promises";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { explain, hasCode } from "../../platform/errors.js";

@@ -1,4 +1,4 @@
-/** Writes streamed WAL into `pg_wal` of a running standby, as its walreceiver would: docs/postgres.md#replay-lag */
+/** Writes streamed WAL into `pg_wal` of a running standby, as its walreceiver would: docs/development/postgres.md#replay-lag */
 import { constants } from "node:fs";
 import { copyFile, type FileHandle, open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -84,7 +84,7 @@ export class PgWalSink implements WalSink {
 
   /**
    * The first segment of the new timeline is complete up to the switch point before it gets its name
-   * (docs/postgres.md#trap-2, docs/postgres.md#trap-3).
+   * (docs/development/postgres.md#trap-2, docs/development/postgres.md#trap-3).
    */
   branch({ timeline }: History, begins: Lsn, file: Buffer): Promise<void> {
     return this.storing(async () => {

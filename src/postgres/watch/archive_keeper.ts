@@ -1,6 +1,6 @@
 /**
  * Sees to it that the archive gets everything, after a failover too: history files for the numbers that no leader used,
- * and what a former leader had not archived. Tells of a backlog. docs/postgres.md#archive-and-restore
+ * and what a former leader had not archived. Tells of a backlog. docs/development/postgres.md#wal-archiving-and-restore
  */
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
 /**
- * Runs the health probes and reports their results; the core decides what follows: docs/protocol.md#health-probes
+ * Runs the health probes and reports their results; the core decides what follows: docs/development/protocol.md#health-probes
  *
  * They have their own timer and their own connections, because a hung disk may block the sessions that observe the server.
  */

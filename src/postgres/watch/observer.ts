@@ -182,7 +182,7 @@ function leaderSeen(instance: Instance, view: LeaderView): Observation {
 
 export function sendersOf({ walsenders }: LeaderView): readonly SenderSeen[] {
   return walsenders.flatMap((w) => {
-    // A connection without a slot may be a follower's second one, and does not count: docs/postgres.md#trap-17
+    // A connection without a slot may be a follower's second one, and does not count: docs/development/postgres.md#trap-17
     if (w.flushLsn === null || w.slot === null) return [];
     return [{ name: w.applicationName, streaming: w.state === "streaming", flushLsn: w.flushLsn, pid: w.backendPid }];
   });

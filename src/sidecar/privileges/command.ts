@@ -1,6 +1,6 @@
 /**
  * A command of root becomes Postgres' user before it touches the directories of a node, as a sidecar does:
- * docs/security.md#commands-of-root
+ * docs/security/threat-model.md#running-as-root
  */
 import { closeSync, constants, openSync, readFileSync } from "node:fs";
 import { lstat, readFile } from "node:fs/promises";

@@ -1,6 +1,6 @@
 /**
  * A sidecar that is started as root does here what only root can, and then becomes Postgres' user for good. It reads
- * and writes below the node's directories only as that user, who could plant links there: docs/security.md#a-sidecar-started-as-root
+ * and writes below the node's directories only as that user, who could plant links there: docs/security/threat-model.md#running-as-root
  */
 import { constants, existsSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";

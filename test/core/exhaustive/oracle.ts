@@ -3,7 +3,7 @@ import { isEnough } from "../policy_oracle.js";
 import { bitsOf } from "./every_cohort.js";
 
 /**
- * The definitions of docs/protocol.md#sufficient-recruitments, word by word, with each result cached. Sets of nodes
+ * The definitions of docs/development/protocol.md#sufficient-recruitments, word by word, with each result cached. Sets of nodes
  * are bits. The oracle shares only the type of a ruleset with the core.
  */
 export class Oracle {

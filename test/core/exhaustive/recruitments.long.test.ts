@@ -124,7 +124,7 @@ function possible(
   });
 }
 
-/** B may be void if its writer n0 is a recruited member whose own log has B without a mark (docs/protocol.md#void). */
+/** B may be void if its writer n0 is a recruited member whose own log has B without a mark (docs/development/protocol.md#voiding-a-change). */
 function voided(
   standing: readonly (Point | null)[],
   set: number,

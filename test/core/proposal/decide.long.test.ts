@@ -74,7 +74,7 @@ const answersOver = logTree.chain((points) =>
 
 /**
  * The nodes that one set of answers lets be promoted at its newest position, at once or after a catch-up: the rules of
- * docs/protocol.md#sufficient-recruitments, written out plainly.
+ * docs/development/protocol.md#sufficient-recruitments, written out plainly.
  */
 function candidatesOf(set: readonly Answer[], takeBack: boolean): string[] {
   const newest = [...set].sort((a, b) => comparePositions(b.position, a.position))[0];
@@ -100,7 +100,7 @@ function candidatesOf(set: readonly Answer[], takeBack: boolean): string[] {
     );
 }
 
-/** Whether each writer of an undecided ruleset has answered, and its own log has no mark (docs/protocol.md#void). */
+/** Whether each writer of an undecided ruleset has answered, and its own log has no mark (docs/development/protocol.md#voiding-a-change). */
 function provenVoid(log: readonly RulesetRecord[], set: readonly Answer[]): boolean {
   const text = (r: Ruleset | null) => JSON.stringify(r);
   const marked = (records: readonly RulesetRecord[]) => {

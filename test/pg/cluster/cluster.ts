@@ -316,7 +316,7 @@ export class TestCluster {
     return { ...status, leader };
   }
 
-  /** Checks by the logs of all nodes that each term has one promotion: docs/protocol.md#i3 */
+  /** Checks by the logs of all nodes that each term has one promotion: docs/development/protocol.md#i3 */
   expectOneLeaderPerTerm(): void {
     for (const mark of ["promoted", "established"]) {
       const terms = this.logs()

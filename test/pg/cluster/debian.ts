@@ -51,7 +51,7 @@ export async function makeDebian(
     "postgresql.conf": Object.entries(lines).map(([name, value]) => `${name} = ${value}`),
     "pg_hba.conf": ["local all all trust", `host all all ${HOST}/32 trust`],
     "pg_ident.conf": [],
-    "start.conf": ["# as docs/adopt.md says", "disabled"],
+    "start.conf": ["# as docs/installation/existing-cluster.md says", "disabled"],
   };
   for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), `${text.join("\n")}\n`);
   const given = [root, dirname(folder), folder, ...Object.keys(files).map((name) => join(folder, name))];

@@ -85,10 +85,10 @@ export async function askRestored(
   }
 }
 
-/** The command that docs/backup.md recommends, for this archive. */
+/** The command that docs/operations/backup.md recommends, for this archive. */
 export async function recommendedCommand(archive: string): Promise<string> {
   const page = await readFile(new URL("../../../docs/operations/backup.md", import.meta.url), "utf8");
   const [, command] = /^ *archive_command: (if test .*)$/m.exec(page) ?? [];
-  if (command === undefined) throw new Error("docs/backup.md has no archive_command that copies");
+  if (command === undefined) throw new Error("docs/operations/backup.md has no archive_command that copies");
   return command.replaceAll("/archive/", `${archive}/`).replace("sync /archive;", `sync ${archive};`);
 }

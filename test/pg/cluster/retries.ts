@@ -14,13 +14,13 @@ async function fromPage(page: string, pattern: RegExp): Promise<string> {
   return text;
 }
 
-/** The function of docs/clients.md, word for word. */
+/** The function of docs/connecting/connection-strings.md#safe-retries, word for word. */
 export async function documentedRecipe(): Promise<PlaceOrder> {
   const code = await fromPage("connecting/connection-strings.md", /## Safe retries\n.*?```js\n(.*?)```/s);
   return new Function(`${code}; return placeOrder;`)() as PlaceOrder;
 }
 
-/** The statement that the example of docs/application-tests.md retries. */
+/** The statement that the example of docs/connecting/application-tests.md retries. */
 export async function documentedStatement(): Promise<PlaceOrder> {
   const sql = await fromPage("connecting/application-tests.md", /const PLACE_ORDER = `(.*?)`;/s);
   return (client, id, item) => client.query(sql, [id, item]);

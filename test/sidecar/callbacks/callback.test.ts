@@ -76,7 +76,7 @@ test("the command is told the first role and each change, with the cluster, and 
     .toEqual(["replica", "primary", "replica"].map((role) => `a b on_role_change ${role} shop n1`));
 });
 
-test("a script for Patroni 3 hears of a master, by the lines of docs/operations.md", async () => {
+test("a script for Patroni 3 hears of a master, by the lines of docs/operations/switchover.md#scripts-for-patroni-3", async () => {
   const page = await readFile("docs/operations/switchover.md", "utf8");
   const [, lines = ""] = /### Scripts for Patroni 3\n[^#]*```sh\n#!\/bin\/sh\n([^`]*)```/.exec(page) ?? [];
   const folder = await tempDir();

@@ -1,5 +1,5 @@
 /**
- * Checks the invariants (docs/protocol.md#invariants) over the whole cluster: it can read all disks at once. Acknowledged
+ * Checks the invariants (docs/development/protocol.md#invariants) over the whole cluster: it can read all disks at once. Acknowledged
  * commits, shown rows and the first records of established leaders must form one chain of logs. The checker keeps the end of
  * that chain, and compares each new one with it.
  */

@@ -42,7 +42,7 @@ export class Durability {
 
   /**
    * The rulesets in force at a place of the log. A decided mark ends the earlier ones when it is durable under the new ruleset.
-   * For a leader that was elected with the mark in its log, they have ended already (docs/protocol.md#the-decided-mark).
+   * For a leader that was elected with the mark in its log, they have ended already (docs/development/protocol.md#the-decided-mark).
    */
   rulesInForceAt(tip: Tip, leader: Machine): Ruleset[] {
     return obliging(this.recordsFor(tip, leader), (mark) => {
@@ -58,7 +58,7 @@ export class Durability {
   }
 
   /**
-   * A ruleset that a recruitment proved void is void before the leader has written that (docs/protocol.md#void). The proof is
+   * A ruleset that a recruitment proved void is void before the leader has written that (docs/development/protocol.md#voiding-a-change). The proof is
    * right if no node ever marked the ruleset decided.
    */
   private recordsFor(tip: Tip, leader: Machine): readonly RulesetRecord[] {

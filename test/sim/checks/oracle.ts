@@ -1,5 +1,5 @@
 /**
- * A second definition of the quorum rules (docs/protocol.md#sufficient-recruitments), by counting over all members. It shares
+ * A second definition of the quorum rules (docs/development/protocol.md#sufficient-recruitments), by counting over all members. It shares
  * no line with the core's quorum maths, so that a mistake there is noticed.
  */
 

@@ -72,7 +72,7 @@ function follows(machine: Machine, leader: Machine, ruleset: Ruleset): boolean {
   const wiped = ruleset.cohort.some((m) => m.id === machine.id);
   if (!named && !(admitObservers && (wiped || invited.includes(machine.id)))) return true;
   const state = machine.loop?.state;
-  // A node that no ruleset names, and that promised a higher term, waits for that term (docs/protocol.md#joining).
+  // A node that no ruleset names, and that promised a higher term, waits for that term (docs/development/protocol.md#adding-nodes).
   const leads = leader.loop?.state.volatile.leading?.term ?? 0n;
   if (!named && state !== undefined && state.durable.promise.term > leads) return true;
   return state?.volatile.following?.leader === leader.id && state.volatile.postgres.streaming;

@@ -1,7 +1,7 @@
 import type { Postgres } from "../world/postgres.js";
 import type { World } from "../world/world.js";
 
-/** A Postgres that was frozen may answer for so long before it can be stopped (docs/postgres.md#fencing-postgres). */
+/** A Postgres that was frozen may answer for so long before it can be stopped (docs/development/postgres.md#fencing). */
 const THAW_US = 31_000;
 
 /**

@@ -15,7 +15,7 @@ type Fact =
   | { readonly kind: "acknowledged" | "established"; readonly term: bigint; readonly record: Log };
 
 /**
- * Checks the invariants (docs/protocol.md#invariants) over the whole cluster after each step. The core itself asserts I5, I10
+ * Checks the invariants (docs/development/protocol.md#invariants) over the whole cluster after each step. The core itself asserts I5, I10
  * and all else that one node can see.
  */
 export class Judge {

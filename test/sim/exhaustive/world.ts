@@ -161,7 +161,7 @@ export class Successors {
         this.nodes.receive(local, record),
         this.explain ? `${id} receives ${record.lsn} of ${receiver.leader}@${receiver.term}` : "",
       );
-    // An acknowledgement that is on its way during a recruitment is the same as one right before it (docs/protocol.md#h10).
+    // An acknowledgement that is on its way during a recruitment is the same as one right before it (docs/development/protocol.md#h10).
     if ((leader.table.acknowledged[id] ?? 0n) < log.lsn)
       this.add(
         from,

@@ -9,7 +9,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/self.ts",
     find: "config.initial.founded === true ||\n",
     replace: "",
-    why: "A node whose file says `founded: true` founds no cluster, and none is founded with it (docs/protocol.md#founding)",
+    why: "A node whose file says `founded: true` founds no cluster, and none is founded with it (docs/development/protocol.md#bootstrap)",
     script: "founded_already.txt",
   },
   {
@@ -17,7 +17,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "  if (request.founding && foundsNothing(ctx))\n",
     replace: "  if (false)\n",
-    why: "Such a node refuses a founding that began before its file said so (docs/protocol.md#founding)",
+    why: "Such a node refuses a founding that began before its file said so (docs/development/protocol.md#bootstrap)",
     script: "founded_already.txt",
   },
   {
@@ -25,7 +25,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/self.ts",
     find: "(durable.sawCluster === true && (!durable.hadData || durable.adopting != null))",
     replace: "false",
-    why: "A node that has heard of the cluster before it had data founds none (docs/protocol.md#founding)",
+    why: "A node that has heard of the cluster before it had data founds none (docs/development/protocol.md#bootstrap)",
     script: "founded_already_seen.txt",
   },
   {
@@ -33,7 +33,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "`);\n  if (request.term < promise.term)",
     replace: "`);\n  if (Boolean(0))",
-    why: "A promise never goes back (docs/protocol.md#i5)",
+    why: "A promise never goes back (docs/development/protocol.md#i5)",
     script: "same_attempt_asked_again.txt",
   },
   {
@@ -41,7 +41,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "  if (lookUp(ctx.volatile.peers, from.node)?.forgotPromise === true)\n",
     replace: "  if (false)\n",
-    why: "A node that was restored from a snapshot has no vote, also in an election that it coordinates itself (docs/protocol.md#restored-and-foreign-data)",
+    why: "A node that was restored from a snapshot has no vote, also in an election that it coordinates itself (docs/development/protocol.md#restored-and-foreign-data)",
     script: "restored_elects_nobody.txt",
   },
   {
@@ -49,7 +49,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "if (!sameAttempt(promise.attempt, request.attempt))",
     replace: "if (false)",
-    why: "A node accepts one attempt a term, ever (docs/protocol.md#recruit)",
+    why: "A node accepts one attempt a term, ever (docs/development/protocol.md#recruitment)",
     script: "same_attempt_asked_again.txt",
   },
   {
@@ -57,7 +57,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/messages/nodes.ts",
     find: "a.node === b.node && a.nonce === b.nonce;",
     replace: "a.node === b.node;",
-    why: "A coordinator that restarts makes a new attempt, with another random number (docs/protocol.md#h4)",
+    why: "A coordinator that restarts makes a new attempt, with another random number (docs/development/protocol.md#h4)",
     script: "promote_elsewhere_or_twice.txt",
   },
   {
@@ -65,7 +65,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: 'stepDown(ctx, "higher_promise",',
     replace: 'if (Boolean(0)) stepDown(ctx, "higher_promise",',
-    why: "A leader that promises a higher term is fenced (docs/protocol.md#recruit)",
+    why: "A leader that promises a higher term is fenced (docs/development/protocol.md#recruitment)",
     script: "member_promised_higher.txt",
   },
   {
@@ -73,7 +73,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "  ctx.set({ following: null });\n  cancelClone(ctx);",
     replace: "  cancelClone(ctx);",
-    why: "A follower that promises a higher term stops following (docs/protocol.md#recruit)",
+    why: "A follower that promises a higher term stops following (docs/development/protocol.md#recruitment)",
     script: "bootstrap_founder_dies_before_its_first_record.txt",
   },
   {
@@ -81,7 +81,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "  ctx.promise({ promise: { term: request.term, attempt: request.attempt } });\n  stepDown(",
     replace: "  stepDown(",
-    why: "The promise is on disk before every answer that depends on it (docs/protocol.md#i5)",
+    why: "The promise is on disk before every answer that depends on it (docs/development/protocol.md#i5)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -90,7 +90,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "  if (postgres.op !== null) return null;\n",
     replace:
       "  if (postgres.op !== null) return { ...NO_LOG, position: postgres.position, rulesets: postgres.rulesets };\n",
-    why: "A node reports its position after the fence, when it is final (docs/protocol.md#h10)",
+    why: "A node reports its position after the fence, when it is final (docs/development/protocol.md#h10)",
     script: "answer_of_an_older_attempt.txt",
   },
   {
@@ -98,7 +98,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "rulesets: held.rulesets ?? [],",
     replace: "rulesets: ctx.before.postgres.rulesets,",
-    why: "A node reports the rulesets as of the position that it reports (docs/protocol.md#h6)",
+    why: "A node reports the rulesets as of the position that it reports (docs/development/protocol.md#h6)",
     script: "h6_rulesets_as_of_the_position.txt",
   },
   {
@@ -106,7 +106,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "          voter: hasVote(ctx),",
     replace: "          voter: !ctx.durable.nonVoter,",
-    why: "A node whose data is gone has no vote (docs/protocol.md#restored-and-foreign-data)",
+    why: "A node whose data is gone has no vote (docs/development/protocol.md#restored-and-foreign-data)",
     script: "lost_data_is_no_answer.txt",
   },
   {
@@ -114,7 +114,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "if (promise.term !== request.term || !sameAttempt(promise.attempt, request.attempt))",
     replace: "if (promise.term > request.term)",
-    why: "A candidate accepts a Promote only for the term and the attempt that it promised (docs/protocol.md#promote)",
+    why: "A candidate accepts a Promote only for the term and the attempt that it promised (docs/development/protocol.md#promotion)",
     script: "promote_elsewhere_or_twice.txt",
   },
   {
@@ -122,7 +122,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "if (promise.term !== request.term || !sameAttempt(promise.attempt, request.attempt))",
     replace: "if (promise.term !== request.term)",
-    why: "A candidate refuses the Promote of an attempt that lost the term (docs/protocol.md#i3)",
+    why: "A candidate refuses the Promote of an attempt that lost the term (docs/development/protocol.md#i3)",
     script: "promote_elsewhere_or_twice.txt",
   },
   {
@@ -130,7 +130,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "  if (promotionStarted >= request.term)\n",
     replace: "  if (promotionStarted > request.term)\n",
-    why: "A node begins at most one promotion a term (docs/protocol.md#promote)",
+    why: "A node begins at most one promotion a term (docs/development/protocol.md#promotion)",
     script: "promoted_once_a_term.txt",
   },
   {
@@ -138,7 +138,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "ctx.promise({ promotionStarted: request.term, founding: ",
     replace: "ctx.promise({ founding: ",
-    why: "A candidate writes down that a promotion begins, before it begins (docs/protocol.md#promote)",
+    why: "A candidate writes down that a promotion begins, before it begins (docs/development/protocol.md#promotion)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -146,7 +146,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "if (following !== null && following.term >= request.term)",
     replace: "if (following !== null && following.term > request.term)",
-    why: "A node that follows the leader of a term is not promoted under it (docs/protocol.md#i3)",
+    why: "A node that follows the leader of a term is not promoted under it (docs/development/protocol.md#i3)",
     script: "promoted_only_at_the_newest_position.txt",
   },
   {
@@ -154,7 +154,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "if (comparePositions(held.position, request.position) !== 0)",
     replace: "if (Boolean(0) && comparePositions(held.position, request.position) !== 0)",
-    why: "A candidate is promoted only at exactly the newest position (docs/protocol.md#h14)",
+    why: "A candidate is promoted only at exactly the newest position (docs/development/protocol.md#h14)",
     script: "promoted_only_at_the_newest_position.txt",
   },
   {
@@ -162,7 +162,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: 'if (fromNothing && ctx.postgres.data === "present" && ctx.durable.founding === TERM_NONE) {',
     replace: "if (false) {",
-    why: "initdb never runs over data. Only the node that founded a log without a ruleset may discard it (docs/protocol.md#founding)",
+    why: "initdb never runs over data. Only the node that founded a log without a ruleset may discard it (docs/development/protocol.md#bootstrap)",
     script: "found_over_data_refused.txt",
   },
   {
@@ -170,7 +170,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "other);\n  if (request.term < promise.term)",
     replace: "other);\n  if (Boolean(0))",
-    why: "A node refuses a Follow of a lower term than it has promised (docs/protocol.md#promote)",
+    why: "A node refuses a Follow of a lower term than it has promised (docs/development/protocol.md#promotion)",
     script: "h3_late_follow.txt",
   },
   {
@@ -178,7 +178,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "  if (request.term > promise.term) ctx.promise({ promise: { term: request.term, attempt: request.attempt } });\n",
     replace: "",
-    why: "A follower raises its promise, on disk, before it follows (docs/protocol.md#h3)",
+    why: "A follower raises its promise, on disk, before it follows (docs/development/protocol.md#h3)",
     script: "candidate_dies_before_promoting.txt",
   },
   {
@@ -186,7 +186,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "following.leader !== request.leader)",
     replace: "Boolean(0))",
-    why: "A follower refuses a second leader of the same term (docs/protocol.md#i3)",
+    why: "A follower refuses a second leader of the same term (docs/development/protocol.md#i3)",
     script: "one_leader_a_term.txt",
   },
   {
@@ -194,7 +194,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "if (request.leader === ctx.self || (leading !== null && leading.term === request.term))",
     replace: "if (false)",
-    why: "A leader follows no other node under its own term (docs/protocol.md#i3)",
+    why: "A leader follows no other node under its own term (docs/development/protocol.md#i3)",
     script: "one_leader_a_term.txt",
   },
   {
@@ -202,7 +202,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "if (request.memberIncarnation !== ctx.durable.incarnation) {",
     replace: "if (false) {",
-    why: "A wiped node does not follow under its old name: a leader would count its copy (docs/protocol.md#h8)",
+    why: "A wiped node does not follow under its old name: a leader would count its copy (docs/development/protocol.md#h8)",
     script: "h8_wiped_node.txt",
   },
   {
@@ -210,7 +210,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: 'if (hasLostItsData(ctx.state()) && ctx.postgres.data !== "rewind_incomplete" && ctx.postgres.data !== "wal_damaged")',
     replace: "if (false)",
-    why: "A node whose data is gone does not follow: a leader would count its copy (docs/protocol.md#restored-and-foreign-data)",
+    why: "A node whose data is gone does not follow: a leader would count its copy (docs/development/protocol.md#restored-and-foreign-data)",
     script: "data_lost_while_following.txt",
   },
   {
@@ -218,7 +218,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/self.ts",
     find: "  if (own === null || from.systemIdentifier === null || own === from.systemIdentifier) return null;\n",
     replace: "  return null;\n",
-    why: "A message from a node with data of another system moves no promise (docs/protocol.md#restored-and-foreign-data)",
+    why: "A message from a node with data of another system moves no promise (docs/development/protocol.md#restored-and-foreign-data)",
     script: "foreign_cluster_is_not_heard.txt",
   },
   {
@@ -226,7 +226,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "  ctx.set({ following: null });\n  cancelClone(ctx);",
     replace: "  ctx.set({ following: null });",
-    why: "A promise of a higher term cancels the clone from an older leader (docs/protocol.md#rejoin)",
+    why: "A promise of a higher term cancels the clone from an older leader (docs/development/protocol.md#rejoining)",
     script: "clone_cancelled_by_a_higher_term.txt",
   },
   {
@@ -234,7 +234,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "  if (ctx.postgres.clone !== null && ctx.postgres.clone.term !== request.term) cancelClone(ctx);\n",
     replace: "",
-    why: "A Follow of a higher term cancels the clone from an older leader (docs/protocol.md#rejoin)",
+    why: "A Follow of a higher term cancels the clone from an older leader (docs/development/protocol.md#rejoining)",
     script: "clone_of_a_passed_term_ends.txt",
   },
   {
@@ -242,7 +242,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: 'if (ctx.postgres.clone === null || ctx.postgres.op?.what === "swap") return;',
     replace: "if (ctx.postgres.clone === null) return;",
-    why: "During a swap of its data a node answers with the old data or with the clone, never with neither (docs/protocol.md#rejoin)",
+    why: "During a swap of its data a node answers with the old data or with the clone, never with neither (docs/development/protocol.md#rejoining)",
     script: "recruited_during_the_first_swap.txt",
   },
   {
@@ -250,7 +250,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/acceptor/restored.ts",
     find: "    nonVoter: true,\n",
     replace: "",
-    why: "A node that learns that it was restored persists that it has no vote (docs/protocol.md#restored-and-foreign-data)",
+    why: "A node that learns that it was restored persists that it has no vote (docs/development/protocol.md#restored-and-foreign-data)",
     script: "restored_unheard.txt",
   },
   {
@@ -258,7 +258,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "          voter: hasVote(ctx),",
     replace: "          voter: !hasLostItsData(ctx.state()),",
-    why: "A restored node promises, but reports that it has no vote (docs/protocol.md#restored-and-foreign-data)",
+    why: "A restored node promises, but reports that it has no vote (docs/development/protocol.md#restored-and-foreign-data)",
     script: "restored_unheard.txt",
   },
   {
@@ -266,7 +266,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: FILE,
     find: "if (ctx.durable.nonVoter)",
     replace: "if (false)",
-    why: "A node that has learned since the recruitment that it was restored is not promoted (docs/protocol.md#restored-and-foreign-data)",
+    why: "A node that has learned since the recruitment that it was restored is not promoted (docs/development/protocol.md#restored-and-foreign-data)",
     script: "restored_is_not_promoted.txt",
   },
   {
@@ -274,7 +274,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/acceptor/restored.ts",
     find: " || postgres.flushLsn < end.lsn) return;",
     replace: ") return;",
-    why: "A non-voter votes again only when it has flushed all WAL that its leader then reported (docs/protocol.md#rejoin)",
+    why: "A non-voter votes again only when it has flushed all WAL that its leader then reported (docs/development/protocol.md#rejoining)",
     script: "restored_streams_and_lags.txt",
   },
   {
@@ -282,7 +282,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/acceptor/restored.ts",
     find: "    promise: fell ? { term: seen.term, attempt: null } : promise,\n",
     replace: "",
-    why: "A restored node promises again what other nodes saw it promise (docs/protocol.md#restored-and-foreign-data)",
+    why: "A restored node promises again what other nodes saw it promise (docs/development/protocol.md#restored-and-foreign-data)",
     script: "restored_from_the_past.txt",
   },
   {
@@ -290,7 +290,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/state/durable.ts",
     find: "return a.term === b.term && a.sidecarStart === b.sidecarStart;",
     replace: "return a.term === b.term;",
-    why: "A node that follows under the very term whose promise it forgot was restored all the same (docs/protocol.md#restored-and-foreign-data)",
+    why: "A node that follows under the very term whose promise it forgot was restored all the same (docs/development/protocol.md#restored-and-foreign-data)",
     script: "restored_follows_again.txt",
   },
 ];

@@ -3,14 +3,14 @@ import type { Mutant } from "./mutant.js";
 const CATCH_UP = "src/core/acceptor/catch_up.ts";
 const OWN_TERM = "src/core/coordinator/own_term.ts";
 
-/** Guards of catch-ups from a node that may not lead (docs/protocol.md#choose), and of leaders whose own term cannot go on. */
+/** Guards of catch-ups from a node that may not lead (docs/development/protocol.md#candidate-selection), and of leaders whose own term cannot go on. */
 export const CATCH_UP_MUTANTS: readonly Mutant[] = [
   {
     name: "caught-up-without-the-promise",
     file: CATCH_UP,
     find: "const promised = promise.term === request.term && sameAttempt(promise.attempt, request.attempt);",
     replace: "const promised = promise !== null;",
-    why: "A candidate catches up, and a source gives WAL, only if both have promised this attempt (docs/protocol.md#h14)",
+    why: "A candidate catches up, and a source gives WAL, only if both have promised this attempt (docs/development/protocol.md#h14)",
     script: "catch_up_from_ineligible.txt",
   },
   {
@@ -18,7 +18,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: CATCH_UP,
     find: "const promised = promise.term === request.term && sameAttempt(promise.attempt, request.attempt);",
     replace: "const promised = promise.term === request.term;",
-    why: "A promise to another attempt of the same term is not enough for a catch-up (docs/protocol.md#h14)",
+    why: "A promise to another attempt of the same term is not enough for a catch-up (docs/development/protocol.md#h14)",
     script: "catch_up_from_ineligible.txt",
   },
   {
@@ -26,7 +26,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: CATCH_UP,
     find: "  if (holds && following === null && leading === null && !stopping) return;\n",
     replace: "  return;\n",
-    why: "A newer promise ends a catch-up (docs/protocol.md#h14)",
+    why: "A newer promise ends a catch-up (docs/development/protocol.md#h14)",
     script: "catch_up_interrupted.txt",
   },
   {
@@ -34,7 +34,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: CATCH_UP,
     find: '    ctx.background({ kind: "cancel_catch_up" });\n',
     replace: "",
-    why: "A node that has promised a higher term takes no more WAL for an older attempt (docs/protocol.md#i5)",
+    why: "A node that has promised a higher term takes no more WAL for an older attempt (docs/development/protocol.md#i5)",
     script: "catch_up_interrupted.txt",
   },
   {
@@ -42,7 +42,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: CATCH_UP,
     find: "if (comparePositions(held.position, request.position) !== 0)",
     replace: "if (Boolean(0) && comparePositions(held.position, request.position) !== 0)",
-    why: "The candidate itself checks that it has reached exactly the newest position (docs/protocol.md#h14)",
+    why: "The candidate itself checks that it has reached exactly the newest position (docs/development/protocol.md#h14)",
     script: "catch_up_short.txt",
   },
   {
@@ -50,7 +50,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: CATCH_UP,
     find: "  if (promotionStarted >= request.term)\n",
     replace: "  if (false)\n",
-    why: "A node that began a promotion under this term no longer stands at a position of an earlier one (docs/protocol.md#promote)",
+    why: "A node that began a promotion under this term no longer stands at a position of an earlier one (docs/development/protocol.md#promotion)",
     script: "catch_up_asked_late.txt",
   },
   {
@@ -58,7 +58,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "(source !== null && isEmptyPosition(answer.position))",
     replace: "Boolean(source)",
-    why: "If the newest log is on nodes that may not lead, another node catches up and leads (docs/protocol.md#choose)",
+    why: "If the newest log is on nodes that may not lead, another node catches up and leads (docs/development/protocol.md#candidate-selection)",
     script: "catch_up_from_ineligible.txt",
   },
   {
@@ -66,7 +66,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/catching_up.ts",
     find: "  if (source === null) return propose(ctx, recruiting, proposal);\n",
     replace: "  if (source !== undefined) return propose(ctx, recruiting, proposal);\n",
-    why: "The coordinator promotes such a candidate only after its catch-up (docs/protocol.md#choose)",
+    why: "The coordinator promotes such a candidate only after its catch-up (docs/development/protocol.md#candidate-selection)",
     script: "catch_up_from_ineligible.txt",
   },
   {
@@ -74,7 +74,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/lease.ts",
     find: "if (!notInCohort || leading === null",
     replace: "if (Boolean(1) || !notInCohort || leading === null",
-    why: "A leader that the new rules do not name leaves office when it hears of its successor (docs/protocol.md#i9)",
+    why: "A leader that the new rules do not name leaves office when it hears of its successor (docs/development/protocol.md#i9)",
     script: "replaced_while_it_was_left_out.txt",
   },
   {
@@ -82,7 +82,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: OWN_TERM,
     find: '  if (!hasPassed(ctx, sinceMs) || isBecoming(ctx, leading, "cloning")) return null;\n',
     replace: "  return null;\n",
-    why: "A leader that is never established starts another election: another node may lead without what it lacks (docs/protocol.md#establish)",
+    why: "A leader that is never established starts another election: another node may lead without what it lacks (docs/development/protocol.md#establishing-a-leader)",
     script: "founder_never_established.txt",
   },
   {
@@ -90,7 +90,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: OWN_TERM,
     find: " ?? marksInVain(ctx, leading);",
     replace: ";",
-    why: "A leader whose decided mark cannot reach the old members starts an election, which the nodes with the mark decide (docs/protocol.md#the-decided-mark)",
+    why: "A leader whose decided mark cannot reach the old members starts an election, which the nodes with the mark decide (docs/development/protocol.md#the-decided-mark)",
     script: "change_marked_in_vain.txt",
   },
   {
@@ -98,7 +98,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: OWN_TERM,
     find: "return refusedByAMember(ctx, leading) ?? neverEstablished",
     replace: "return neverEstablished",
-    why: "A leader that a member refuses for good starts an election for a higher term (docs/protocol.md#noticing-failure)",
+    why: "A leader that a member refuses for good starts an election for a higher term (docs/development/protocol.md#failure-detection)",
     script: "h3_quorums_per_leader.txt",
   },
   {
@@ -106,7 +106,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/progress.ts",
     find: "    if (hasPassed(ctx, progress.demandedMs, detectMs * times",
     replace: "    if (hasPassed(ctx, progress.demandedMs, 1e12 * times",
-    why: "A leader whose quorum LSN stands still although WAL waits leaves office (docs/protocol.md#noticing-failure)",
+    why: "A leader whose quorum LSN stands still although WAL waits leaves office (docs/development/protocol.md#failure-detection)",
     script: "progress_cut_from_followers.txt",
   },
   {
@@ -114,7 +114,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/progress.ts",
     find: "  ctx.set({ progress: { ...progress, silentSinceMs: nowMs - ms } });\n",
     replace: "",
-    why: "A leader whose Postgres does not answer leaves office, although no WAL is seen to wait (docs/protocol.md#noticing-failure)",
+    why: "A leader whose Postgres does not answer leaves office, although no WAL is seen to wait (docs/development/protocol.md#failure-detection)",
     script: "progress_postgres_hangs.txt",
   },
 ];

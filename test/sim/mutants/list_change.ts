@@ -1,13 +1,13 @@
 import type { Mutant } from "./mutant.js";
 
-/** Guards of changes of the rules (docs/protocol.md#changing-the-rules). */
+/** Guards of changes of the rules (docs/development/protocol.md#ruleset-changes). */
 export const CHANGE_MUTANTS: readonly Mutant[] = [
   {
     name: "no-joint-rule",
     file: "src/core/leader/change/change.ts",
     find: "const rulesInForce = [leading.ruleset, target];",
     replace: "const rulesInForce = [leading.ruleset];",
-    why: "While the rules change, a commit needs a quorum of the old and of the new ones (docs/protocol.md#joint-rules)",
+    why: "While the rules change, a commit needs a quorum of the old and of the new ones (docs/development/protocol.md#joint-consensus)",
     script: "change_of_policy.txt",
   },
   {
@@ -15,7 +15,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: "const rulesInForce = [leading.ruleset, target];",
     replace: "const rulesInForce = [target];",
-    why: "The new rules alone are not enough before they are decided (docs/protocol.md#joint-rules)",
+    why: "The new rules alone are not enough before they are decided (docs/development/protocol.md#joint-consensus)",
     script: "change_of_policy.txt",
   },
   {
@@ -23,7 +23,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: 'if (enforced && !givenUp) return write(ctx, change, "writing");\n',
     replace: 'if (change !== null) return write(ctx, change, "writing");\n',
-    why: "The new ruleset is written only after the names for both rulesets are in force (docs/protocol.md#joint-rules)",
+    why: "The new ruleset is written only after the names for both rulesets are in force (docs/development/protocol.md#joint-consensus)",
     script: "change_of_policy.txt",
   },
   {
@@ -31,7 +31,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: "if (!givenUp && enforced && isDurable(leading, change.proposedLsn) && isQuorumConnected(ctx, leading))",
     replace: "if (!givenUp && enforced && isQuorumConnected(ctx, leading))",
-    why: "The decided mark is written only when the new ruleset is durable under both rulesets (docs/protocol.md#the-decided-mark)",
+    why: "The decided mark is written only when the new ruleset is durable under both rulesets (docs/development/protocol.md#the-decided-mark)",
     script: "change_of_policy.txt",
   },
   {
@@ -39,7 +39,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: "if (!givenUp && enforced && isDurable(leading, change.proposedLsn) && isQuorumConnected(ctx, leading))",
     replace: "if (!givenUp && enforced && isDurable(leading, change.proposedLsn))",
-    why: "The decided mark is written only while a quorum of both rulesets is connected: it cannot be taken back (docs/protocol.md#the-decided-mark)",
+    why: "The decided mark is written only while a quorum of both rulesets is connected: it cannot be taken back (docs/development/protocol.md#the-decided-mark)",
     script: "change_marked_only_with_its_quorum.txt",
   },
   {
@@ -47,7 +47,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: "return enforced && isDurable(leading, change.markedLsn) ? leaveJointRules(ctx, change) : undefined;",
     replace: "return enforced ? leaveJointRules(ctx, change) : undefined;",
-    why: "The leader leaves the old rules only when the decided mark is durable (docs/protocol.md#the-decided-mark)",
+    why: "The leader leaves the old rules only when the decided mark is durable (docs/development/protocol.md#the-decided-mark)",
     script: "change_interrupted_marked_not_let_go.txt",
   },
   {
@@ -56,7 +56,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     find: '      return enforced ? write(ctx, change, "marking") : undefined;\n',
     replace:
       '      return late ? write(ctx, change, "voiding") : enforced ? write(ctx, change, "marking") : undefined;\n',
-    why: "A change is not voided after the leader has asked for its mark: a follower may have the mark already (docs/protocol.md#void)",
+    why: "A change is not voided after the leader has asked for its mark: a follower may have the mark already (docs/development/protocol.md#voiding-a-change)",
     script: "change_record_fails.txt",
   },
   {
@@ -64,7 +64,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: '        return write(ctx, change, "marking");\n      return late ? write(ctx, change, "voiding") : undefined;\n',
     replace: '        return write(ctx, change, "marking");\n      return undefined;\n',
-    why: "A leader voids a change that does not become durable, or writes would wait for ever (docs/protocol.md#void)",
+    why: "A leader voids a change that does not become durable, or writes would wait for ever (docs/development/protocol.md#voiding-a-change)",
     script: "change_interrupted_record_on_leader_only.txt",
   },
   {
@@ -72,7 +72,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: '      return late ? write(ctx, change, "voiding") : enforced ? write(ctx, change, "writing") : undefined;\n',
     replace: '      return late ? abandon(ctx, change) : enforced ? write(ctx, change, "writing") : undefined;\n',
-    why: "A change that is taken back needs a void record: its proposal may be in the log already (docs/protocol.md#void)",
+    why: "A change that is taken back needs a void record: its proposal may be in the log already (docs/development/protocol.md#voiding-a-change)",
     script: "change_record_fails.txt",
   },
   {
@@ -80,7 +80,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: "return enforced && isServed(ctx, leading) ? finish(ctx, leading, change) : undefined;",
     replace: "return finish(ctx, leading, change);",
-    why: "The operator hears of the success when the new names are in force and removed nodes have no slot (docs/protocol.md#the-decided-mark)",
+    why: "The operator hears of the success when the new names are in force and removed nodes have no slot (docs/development/protocol.md#the-decided-mark)",
     script: "change_shrinks.txt",
   },
   {
@@ -88,7 +88,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: "  if (memberOf(leading.ruleset, ctx.self)?.eligible !== true)\n",
     replace: "  if (false)\n",
-    why: "A leader that may not lead under the new rules leaves office (docs/protocol.md#the-decided-mark)",
+    why: "A leader that may not lead under the new rules leaves office (docs/development/protocol.md#the-decided-mark)",
     script: "change_of_eligibility.txt",
   },
   {
@@ -96,7 +96,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: '  if (leading.mark !== "durable") return change.stage === "waiting" ? refuseLate(ctx, leading, change) : undefined;\n',
     replace: "",
-    why: "A new leader finishes the ruleset that it found before it begins another change (docs/protocol.md#changing-the-rules)",
+    why: "A new leader finishes the ruleset that it found before it begins another change (docs/development/protocol.md#ruleset-changes)",
     script: "change_of_policy.txt",
   },
   {
@@ -104,7 +104,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/readiness.ts",
     find: "if (leading.change === null) return { ok: true",
     replace: "if (Boolean(1) || (leading.change === null)) return { ok: true",
-    why: "One change runs at a time (docs/protocol.md#readiness)",
+    why: "One change runs at a time (docs/development/protocol.md#preconditions)",
     script: "change_of_policy.txt",
   },
   {
@@ -112,7 +112,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/quorum/fault_of_rules.ts",
     find: "if (satisfied(ruleset, id, new Set([id])))",
     replace: "if (false)",
-    why: "Rules that a leader satisfies alone are refused (docs/protocol.md#readiness)",
+    why: "Rules that a leader satisfies alone are refused (docs/development/protocol.md#preconditions)",
     script: "change_of_policy.txt",
   },
   {
@@ -120,7 +120,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/wanted.ts",
     find: "wanted.again ? seen : (old?.incarnation ?? seen)",
     replace: "old?.incarnation ?? seen",
-    why: "A wiped member joins under the incarnation that it shows ([h8](../../../docs/protocol.md#h8))",
+    why: "A wiped member joins under the incarnation that it shows ([h8](../../../docs/development/protocol.md#h8))",
     script: "wiped_again_while_it_joins.txt",
   },
   {
@@ -128,7 +128,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/void.ts",
     find: "    return own?.pending.some((p) => compareNumbers(p.number, number) === 0) === true;\n",
     replace: "    return own !== undefined;\n",
-    why: "A recruitment voids a change only if no writer has a mark of it (docs/protocol.md#void)",
+    why: "A recruitment voids a change only if no writer has a mark of it (docs/development/protocol.md#voiding-a-change)",
     script: "void_not_over_a_mark.txt",
   },
   {
@@ -137,7 +137,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     find: "    return own?.pending.some((p) => compareNumbers(p.number, number) === 0) === true;\n",
     replace:
       "    return writer === undefined || own?.pending.some((p) => compareNumbers(p.number, number) === 0) === true;\n",
-    why: "A recruitment voids a change only if the writer of the ruleset takes part (docs/protocol.md#void)",
+    why: "A recruitment voids a change only if the writer of the ruleset takes part (docs/development/protocol.md#voiding-a-change)",
     script: "change_voided_by_a_recruitment.txt",
   },
   {
@@ -145,7 +145,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/void.ts",
     find: "recruited.find((a) => a.id === writtenBy && isNamed(rules.rulesInForce, a));",
     replace: "recruited.find((a) => a.id === writtenBy);",
-    why: "The writer must be the same incarnation: a wiped node has lost the mark (docs/protocol.md#void)",
+    why: "The writer must be the same incarnation: a wiped node has lost the mark (docs/development/protocol.md#voiding-a-change)",
     script: "void_not_by_a_wiped_writer.txt",
   },
   {
@@ -153,7 +153,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/void.ts",
     find: "  if (!unmarked) return null;\n",
     replace: "  return null;\n",
-    why: "A recruitment voids a change whose new nodes are gone, or there would be no leader (docs/protocol.md#void)",
+    why: "A recruitment voids a change whose new nodes are gone, or there would be no leader (docs/development/protocol.md#voiding-a-change)",
     script: "change_voided_by_a_recruitment.txt",
   },
   {
@@ -161,7 +161,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/leader.ts",
     find: 'return leading.stage === "established" && leading.request.voids !== null && !leading.voidWritten;',
     replace: "return leading.request.voids !== null && !leading.voidWritten;",
-    why: "A leader writes the void only when it is established (docs/protocol.md#h13)",
+    why: "A leader writes the void only when it is established (docs/development/protocol.md#h13)",
     script: "change_voided_by_a_recruitment.txt",
   },
   {
@@ -169,7 +169,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/leader.ts",
     find: 'if (typeof mark === "bigint" && leading.mark === mark && leading.quorumLsn >= mark) {',
     replace: 'if (typeof leading.mark === "bigint" && leading.quorumLsn >= leading.mark) {',
-    why: "The leader leaves the old rules in a step after the one that hears of the mark, so that the core can check it (docs/protocol.md#i7)",
+    why: "The leader leaves the old rules in a step after the one that hears of the mark, so that the core can check it (docs/development/protocol.md#i7)",
     script: "mark_heard_of_late.txt",
   },
   {
@@ -177,7 +177,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/ruleset/members.ts",
     find: "    ruleset.cohort.every((m) => isLive(m.id, m.incarnation))\n",
     replace: "    true\n",
-    why: "One name with two incarnations is two nodes (docs/protocol.md#h8)",
+    why: "One name with two incarnations is two nodes (docs/development/protocol.md#h8)",
     script: "wiped_node_comes_back.txt",
   },
   {
@@ -185,7 +185,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/slots.ts",
     find: "  if (lookUp(leading.senders, id) !== undefined) return false;\n",
     replace: "",
-    why: "A wiped node does not get its old name while the old incarnation still streams (docs/protocol.md#joining)",
+    why: "A wiped node does not get its old name while the old incarnation still streams (docs/development/protocol.md#adding-nodes)",
     script: "seat_kept_while_it_streams.txt",
   },
   {
@@ -193,7 +193,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/slots.ts",
     find: "  return isNamed || ",
     replace: "  return true || ",
-    why: "A wiped node gets no slot under its old name before the rules name its new incarnation (docs/protocol.md#h8)",
+    why: "A wiped node gets no slot under its old name before the rules name its new incarnation (docs/development/protocol.md#h8)",
     script: "h8_wiped_node.txt",
   },
   {
@@ -201,7 +201,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/slots.ts",
     find: "  return isNamed || ",
     replace: "  return ",
-    why: "A node that the rules name keeps its name after the change as well (docs/protocol.md#joining)",
+    why: "A node that the rules name keeps its name after the change as well (docs/development/protocol.md#adding-nodes)",
     script: "sim_i9_800913.txt",
   },
   {
@@ -209,7 +209,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/leader.ts",
     find: "  enforce(ctx);\n  serve(ctx);\n",
     replace: "  serve(ctx);\n  enforce(ctx);\n",
-    why: "A wiped node gets its old name only when the names in force no longer count it (docs/protocol.md#joining)",
+    why: "A wiped node gets its old name only when the names in force no longer count it (docs/development/protocol.md#adding-nodes)",
     script: "h8_wiped_follower_of_an_old_leader.txt",
   },
   {
@@ -217,7 +217,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/cohort.ts",
     find: "    if (other !== undefined)\n",
     replace: "    if (other === null)\n",
-    why: "Postgres would count one node's copy for the other's (docs/configuration.md#names-of-nodes)",
+    why: "Postgres would count one node's copy for the other's (docs/installation/configuration.md#node-names)",
     script: "cohort_names.txt",
   },
   {
@@ -225,7 +225,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/cohort.ts",
     find: "[...members, ...join, ...served]",
     replace: "[...members, ...join]",
-    why: "Postgres would count the copy of an observer that streams already (docs/configuration.md#names-of-nodes)",
+    why: "Postgres would count the copy of an observer that streams already (docs/installation/configuration.md#node-names)",
     script: "cohort_names.txt",
   },
   {
@@ -233,7 +233,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/followers.ts",
     find: "!ids.has(id) && findNamesake(id, [...ids]) === undefined;",
     replace: "!ids.has(id);",
-    why: "Postgres would count an observer's copy for that of a member (docs/configuration.md#names-of-nodes)",
+    why: "Postgres would count an observer's copy for that of a member (docs/installation/configuration.md#node-names)",
     script: "cohort_names.txt",
   },
   {
@@ -241,7 +241,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: "recordsInForce: recordsInForce(ctx.postgres.rulesets),",
     replace: "recordsInForce: [],",
-    why: "If the table was dropped, the leader writes the old rulesets before the new one: the first ruleset of a log counts as decided (docs/protocol.md#restored-and-foreign-data)",
+    why: "If the table was dropped, the leader writes the old rulesets before the new one: the first ruleset of a log counts as decided (docs/development/protocol.md#restored-and-foreign-data)",
     script: "rulesets_dropped_during_a_change.txt",
   },
   {
@@ -249,7 +249,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/leader.ts",
     find: 'if (stands("proposed") && stands("decided") && saysOurs(records, leading)) return',
     replace: 'if (Boolean(1) || (stands("proposed") && stands("decided") && saysOurs(records, leading))) return',
-    why: "If the table was dropped, the leader writes its rulesets again (docs/protocol.md#restored-and-foreign-data)",
+    why: "If the table was dropped, the leader writes its rulesets again (docs/development/protocol.md#restored-and-foreign-data)",
     script: "rulesets_dropped.txt",
   },
   {
@@ -257,7 +257,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: '?.stage !== "voided" || !isDurable(leading, change.voidLsn)) return;\n',
     replace: '?.stage !== "voided") return;\n',
-    why: "The operator hears of a void when a quorum of the old rules has it. Before that a successor may finish the change (docs/protocol.md#void)",
+    why: "The operator hears of a void when a quorum of the old rules has it. Before that a successor may finish the change (docs/development/protocol.md#voiding-a-change)",
     script: "change_voided_once_the_void_is_durable.txt",
   },
   {
@@ -266,7 +266,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     find: 'if (change.stage === "enforcing")',
     replace:
       'if (change.stage === "voided" && Boolean(1)) return answerChange(ctx, change.call, { kind: "voided", refusal: change.refusal });\n  if (change.stage === "enforcing")',
-    why: "A leader that leaves office before its void is durable reports an unknown outcome (docs/protocol.md#void)",
+    why: "A leader that leaves office before its void is durable reports an unknown outcome (docs/development/protocol.md#voiding-a-change)",
     script: "change_voided_once_the_void_is_durable.txt",
   },
   {
@@ -274,7 +274,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/change.ts",
     find: "  updateLeading(ctx, { change: voided, rulesInForce: [change.before] });\n",
     replace: "  updateLeading(ctx, { change: null, rulesInForce: [change.before] });\n",
-    why: "A leader that has written a void waits until it is durable, and only then begins another change (docs/protocol.md#void)",
+    why: "A leader that has written a void waits until it is durable, and only then begins another change (docs/development/protocol.md#voiding-a-change)",
     script: "change_taken_back_while_a_wiped_node_is_back.txt",
   },
 ];

@@ -11,7 +11,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/patience.ts",
     find: "(pending?.calls.length ?? 0) > 0 || ",
     replace: "",
-    why: "A node that is still to answer a coordinator starts no election of its own (docs/protocol.md#ask-first)",
+    why: "A node that is still to answer a coordinator starts no election of its own (docs/development/protocol.md#pre-vote)",
     script: "long_replay_is_one_election.txt",
   },
   {
@@ -19,7 +19,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "const voters = answers.filter((a) => a.voter && !a.stranger);",
     replace: "const voters = answers.filter((a) => !a.stranger);",
-    why: "The answer of a non-voter does not count in a recruitment (docs/protocol.md#h7)",
+    why: "The answer of a non-voter does not count in a recruitment (docs/development/protocol.md#h7)",
     script: "lost_data_is_no_answer.txt",
   },
   {
@@ -27,7 +27,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "memberOf(ruleset, a.id)?.incarnation === a.incarnation)",
     replace: "memberOf(ruleset, a.id) !== undefined)",
-    why: "The answer of a wiped node does not count under its old name (docs/protocol.md#h8)",
+    why: "The answer of a wiped node does not count under its old name (docs/development/protocol.md#h8)",
     script: "h8_wiped_node.txt",
   },
   {
@@ -35,7 +35,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "return member?.eligible === true && member.incarnation === answer.incarnation;",
     replace: "return true;",
-    why: "A candidate is an eligible member under the incarnation that the ruleset names (docs/protocol.md#choose)",
+    why: "A candidate is an eligible member under the incarnation that the ruleset names (docs/development/protocol.md#candidate-selection)",
     script: "catch_up_from_ineligible.txt",
   },
   {
@@ -44,7 +44,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "const newest = recruited.filter((a) => comparePositions(a.position, position) === 0);",
     replace:
       "const lowest = recruited.reduce((p, a) => (comparePositions(a.position, p) < 0 ? a.position : p), position);\n  position = lowest;\n  const newest = recruited.filter((a) => comparePositions(a.position, lowest) === 0);",
-    why: "The node with the newest position leads (docs/protocol.md#choose)",
+    why: "The node with the newest position leads (docs/development/protocol.md#candidate-selection)",
     script: "coordinator_promotes_and_dies.txt",
   },
   {
@@ -52,7 +52,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "  for (const position of distinctPositions(withData)) {",
     replace: "  for (const position of distinctPositions(withData).slice(0, 1)) {",
-    why: "A recruitment may consist of any subset of the answers (docs/protocol.md#sufficient-recruitments)",
+    why: "A recruitment may consist of any subset of the answers (docs/development/protocol.md#sufficient-recruitments)",
     script: "any_subset_of_the_answers.txt",
   },
   {
@@ -60,7 +60,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "  if (systems.length > 1) {",
     replace: "  if (false) {",
-    why: "Answers from data of two systems lead to no election (docs/protocol.md#restored-and-foreign-data)",
+    why: "Answers from data of two systems lead to no election (docs/development/protocol.md#restored-and-foreign-data)",
     script: "foreign_cluster_is_not_heard.txt",
   },
   {
@@ -69,7 +69,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "const missing = initial.nodes.map((n) => n.id).filter((id) => !voters.some((a) => a.id === id));",
     replace:
       "const missing = initial.nodes.map((n) => n.id).filter((id) => !voters.some((a) => a.id === id)).slice(1);",
-    why: "A cluster is founded by all nodes of its first cohort together (docs/protocol.md#h9)",
+    why: "A cluster is founded by all nodes of its first cohort together (docs/development/protocol.md#h9)",
     script: "h9_wiped_founder.txt",
   },
   {
@@ -77,7 +77,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "  if (different.length > 0) {",
     replace: "  if (false) {",
-    why: "All founders have the same policy and nodes in their files (docs/protocol.md#founding)",
+    why: "All founders have the same policy and nodes in their files (docs/development/protocol.md#bootstrap)",
     script: "bootstrap_different_configuration.txt",
   },
   {
@@ -85,7 +85,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: RECRUITING,
     find: "const attempt = { node: ctx.self, nonce: `${ctx.config.sidecarStart}-${ctx.volatile.nextOp}` };",
     replace: "const attempt = { node: ctx.self, nonce: ctx.self };",
-    why: "An attempt contains a random number, or a restarted coordinator could use its term again (docs/protocol.md#h4)",
+    why: "An attempt contains a random number, or a restarted coordinator could use its term again (docs/development/protocol.md#h4)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -93,7 +93,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: RECRUITING,
     find: "const next = highestTerm(ctx) + 1n;",
     replace: "const next = highestTerm(ctx);",
-    why: "The new term is higher than every term that the coordinator has seen (docs/protocol.md#recruit)",
+    why: "The new term is higher than every term that the coordinator has seen (docs/development/protocol.md#recruitment)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -101,7 +101,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "    if (!sufficesByIncarnation(rules, recruited, candidate)) continue;\n",
     replace: "",
-    why: "A candidate is promoted only if the recruitment suffices under every ruleset in force (docs/protocol.md#sufficient-recruitments)",
+    why: "A candidate is promoted only if the recruitment suffices under every ruleset in force (docs/development/protocol.md#sufficient-recruitments)",
     script: "answer_of_an_older_attempt.txt",
   },
   {
@@ -109,7 +109,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: RECRUITING,
     find: "    election.term !== request.term ||\n    !sameAttempt(election.attempt, request.attempt)\n  )\n    return;",
     replace: "    false\n  )\n    return;",
-    why: "An answer counts only for the attempt that asked (docs/protocol.md#recruit)",
+    why: "An answer counts only for the attempt that asked (docs/development/protocol.md#recruitment)",
     script: "answer_of_an_older_attempt.txt",
   },
   {
@@ -117,7 +117,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: ANSWERS,
     find: "    voter: a.voter && !isFromThePast(state, id, ofMembers, election.term),\n",
     replace: "    voter: a.voter,\n",
-    why: "A node that reports a lower promise than others saw of it has no vote (docs/protocol.md#restored-and-foreign-data)",
+    why: "A node that reports a lower promise than others saw of it has no vote (docs/development/protocol.md#restored-and-foreign-data)",
     script: "restored_others_remember.txt",
   },
   {
@@ -125,7 +125,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/detector/peers.ts",
     find: "return seen.term > status.promise ? status.sidecarStart !== seen.under : hasForgotten(status.promises, seen);",
     replace: "return false;",
-    why: "The nodes remember the last promise that they saw of each other, and notice if it falls (docs/protocol.md#restored-and-foreign-data)",
+    why: "The nodes remember the last promise that they saw of each other, and notice if it falls (docs/development/protocol.md#restored-and-foreign-data)",
     script: "restored_follows_again.txt",
   },
   {
@@ -133,7 +133,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: RECRUITING,
     find: "seen: seenOf(state, id),",
     replace: "seen: null,",
-    why: "Recruit tells a node its last known promise, so that a restored node learns of it before it answers (docs/protocol.md#restored-and-foreign-data)",
+    why: "Recruit tells a node its last known promise, so that a restored node learns of it before it answers (docs/development/protocol.md#restored-and-foreign-data)",
     script: "restored_unheard.txt",
   },
   {
@@ -141,7 +141,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/detector/peers.ts",
     find: "forgot || (seen !== null && status.promise < seen.term) ? seen : shownBy(id, status, seen)",
     replace: "shownBy(id, status, seen)",
-    why: "The nodes remember a forgotten promise until the restored node has promised it again (docs/protocol.md#restored-and-foreign-data)",
+    why: "The nodes remember a forgotten promise until the restored node has promised it again (docs/development/protocol.md#restored-and-foreign-data)",
     script: "restored_follows_again.txt",
   },
   {
@@ -149,7 +149,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/status/status.ts",
     find: "    seen: allSeen(state),\n",
     replace: "    seen: [],\n",
-    why: "Each status tells the other nodes their last known promises (docs/protocol.md#restored-and-foreign-data)",
+    why: "Each status tells the other nodes their last known promises (docs/development/protocol.md#restored-and-foreign-data)",
     script: "restored_from_the_past.txt",
   },
   {
@@ -158,7 +158,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: '    ctx.emit({ kind: "send_promote", to: election.candidate, request: election.request });\n  }\n}',
     replace:
       '    for (const to of election.request.recruited) ctx.emit({ kind: "send_promote", to, request: election.request });\n  }\n}',
-    why: "An attempt names one candidate (docs/protocol.md#promote)",
+    why: "An attempt names one candidate (docs/development/protocol.md#promotion)",
     script: "one_candidate_of_four.txt",
   },
   {
@@ -166,7 +166,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: ANSWERS,
     find: "  if (ctx.durable.promise.term > election.term) return true;\n",
     replace: "",
-    why: "A coordinator that promises a higher term ends its own attempt (docs/protocol.md#recruit)",
+    why: "A coordinator that promises a higher term ends its own attempt (docs/development/protocol.md#recruitment)",
     script: "answer_of_an_older_attempt.txt",
   },
   {
@@ -174,7 +174,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: RECRUITING,
     find: "if (lost)",
     replace: "if (Boolean(0) && lost)",
-    why: "An attempt that was outbid ends, and its term is used up (docs/protocol.md#recruit)",
+    why: "An attempt that was outbid ends, and its term is used up (docs/development/protocol.md#recruitment)",
     script: "two_coordinators_one_term.txt",
   },
   {
@@ -182,7 +182,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/from_statuses.ts",
     find: "    if (!reason.firstHand && !corroborates(status.suspects, reason)) continue;\n",
     replace: "",
-    why: "A silent leader is replaced only if enough nodes for an election hear nothing of it (docs/protocol.md#noticing-failure)",
+    why: "A silent leader is replaced only if enough nodes for an election hear nothing of it (docs/development/protocol.md#failure-detection)",
     script: "answer_of_an_older_attempt.txt",
   },
   {
@@ -190,7 +190,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/answers.ts",
     find: "for (const member of record.ruleset?.cohort ?? []) ids.add(member.id);",
     replace: "void record;",
-    why: "Recruit goes to the members of all known rulesets, not only to the nodes of the configuration file (docs/protocol.md#recruit)",
+    why: "Recruit goes to the members of all known rulesets, not only to the nodes of the configuration file (docs/development/protocol.md#recruitment)",
     script: "members_that_no_file_names.txt",
   },
   {
@@ -198,7 +198,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/recruiting.ts",
     find: "widened: election.widened || !decideOnAnswers(ctx, election).ok,",
     replace: "widened: false,",
-    why: "If the members of the rulesets do not suffice, the coordinator asks the other nodes too that the pre-vote counted (docs/protocol.md#recruit)",
+    why: "If the members of the rulesets do not suffice, the coordinator asks the other nodes too that the pre-vote counted (docs/development/protocol.md#recruitment)",
     script: "asks_whom_only_a_status_names.txt",
   },
 ];

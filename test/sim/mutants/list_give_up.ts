@@ -11,7 +11,7 @@ export const GIVE_UP_MUTANTS: readonly Mutant[] = [
     file: ORDER,
     find: "if (there.length > 0)",
     replace: "if (false)",
-    why: "A node that is heard is not given up (docs/protocol.md#giving-up-nodes)",
+    why: "A node that is heard is not given up (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "give_up_refused.txt",
   },
   {
@@ -19,7 +19,7 @@ export const GIVE_UP_MUTANTS: readonly Mutant[] = [
     file: ORDER,
     find: "if (served !== null)",
     replace: "if (Boolean(0) && served !== null)",
-    why: "A leader from which another node streams is not given up (docs/protocol.md#giving-up-nodes)",
+    why: "A leader from which another node streams is not given up (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "give_up_refused.txt",
   },
   {
@@ -27,7 +27,7 @@ export const GIVE_UP_MUTANTS: readonly Mutant[] = [
     file: PROPOSAL,
     find: "if (back.length > 0)",
     replace: "if (false)",
-    why: "A node that answers the recruitment is not given up (docs/protocol.md#giving-up-nodes)",
+    why: "A node that answers the recruitment is not given up (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "give_up_comes_too_late.txt",
   },
   {
@@ -35,7 +35,7 @@ export const GIVE_UP_MUTANTS: readonly Mutant[] = [
     file: PROPOSAL,
     find: "if (missing.length > 0)",
     replace: "if (false)",
-    why: "Every remaining member of every ruleset in force takes part (docs/protocol.md#giving-up-nodes)",
+    why: "Every remaining member of every ruleset in force takes part (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "give_up_refused.txt",
   },
   {
@@ -43,7 +43,7 @@ export const GIVE_UP_MUTANTS: readonly Mutant[] = [
     file: PROPOSAL,
     find: "(observing.length === 0 ? null : among([...voters, ...observing])) ?? ",
     replace: "",
-    why: "An observer may have the newest log that is left (docs/protocol.md#giving-up-nodes)",
+    why: "An observer may have the newest log that is left (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "give_up_takes_the_log_of_an_observer.txt",
   },
   {
@@ -51,7 +51,7 @@ export const GIVE_UP_MUTANTS: readonly Mutant[] = [
     file: RULES,
     find: "          decided = proposal;\n          pending = [];\n",
     replace: "          pending.push(proposal);\n",
-    why: "The rules without the nodes that were given up end all earlier ones (docs/protocol.md#giving-up-nodes)",
+    why: "The rules without the nodes that were given up end all earlier ones (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "give_up_leader_dies_at_once.txt",
   },
   {
@@ -59,7 +59,7 @@ export const GIVE_UP_MUTANTS: readonly Mutant[] = [
     file: RULES,
     find: "if (givenUpBy === null || givenUpBy === base) return binding;",
     replace: "if (givenUpBy !== undefined) return binding;",
-    why: "Later leaders still know who was given up (docs/protocol.md#giving-up-nodes)",
+    why: "Later leaders still know who was given up (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "given_up_nodes_come_back.txt",
   },
   {
@@ -67,7 +67,7 @@ export const GIVE_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/step.ts",
     find: "    heedGivenUp(ctx, status);\n",
     replace: "",
-    why: "A node that was given up leaves office as soon as it hears so (docs/protocol.md#giving-up-nodes)",
+    why: "A node that was given up leaves office as soon as it hears so (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "given_up_nodes_come_back.txt",
   },
   {
@@ -75,7 +75,7 @@ export const GIVE_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/self.ts",
     find: "givenUp !== true && ",
     replace: "",
-    why: "A node that was given up elects nobody, also if it hears only others like it (docs/protocol.md#giving-up-nodes)",
+    why: "A node that was given up elects nobody, also if it hears only others like it (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "given_up_nodes_come_back.txt",
   },
   {
@@ -83,7 +83,7 @@ export const GIVE_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/acceptor/acceptor.ts",
     find: "  if (ctx.durable.givenUp === true)\n",
     replace: "  if (false)\n",
-    why: "No clone replaces the data of a node that was given up (docs/protocol.md#giving-up-nodes)",
+    why: "No clone replaces the data of a node that was given up (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "given_up_nodes_come_back.txt",
   },
   {
@@ -91,7 +91,7 @@ export const GIVE_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/keeper/keeper.ts",
     find: 'if (ctx.durable.givenUp === true && postgres.door === "open") {',
     replace: "if (false) {",
-    why: "A node that was given up lets no clients in (docs/protocol.md#giving-up-nodes)",
+    why: "A node that was given up lets no clients in (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "given_up_nodes_come_back.txt",
   },
   {
@@ -99,7 +99,7 @@ export const GIVE_UP_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/readiness.ts",
     find: "if (givenUp.length > 0) {",
     replace: "if (false) {",
-    why: "No later ruleset names an incarnation that was given up (docs/protocol.md#giving-up-nodes)",
+    why: "No later ruleset names an incarnation that was given up (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "given_up_nodes_come_back.txt",
   },
 ];

@@ -10,7 +10,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: KEEPER,
     find: "if (\n    unserved ||\n    isEmptyPosition(finalPosition.position) ||\n    !contains(following.ready.history, finalPosition.position)\n  ) {",
     replace: "if (unserved || isEmptyPosition(finalPosition.position)) {",
-    why: "A follower dials its leader only if its position is contained in the leader's history (docs/protocol.md#a-timeline-is-a-term)",
+    why: "A follower dials its leader only if its position is contained in the leader's history (docs/development/protocol.md#terms-and-timelines)",
     script: "clone_cancelled_by_a_higher_term.txt",
   },
   {
@@ -18,7 +18,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: KEEPER,
     find: "held.timeline === beginsAt.timeline && held.lsn <= beginsAt.lsn",
     replace: "held.timeline === beginsAt.timeline",
-    why: "A follower connects before the promotion only if the history to come contains its position (docs/protocol.md#promote)",
+    why: "A follower connects before the promotion only if the history to come contains its position (docs/development/protocol.md#promotion)",
     script: "change_voided_by_a_recruitment.txt",
   },
   {
@@ -26,7 +26,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: KEEPER,
     find: "  if (astray !== null) return startAfresh(ctx, astray);\n",
     replace: "",
-    why: "A partial record that fills its segment goes before a node answers a coordinator of an earlier version (docs/protocol.md#the-end-of-a-log)",
+    why: "A partial record that fills its segment goes before a node answers a coordinator of an earlier version (docs/development/protocol.md#partial-wal-records)",
     script: "partial_record_of_an_earlier_coordinator.txt",
   },
   {
@@ -34,7 +34,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: KEEPER,
     find: " || asksInVain(ctx, following)",
     replace: "",
-    why: "A Postgres that has taken over a timeline without a record follows no leader that lacks it (docs/protocol.md#the-end-of-a-log)",
+    why: "A Postgres that has taken over a timeline without a record follows no leader that lacks it (docs/development/protocol.md#partial-wal-records)",
     script: "empty_timeline_is_left.txt",
   },
   {
@@ -42,7 +42,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: KEEPER,
     find: "old !== null && comparePositions(ready.position, old) >= 0 && contains(following.ready.history, ready.position);",
     replace: "old !== null && contains(following.ready.history, ready.position);",
-    why: "A clone replaces the old data only at or above the old position (docs/protocol.md#h7)",
+    why: "A clone replaces the old data only at or above the old position (docs/development/protocol.md#h7)",
     script: "clone_that_does_not_fit.txt",
   },
   {
@@ -50,7 +50,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: KEEPER,
     find: "old !== null && comparePositions(ready.position, old) >= 0 && contains(following.ready.history, ready.position);",
     replace: "old !== null && comparePositions(ready.position, old) >= 0;",
-    why: "A clone replaces the old data only if its position is contained in the leader's history (docs/protocol.md#rejoin)",
+    why: "A clone replaces the old data only if its position is contained in the leader's history (docs/development/protocol.md#rejoining)",
     script: "clone_that_does_not_fit.txt",
   },
   {
@@ -58,7 +58,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: KEEPER,
     find: "if (!fits || ready.systemIdentifier !== following.ready.systemIdentifier) {",
     replace: "if (!fits) {",
-    why: "A clone of another system never replaces the old data (docs/protocol.md#rejoin)",
+    why: "A clone of another system never replaces the old data (docs/development/protocol.md#rejoining)",
     script: "clone_that_does_not_fit.txt",
   },
   {
@@ -66,7 +66,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: KEEPER,
     find: "volatile.pending !== null || following === null || elsewhere || refused || ",
     replace: "volatile.pending !== null || following === null || refused || ",
-    why: "A node that is to follow a new leader first stops receiving from the old one (docs/protocol.md#promote)",
+    why: "A node that is to follow a new leader first stops receiving from the old one (docs/development/protocol.md#promotion)",
     script: "old_leader_is_not_received_from.txt",
   },
   {
@@ -74,7 +74,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: KEEPER,
     find: "volatile.pending !== null || following === null || elsewhere || refused || ",
     replace: "refused || ",
-    why: "A node that has promised a higher term stops receiving (docs/protocol.md#recruit)",
+    why: "A node that has promised a higher term stops receiving (docs/development/protocol.md#recruitment)",
     script: "answer_of_an_older_attempt.txt",
   },
   {
@@ -82,7 +82,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: KEEPER,
     find: "if (postgres.receiver === null || !postgres.streaming) return;",
     replace: "if (postgres.receiver === null) return;",
-    why: "A follower lets clients in only when it streams (docs/protocol.md#i10)",
+    why: "A follower lets clients in only when it streams (docs/development/protocol.md#i10)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -90,7 +90,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: KEEPER,
     find: "if (following?.ready != null && !hasLostItsData(ctx.state())) cloneOrSwap(ctx, following);",
     replace: "if (following?.ready != null) cloneOrSwap(ctx, following);",
-    why: "A node whose data is gone does not clone by itself: it would get back a vote that it has lost (docs/protocol.md#restored-and-foreign-data)",
+    why: "A node whose data is gone does not clone by itself: it would get back a vote that it has lost (docs/development/protocol.md#restored-and-foreign-data)",
     script: "data_lost_while_following.txt",
   },
   {
@@ -98,7 +98,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: REPORTS,
     find: "const position = hadData || ruled ? report.position : POSITION_EMPTY;",
     replace: "const position = report.position;",
-    why: "A log without a ruleset counts as empty (docs/protocol.md#founding)",
+    why: "A log without a ruleset counts as empty (docs/development/protocol.md#bootstrap)",
     script: "bootstrap_founder_dies_before_its_first_record.txt",
   },
   {
@@ -106,7 +106,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: REPORTS,
     find: "  if (hadData && systemIdentifier !== null && systemIdentifier !== report.systemIdentifier) {",
     replace: "  if (false) {",
-    why: "A data directory of another system is left alone, and `status` says why (docs/protocol.md#restored-and-foreign-data)",
+    why: "A data directory of another system is left alone, and `status` says why (docs/development/protocol.md#restored-and-foreign-data)",
     script: "restored_directory_is_quarantined.txt",
   },
   {
@@ -114,7 +114,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: REPORTS,
     find: "  ctx.promise({\n    hadData: true,\n    founding: TERM_NONE,\n    joining: TERM_NONE,\n    ...(ready",
     replace: "  ctx.promise({\n    founding: TERM_NONE,\n    joining: TERM_NONE,\n    ...(ready",
-    why: "A node persists that it holds data after its first clone. If the data is gone later, it has no vote (docs/protocol.md#restored-and-foreign-data)",
+    why: "A node persists that it holds data after its first clone. If the data is gone later, it has no vote (docs/development/protocol.md#restored-and-foreign-data)",
     script: "bootstrap.txt",
   },
   {
@@ -122,7 +122,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/leader.ts",
     find: "ctx.promise({ hadData: true, founding: TERM_NONE, systemIdentifier: leading.systemIdentifier });",
     replace: "ctx.promise({ founding: TERM_NONE, systemIdentifier: leading.systemIdentifier });",
-    why: "A founder persists that it holds data from its first record on (docs/protocol.md#founding)",
+    why: "A founder persists that it holds data from its first record on (docs/development/protocol.md#bootstrap)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -130,7 +130,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: REPORTS,
     find: "restartAtMs: led ?",
     replace: "door: ctx.postgres.door,\n    restartAtMs: led ?",
-    why: "Every Postgres starts behind a shut door (docs/protocol.md#a-timeline-is-a-term)",
+    why: "Every Postgres starts behind a shut door (docs/development/protocol.md#terms-and-timelines)",
     script: "coordinator_promotes_and_dies.txt",
   },
   {
@@ -138,7 +138,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: REPORTS,
     find: "rulesets: dropped ? null : rulesets,",
     replace: "rulesets,",
-    why: "A node whose rulesets were dropped does not answer with those of an earlier position (docs/protocol.md#h6)",
+    why: "A node whose rulesets were dropped does not answer with those of an earlier position (docs/development/protocol.md#h6)",
     script: "h6_rulesets_dropped_before_a_recruitment.txt",
   },
   {
@@ -146,7 +146,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/self.ts",
     find: " && !hasLostItsRulesets(state);",
     replace: ";",
-    why: "A node that cannot read its rulesets has no vote (docs/protocol.md#h6)",
+    why: "A node that cannot read its rulesets has no vote (docs/development/protocol.md#h6)",
     script: "h6_rulesets_dropped_before_a_recruitment.txt",
   },
 ];

@@ -9,7 +9,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/followers.ts",
     find: "has(b) - has(a) || ",
     replace: "",
-    why: "An observer that streams keeps its place when another one comes (docs/protocol.md#joining)",
+    why: "An observer that streams keeps its place when another one comes (docs/development/protocol.md#adding-nodes)",
     script: "observers_that_stream_stay.txt",
   },
   {
@@ -17,7 +17,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/followers.ts",
     find: "new Set([...observers, ...invited])",
     replace: "new Set([...observers, ...invited, ...Object.keys(ctx.volatile.peers)])",
-    why: "Only nodes that the rules, the configuration or an order names get passwords and data (docs/protocol.md#joining)",
+    why: "Only nodes that the rules, the configuration or an order names get passwords and data (docs/development/protocol.md#adding-nodes)",
     script: "nobody_clones_unasked.txt",
   },
   {
@@ -25,7 +25,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/cohort.ts",
     find: "leading.invited.filter((id) => !remove.includes(id))",
     replace: "leading.invited",
-    why: "A removed node gets no more data until an order names it again (docs/protocol.md#joining)",
+    why: "A removed node gets no more data until an order names it again (docs/development/protocol.md#adding-nodes)",
     script: "nobody_clones_unasked.txt",
   },
   {
@@ -33,7 +33,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: "  if (leading.firstRecord === null || leading.quorumLsn < leading.firstRecord) return;\n",
     replace: "",
-    why: "A leader is established when a quorum has its first record (docs/protocol.md#establish)",
+    why: "A leader is established when a quorum has its first record (docs/development/protocol.md#establishing-a-leader)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -42,7 +42,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: 'updateLeading(ctx, { stage: "establishing", firstRecord: lsn });',
     replace:
       'updateLeading(ctx, { stage: "establishing", firstRecord: leading.history?.ancestors.at(-1)?.end ?? 0n });',
-    why: "An old record on a quorum proves nothing before the leader's own first record is durable: Raft's figure 8 (docs/protocol.md#establish)",
+    why: "An old record on a quorum proves nothing before the leader's own first record is durable: Raft's figure 8 (docs/development/protocol.md#establishing-a-leader)",
     script: "connections_that_do_not_count.txt",
   },
   {
@@ -51,7 +51,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: 'updateLeading(ctx, { stage: "writing", history, systemIdentifier, promotedMs: ctx.nowMs });',
     replace:
       'updateLeading(ctx, { stage: "establishing", firstRecord: history.ancestors.at(-1)?.end ?? 0n, history, systemIdentifier, promotedMs: ctx.nowMs });',
-    why: "A leader first writes the newest ruleset again (docs/protocol.md#promote)",
+    why: "A leader first writes the newest ruleset again (docs/development/protocol.md#promotion)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -59,7 +59,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/office.ts",
     find: "const rulesInForce = [...request.rulesInForce];",
     replace: "const rulesInForce = [request.ruleset];",
-    why: "A leader is established under every ruleset that its recruitment had to satisfy (docs/protocol.md#establish)",
+    why: "A leader is established under every ruleset that its recruitment had to satisfy (docs/development/protocol.md#establishing-a-leader)",
     script: "h1_successor_outside_the_old_cohort.txt",
   },
   {
@@ -67,7 +67,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/office.ts",
     find: "enforcementFor(rulesInForce, ctx.self, undefined, counted)",
     replace: "enforcementFor([request.ruleset], ctx.self, undefined, counted)",
-    why: "The names of a new leader satisfy every ruleset that its recruitment had to satisfy (docs/protocol.md#promote)",
+    why: "The names of a new leader satisfy every ruleset that its recruitment had to satisfy (docs/development/protocol.md#promotion)",
     script: "h1_undecided_ruleset_obliges_both.txt",
   },
   {
@@ -75,7 +75,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: 'if (typeof mark === "bigint" && leading.mark === mark && leading.quorumLsn >= mark) {',
     replace: 'if (typeof mark === "bigint") {',
-    why: "A new leader leaves the rules before its own only when its decided mark is durable (docs/protocol.md#establish)",
+    why: "A new leader leaves the rules before its own only when its decided mark is durable (docs/development/protocol.md#establishing-a-leader)",
     script: "mark_must_be_durable_before_the_old_rules_go.txt",
   },
   {
@@ -84,7 +84,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: '  if (leading.stage !== "established") return;\n  if (postgres.door === "shut") {',
     replace:
       '  if (leading.stage !== "established" && leading.stage !== "establishing") return;\n  if (postgres.door === "shut" && leading.stage === "established") {',
-    why: "A leader marks its ruleset decided only when it is established (docs/protocol.md#establish)",
+    why: "A leader marks its ruleset decided only when it is established (docs/development/protocol.md#establishing-a-leader)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -92,7 +92,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: '  if (leading.stage !== "established") return;\n  if (postgres.door === "shut") {',
     replace: '  if (postgres.door === "shut") {',
-    why: "A leader lets clients in only when it is established (docs/protocol.md#i10)",
+    why: "A leader lets clients in only when it is established (docs/development/protocol.md#i10)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -100,7 +100,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: "seen.senders.find((s) => s.name === followerName(id, leading.term) && s.streaming)",
     replace: "seen.senders.find((s) => s.name.startsWith(`${id}@`) && s.streaming)",
-    why: "Only a connection whose name carries the leader's term counts as a copy (docs/protocol.md#a-timeline-is-a-term)",
+    why: "Only a connection whose name carries the leader's term counts as a copy (docs/development/protocol.md#terms-and-timelines)",
     script: "connections_that_do_not_count.txt",
   },
   {
@@ -108,7 +108,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: "followerName(id, leading.term) && s.streaming)",
     replace: "followerName(id, leading.term))",
-    why: "A connection that does not stream yet counts as no copy (docs/protocol.md#commits)",
+    why: "A connection that does not stream yet counts as no copy (docs/development/protocol.md#commits)",
     script: "connections_that_do_not_count.txt",
   },
   {
@@ -116,7 +116,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: "  const senders: Record<NodeId, SenderState> = {};\n",
     replace: "  const senders: Record<NodeId, SenderState> = { ...leading.senders };\n",
-    why: "A follower's position counts as long as its connection lasts (docs/protocol.md#h12)",
+    why: "A follower's position counts as long as its connection lasts (docs/development/protocol.md#h12)",
     script: "position_ends_with_its_connection.txt",
   },
   {
@@ -124,7 +124,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: 'if (shown === "")',
     replace: 'if (Boolean(0) && shown === "")',
-    why: "A leader whose names were emptied leaves office: new names would take effect late (docs/postgres.md#trap-16)",
+    why: "A leader whose names were emptied leaves office: new names would take effect late (docs/development/postgres.md#trap-16)",
     script: "names_set_by_hand.txt",
   },
   {
@@ -132,7 +132,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: 'if (leading.syncStandbyNames === "" || shown === leading.syncStandbyNames) return',
     replace: 'if (Boolean(1) || (leading.syncStandbyNames === "" || shown === leading.syncStandbyNames)) return',
-    why: "The leader undoes names that another program has set (docs/protocol.md#i6)",
+    why: "The leader undoes names that another program has set (docs/development/protocol.md#i6)",
     script: "names_set_by_hand.txt",
   },
   {
@@ -140,7 +140,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: "if (names === leading.syncStandbyNames) return",
     replace: "if (Boolean(1) || (names === leading.syncStandbyNames)) return",
-    why: "The leader sets new names when the rules in force change (docs/protocol.md#the-decided-mark)",
+    why: "The leader sets new names when the rules in force change (docs/development/protocol.md#the-decided-mark)",
     script: "h1_undecided_ruleset_obliges_both.txt",
   },
   {
@@ -148,7 +148,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/follow_calls.ts",
     find: "if (incarnation === undefined || (peer?.status != null && peer.status.incarnation !== incarnation)) continue;",
     replace: "if (incarnation === undefined) continue;",
-    why: "A leader does not call a wiped node under the name of its old incarnation (docs/protocol.md#h8)",
+    why: "A leader does not call a wiped node under the name of its old incarnation (docs/development/protocol.md#h8)",
     script: "h8_wiped_node.txt",
   },
   {
@@ -156,7 +156,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: LEADER,
     find: "if (refusing === (leading.refusedSinceMs !== null)) return;",
     replace: "return;",
-    why: "A leader notices that a member with a higher promise refuses it (docs/protocol.md#noticing-failure)",
+    why: "A leader notices that a member with a higher promise refuses it (docs/development/protocol.md#failure-detection)",
     script: "member_promised_higher.txt",
   },
   {
@@ -165,7 +165,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: 'if (leading.stage === "promoting")',
     replace:
       'if (leading.stage === "promoting") return void ctx.operate({ kind: "promote", term: leading.term, position: leading.request.position, syncStandbyNames: leading.syncStandbyNames, followers: [], founding: false }, leading.term);\n  if (Boolean(0))',
-    why: "After a failed promotion the next attempt needs a new term (docs/protocol.md#promote)",
+    why: "After a failed promotion the next attempt needs a new term (docs/development/protocol.md#promotion)",
     script: "failed_promotion_needs_a_new_term.txt",
   },
   {
@@ -173,7 +173,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/office.ts",
     find: 'if (leading.stage === "established" && ctx.config.timings.leaseMs > 0) ctx.background({ kind: "emergency_fence" });',
     replace: "",
-    why: "A fence does not wait for another operation on Postgres (docs/protocol.md#fence)",
+    why: "A fence does not wait for another operation on Postgres (docs/development/protocol.md#fencing)",
     script: "lease_fence_behind_an_operation.txt",
   },
   {
@@ -181,7 +181,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/state/lease.ts",
     find: "holdMs(Math.max(timings.leaseMs, leaseMs))",
     replace: "holdMs(timings.leaseMs)",
-    why: "A restarted node reports the longest lease that it may have granted, also after `detect` was lowered (docs/protocol.md#leases)",
+    why: "A restarted node reports the longest lease that it may have granted, also after `detect` was lowered (docs/development/protocol.md#leases)",
     script: "lease_detect_lowered.txt",
   },
   {
@@ -189,7 +189,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_granted.ts",
     find: "  persistLongestLease(ctx, leaseMs);\n",
     replace: "",
-    why: "The longest lease granted is on disk before the grant is sent (docs/protocol.md#leases)",
+    why: "The longest lease granted is on disk before the grant is sent (docs/development/protocol.md#leases)",
     script: "lease_detect_lowered.txt",
   },
   {
@@ -197,7 +197,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/keeper/reports.ts",
     find: 'stepDown(ctx, "postgres_exited",',
     replace: 'if (Boolean(0)) stepDown(ctx, "postgres_exited",',
-    why: "A leader whose postmaster is gone leaves office at once (docs/protocol.md#noticing-failure)",
+    why: "A leader whose postmaster is gone leaves office at once (docs/development/protocol.md#failure-detection)",
     script: "candidate_dies_before_promoting.txt",
   },
   {
@@ -205,7 +205,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/runtime/loop.ts",
     find: "    this.persisting = true;\n",
     replace: "    this.persisting = true;\n    this.carryOut((after as Effect[]).splice(0));\n",
-    why: "The state file is written before the effects of the step are carried out (docs/protocol.md#i5)",
+    why: "The state file is written before the effects of the step are carried out (docs/development/protocol.md#i5)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -213,7 +213,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/step.ts",
     find: "persist: durable === before.durable ? null : durable,",
     replace: "persist: null,",
-    why: "A promise survives a crash (docs/protocol.md#i5)",
+    why: "A promise survives a crash (docs/development/protocol.md#i5)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -221,7 +221,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/runtime/loop.ts",
     find: "clock.after(deadlineMs, () => this.ports.postgres.emergencyFence())",
     replace: "clock.after(deadlineMs, () => {})",
-    why: "A write of the state file that takes too long fences Postgres (docs/protocol.md#fence)",
+    why: "A write of the state file that takes too long fences Postgres (docs/development/protocol.md#fencing)",
     script: "lease_disk_hangs.txt",
   },
 ];

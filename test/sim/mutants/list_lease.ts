@@ -1,13 +1,13 @@
 import type { Mutant } from "./mutant.js";
 
-/** Guards of leases, which stop the reads of a replaced leader (docs/protocol.md#leases). */
+/** Guards of leases, which stop the reads of a replaced leader (docs/development/protocol.md#leases). */
 export const LEASE_MUTANTS: readonly Mutant[] = [
   {
     name: "lease-awaited-for-ever",
     file: "src/core/lease_bounds.ts",
     find: "Math.min(awaitedMs, holdMaxMs(timings))",
     replace: "awaitedMs",
-    why: "No claim of a long lease stops elections for longer than a lease can be (docs/protocol.md#leases)",
+    why: "No claim of a long lease stops elections for longer than a lease can be (docs/development/protocol.md#leases)",
     script: "lease_awaited_long.txt",
   },
   {
@@ -15,7 +15,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/lease.ts",
     find: "if (!hasPassed(ctx, servesUntilMs(ctx.state(), leading))) return",
     replace: "if (Boolean(1) || (!hasPassed(ctx, servesUntilMs(ctx.state(), leading)))) return",
-    why: "A leader without a lease is fenced (docs/protocol.md#i8)",
+    why: "A leader without a lease is fenced (docs/development/protocol.md#i8)",
     script: "lease_isolated_leader_fences_first.txt",
   },
   {
@@ -23,7 +23,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/state/lease.ts",
     find: "promised ? nowMs + holdMs(Math.max(timings.leaseMs, leaseMs)) : nowMs;",
     replace: "nowMs;",
-    why: "A follower that restarts reports a full lease, because it has forgotten its grants (docs/protocol.md#leases)",
+    why: "A follower that restarts reports a full lease, because it has forgotten its grants (docs/development/protocol.md#leases)",
     script: "lease_granter_restarts.txt",
   },
   {
@@ -31,7 +31,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/lease_bounds.ts",
     find: "Math.ceil(leaseMs * CLOCK_RATIO_MAX) + CLOCK_LAG_MAX_MS;",
     replace: "leaseMs;",
-    why: "A follower holds its grant longer than the lease, in case its clock is faster than the leader's (docs/protocol.md#leases)",
+    why: "A follower holds its grant longer than the lease, in case its clock is faster than the leader's (docs/development/protocol.md#leases)",
     script: "lease_clock_rates.txt",
   },
   {
@@ -39,7 +39,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: "  const untilMs = grant.stampMs + Math.min(grant.leaseMs, askedLeaseMs(ctx));\n",
     replace: "  const untilMs = ctx.nowMs + Math.min(grant.leaseMs, askedLeaseMs(ctx));\n",
-    why: "The leader counts its lease from when it asked, not from the answer (docs/protocol.md#leases)",
+    why: "The leader counts its lease from when it asked, not from the answer (docs/development/protocol.md#leases)",
     script: "lease_clock_rates.txt",
   },
   {
@@ -47,7 +47,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: "    refusing.add(id);\n    if (blocks(ruleset, refusing)) return untilMs;\n",
     replace: "    return untilMs;\n",
-    why: "The leader and its granters together must block every sufficient recruitment (docs/protocol.md#leases)",
+    why: "The leader and its granters together must block every sufficient recruitment (docs/development/protocol.md#leases)",
     script: "lease_of_five.txt",
   },
   {
@@ -55,7 +55,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: "return [...leading.rulesInForce, leading.ruleset];",
     replace: "return [leading.ruleset];",
-    why: "A lease must hold under every ruleset in force (docs/protocol.md#leases)",
+    why: "A lease must hold under every ruleset in force (docs/development/protocol.md#leases)",
     script: "lease_change_waits.txt",
   },
   {
@@ -63,7 +63,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: "    if (!known(id, incarnation)) continue;\n",
     replace: "",
-    why: "A grant of a wiped node does not count under its old name (docs/protocol.md#h8)",
+    why: "A grant of a wiped node does not count under its old name (docs/development/protocol.md#h8)",
     script: "lease_grant_of_a_stranger.txt",
   },
   {
@@ -71,7 +71,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: ".filter(([id]) => !doubted.includes(id))",
     replace: "",
-    why: "A grant of a restored node does not count (docs/protocol.md#restored-and-foreign-data)",
+    why: "A grant of a restored node does not count (docs/development/protocol.md#restored-and-foreign-data)",
     script: "lease_grant_from_the_past.txt",
   },
   {
@@ -79,7 +79,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: "  if (awaited.length === 0 && holdsLease(",
     replace: "  if (holdsLease(",
-    why: "A new leader waits for the end of the old lease before it is established (docs/protocol.md#h13)",
+    why: "A new leader waits for the end of the old lease before it is established (docs/development/protocol.md#h13)",
     script: "h13_change_before_the_lease_ends.txt",
   },
   {
@@ -87,7 +87,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: "if (awaited.length === 0 && holdsLease(ctx, rulesOf(leading))) return true;",
     replace: "if (awaited.length === 0) return true;",
-    why: "A leader needs its own lease before it is established (docs/protocol.md#establish)",
+    why: "A leader needs its own lease before it is established (docs/development/protocol.md#establishing-a-leader)",
     script: "lease_needed_to_be_established.txt",
   },
   {
@@ -95,7 +95,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/leases_to_await.ts",
     find: "if (holder.leader !== null && lookUp(answers, holder.leader) !== undefined) continue;",
     replace: "if (holder.leader !== null) continue;",
-    why: "The coordinator tells the new leader how long the old leases still run (docs/protocol.md#leases)",
+    why: "The coordinator tells the new leader how long the old leases still run (docs/development/protocol.md#leases)",
     script: "lease_waited_out.txt",
   },
   {
@@ -103,7 +103,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/leases_to_await.ts",
     find: "if (holder.leader !== null && lookUp(answers, holder.leader) !== undefined) continue;",
     replace: "if (lease.leader === null || lookUp(answers, lease.leader) !== undefined) continue;",
-    why: "It does wait for the full lease of a granter that has restarted and forgotten the leader (docs/protocol.md#leases)",
+    why: "It does wait for the full lease of a granter that has restarted and forgotten the leader (docs/development/protocol.md#leases)",
     script: "lease_detect_lowered.txt",
   },
   {
@@ -111,7 +111,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: "(lookUp(peers, leader)?.status?.fencedUntil ?? TERM_NONE) < term;",
     replace: "(lookUp(peers, leader)?.status?.fencedUntil ?? TERM_NONE) < 0n;",
-    why: "It does wait if that report is about an older term (docs/protocol.md#leases)",
+    why: "It does wait if that report is about an older term (docs/development/protocol.md#leases)",
     script: "lease_leader_follows.txt",
   },
   {
@@ -119,7 +119,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/readiness.ts",
     find: "  if (holdsLease(ctx, rulesets)) return null;\n",
     replace: "  return null;\n",
-    why: "A change begins only if the leader holds its lease under the new rules too (docs/protocol.md#readiness)",
+    why: "A change begins only if the leader holds its lease under the new rules too (docs/development/protocol.md#preconditions)",
     script: "lease_change_waits.txt",
   },
   {
@@ -127,7 +127,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     file: "src/core/coordinator/leases_to_await.ts",
     find: "if (decided.number.term > term) return",
     replace: "if (decided.number.term >= term) return",
-    why: "The last established leader may still hold the lease that a restarted node has forgotten (docs/protocol.md#leases)",
+    why: "The last established leader may still hold the lease that a restarted node has forgotten (docs/development/protocol.md#leases)",
     script: "lease_detect_lowered.txt",
   },
 ];

@@ -9,7 +9,7 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
     file: "src/core/orders/failover.ts",
     find: 'stepDown(ctx, "handover_ended",',
     replace: 'if (Boolean(0)) stepDown(ctx, "handover_ended",',
-    why: "From the shut door on there is no way back into the old term (docs/protocol.md#orders)",
+    why: "From the shut door on there is no way back into the old term (docs/development/protocol.md#operator-requests)",
     script: "sim_i9_14436.txt",
   },
   {
@@ -17,7 +17,7 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
     file: COORDINATOR,
     find: "  if (ctx.durable.pause.paused && ordered === null && seen !== null) return holdBack(ctx, seen);\n",
     replace: "",
-    why: "While elections are paused, no sidecar elects by itself (docs/protocol.md#orders)",
+    why: "While elections are paused, no sidecar elects by itself (docs/development/protocol.md#operator-requests)",
     script: "paused.txt",
   },
   {
@@ -25,7 +25,7 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
     file: "src/core/orders/pause.ts",
     find: "  if (otherSystemId(ctx, { node, incarnation, systemIdentifier }) !== null) return;\n",
     replace: "",
-    why: "A node with data of another system cannot pause this cluster (docs/protocol.md#restored-and-foreign-data)",
+    why: "A node with data of another system cannot pause this cluster (docs/development/protocol.md#restored-and-foreign-data)",
     script: "pause_of_another_cluster.txt",
   },
   {
@@ -33,7 +33,7 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/leader.ts",
     find: "  if (isHandingOver(ctx)) return enforce(ctx);\n",
     replace: "",
-    why: "A leader that hands over does not open its door again (docs/protocol.md#orders)",
+    why: "A leader that hands over does not open its door again (docs/development/protocol.md#operator-requests)",
     script: "switchover_deadline.txt",
   },
   {
@@ -41,7 +41,7 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/leader.ts",
     find: "if (isHandingOver(ctx)) return enforce(ctx);",
     replace: "if (isHandingOver(ctx)) return;",
-    why: "A leader that hands over still undoes names that another program has set (docs/protocol.md#i6)",
+    why: "A leader that hands over still undoes names that another program has set (docs/development/protocol.md#i6)",
     script: "switchover_names_set_by_hand.txt",
   },
   {
@@ -49,7 +49,7 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
     file: "src/core/orders/switchover.ts",
     find: "looks >= LOOKS_NEEDED && has >= seen.flushLsn",
     replace: "looks >= LOOKS_NEEDED",
-    why: "The leader leaves office only when the target has the whole log (docs/protocol.md#orders)",
+    why: "The leader leaves office only when the target has the whole log (docs/development/protocol.md#operator-requests)",
     script: "switchover_drains.txt",
   },
   {
@@ -57,7 +57,7 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/readiness.ts",
     find: "if (leaderTransfer !== null)",
     replace: "if (Boolean(0) && leaderTransfer !== null)",
-    why: "The rules do not change while the leader is being replaced (docs/protocol.md#orders)",
+    why: "The rules do not change while the leader is being replaced (docs/development/protocol.md#operator-requests)",
     script: "switchover_twice.txt",
   },
   {
@@ -65,7 +65,7 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
     file: "src/core/orders/switchover.ts",
     find: 'stepDown(ctx, "switchover",',
     replace: 'if (Boolean(0)) stepDown(ctx, "switchover",',
-    why: "A leader that hands over leaves office before it asks for a higher term (docs/protocol.md#orders)",
+    why: "A leader that hands over leaves office before it asks for a higher term (docs/development/protocol.md#operator-requests)",
     script: "switchover.txt",
   },
   {
@@ -73,7 +73,7 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/lease.ts",
     find: "  if (!hasPassed(ctx, servesUntilMs(ctx.state(), leading))) return;\n",
     replace: "  if (ctx.durable.pause.paused || !hasPassed(ctx, servesUntilMs(ctx.state(), leading))) return;\n",
-    why: "A leader without a lease is fenced during a pause too: an operator may order a failover (docs/protocol.md#i8)",
+    why: "A leader without a lease is fenced during a pause too: an operator may order a failover (docs/development/protocol.md#i8)",
     script: "paused_lease_lost.txt",
   },
 ];

@@ -7,7 +7,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/quorum/policy.ts",
     find: 'if (rule === "majority") return 2 * count(copies, () => true) >',
     replace: 'if (rule === "majority") return 2 * count(copies, () => true) + 2 >',
-    why: "A commit needs as many copies as the policy says (docs/protocol.md#commits)",
+    why: "A commit needs as many copies as the policy says (docs/development/protocol.md#commits)",
     script: "all_restarted_at_once.txt",
   },
   {
@@ -15,7 +15,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/quorum/policy.ts",
     find: "const others = new Set([...holders].filter((id) => id !== leader));",
     replace: "const others = new Set(holders);",
-    why: "The copy of a leader that is no eligible member does not count (docs/protocol.md#h5)",
+    why: "The copy of a leader that is no eligible member does not count (docs/development/protocol.md#h5)",
     script: "h5_leader_that_could_not_lead_before.txt",
   },
   {
@@ -23,7 +23,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/quorum/policy.ts",
     find: "return ruleset.cohort.some((m) => m.eligible && others.has(m.id) && quorumOf(ruleset, m, others));",
     replace: "return ruleset.cohort.some((m) => quorumOf(ruleset, m, others));",
-    why: "A leader that is no eligible member needs a quorum of some eligible one (docs/protocol.md#h5)",
+    why: "A leader that is no eligible member needs a quorum of some eligible one (docs/development/protocol.md#h5)",
     script: "h5_quorum_needs_somebody_who_may_lead.txt",
   },
   {
@@ -31,7 +31,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/quorum/policy.ts",
     find: "if (satisfiedAll(rules, leader, holders)) return lsn;",
     replace: "if (satisfiedAll(rules, leader, holders)) return sorted[0]?.[1] ?? lsn;",
-    why: "The quorum LSN is what every node of the quorum has flushed, not what the first of them has (docs/protocol.md#commits)",
+    why: "The quorum LSN is what every node of the quorum has flushed, not what the first of them has (docs/development/protocol.md#commits)",
     script: "connections_that_do_not_count.txt",
   },
   {
@@ -39,7 +39,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "return revokes(ruleset, known) && carries(ruleset, withCandidate, candidate);",
     replace: "return carries(ruleset, withCandidate, candidate);",
-    why: "No eligible leader outside the recruitment could form a quorum from nodes outside it (docs/protocol.md#sufficient-recruitments)",
+    why: "No eligible leader outside the recruitment could form a quorum from nodes outside it (docs/development/protocol.md#sufficient-recruitments)",
     script: "revocation_beyond_candidacy.txt",
   },
   {
@@ -47,7 +47,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "return revokes(ruleset, known) && carries(ruleset, withCandidate, candidate);",
     replace: "return revokes(ruleset, known);",
-    why: "The recruitment contains the candidate and a quorum for it (docs/protocol.md#sufficient-recruitments)",
+    why: "The recruitment contains the candidate and a quorum for it (docs/development/protocol.md#sufficient-recruitments)",
     script: "candidacy_beyond_revocation.txt",
   },
   {
@@ -55,7 +55,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "return rules.all.every((ruleset) => {",
     replace: "return [rules.newest].every((ruleset) => {",
-    why: "A recruitment satisfies each ruleset in force, not the newest alone (docs/protocol.md#h1)",
+    why: "A recruitment satisfies each ruleset in force, not the newest alone (docs/development/protocol.md#h1)",
     script: "h1_undecided_ruleset_obliges_both.txt",
   },
   {
@@ -63,7 +63,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/ruleset/in_force.ts",
     find: "rulesInForce: distinct([decided, ...pending].map((p) => p.ruleset)),",
     replace: "rulesInForce: distinct([decided, newest].map((p) => p.ruleset)),",
-    why: "All rulesets since the last decided one are in force, those between included (docs/protocol.md#h2)",
+    why: "All rulesets since the last decided one are in force, those between included (docs/development/protocol.md#h2)",
     script: "h2_two_undecided.txt",
   },
   {
@@ -71,7 +71,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/ruleset/in_force.ts",
     find: "const newest = pending.at(-1) ?? decided;",
     replace: "pending = [];\n  const newest = decided;",
-    why: "A new leader finishes an undecided ruleset that it finds (docs/protocol.md#changing-the-rules)",
+    why: "A new leader finishes an undecided ruleset that it finds (docs/development/protocol.md#ruleset-changes)",
     script: "h1_successor_outside_the_old_cohort.txt",
   },
   {
@@ -79,7 +79,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/ruleset/in_force.ts",
     find: "        if (marked !== undefined) {",
     replace: "        if (false) {",
-    why: "A decided mark ends the rulesets before it (docs/protocol.md#the-decided-mark)",
+    why: "A decided mark ends the rulesets before it (docs/development/protocol.md#the-decided-mark)",
     script: "decided_rules_let_the_old_ones_go.txt",
   },
   {
@@ -87,7 +87,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/ruleset/in_force.ts",
     find: "pending = laterThan(record.number, pending);",
     replace: "",
-    why: "A ruleset that is void is not in force (docs/protocol.md#void)",
+    why: "A ruleset that is void is not in force (docs/development/protocol.md#voiding-a-change)",
     script: "void_obliges_nobody.txt",
   },
   {
@@ -95,7 +95,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/ruleset/in_force.ts",
     find: "const binding = [base, ...pending].map(asProposed);",
     replace: "const binding = [base].map(asProposed);",
-    why: "Nodes tell each other every ruleset in force (docs/protocol.md#recruit)",
+    why: "Nodes tell each other every ruleset in force (docs/development/protocol.md#recruitment)",
     script: "h1_successor_outside_the_old_cohort.txt",
   },
   {
@@ -104,7 +104,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "  if (a.timeline !== b.timeline) return a.timeline < b.timeline ? -1 : 1;\n  if (a.lsn !== b.lsn) return a.lsn < b.lsn ? -1 : 1;",
     replace:
       "  if (a.lsn !== b.lsn) return a.lsn < b.lsn ? -1 : 1;\n  if (a.timeline !== b.timeline) return a.timeline < b.timeline ? -1 : 1;",
-    why: "The log with the newer timeline wins, however short it is (docs/protocol.md#a-timeline-is-a-term)",
+    why: "The log with the newer timeline wins, however short it is (docs/development/protocol.md#terms-and-timelines)",
     script: "newest_before_longest.txt",
   },
   {
@@ -112,7 +112,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/log/history.ts",
     find: "return ancestor !== undefined && position.lsn <= ancestor.end;",
     replace: "return ancestor !== undefined;",
-    why: "A position beyond the end of an ancestor is not contained in the history (docs/protocol.md#a-timeline-is-a-term)",
+    why: "A position beyond the end of an ancestor is not contained in the history (docs/development/protocol.md#terms-and-timelines)",
     script: "clone_cancelled_by_a_higher_term.txt",
   },
   {
@@ -120,7 +120,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/quorum/enforcement.ts",
     find: "const need = Math.max(1, failing + 1);",
     replace: "const need = Math.max(1, failing);",
-    why: "The names in force release no commit that the policy would not count (docs/protocol.md#commits)",
+    why: "The names in force release no commit that the policy would not count (docs/development/protocol.md#commits)",
     script: "h1_undecided_ruleset_obliges_both.txt",
   },
   {
@@ -128,7 +128,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/quorum/enforcement.ts",
     find: "satisfies ? Math.max(-1, ",
     replace: "satisfies ? Math.min(size, ",
-    why: "Where several rulesets have no exact setting, the names are stricter than each of them (docs/protocol.md#commits)",
+    why: "Where several rulesets have no exact setting, the names are stricter than each of them (docs/development/protocol.md#commits)",
     script: "h1_undecided_ruleset_obliges_both.txt",
   },
   {
@@ -136,7 +136,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/quorum/sync_standby_names.ts",
     find: "return `${id}@${term}`;",
     replace: "return id;",
-    why: "A follower's name carries the term, so that no connection of an older term counts (docs/protocol.md#a-timeline-is-a-term)",
+    why: "A follower's name carries the term, so that no connection of an older term counts (docs/development/protocol.md#terms-and-timelines)",
     script: "all_restarted_at_once.txt",
   },
 ];

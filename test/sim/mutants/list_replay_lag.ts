@@ -3,14 +3,14 @@ import type { Mutant } from "./mutant.js";
 const KEEPER = "src/core/keeper/keeper.ts";
 const CATCHING_UP = "src/core/coordinator/catching_up.ts";
 
-/** Nodes that vote and count before they have replayed their WAL (docs/protocol.md#replay-lag). */
+/** Nodes that vote and count before they have replayed their WAL (docs/development/protocol.md#replay-lag). */
 export const REPLAY_LAG_MUTANTS: readonly Mutant[] = [
   {
     name: "promotes-by-unreplayed-rules",
     file: CATCHING_UP,
     find: "if (hasRulesOfItsPosition(recruiting, proposal))",
     replace: "if (true)",
-    why: "No Promote is sent until the rules were read as of the newest position (docs/protocol.md#h6)",
+    why: "No Promote is sent until the rules were read as of the newest position (docs/development/protocol.md#h6)",
     script: "replay_lag_hides_a_ruleset.txt",
   },
   {
@@ -18,7 +18,7 @@ export const REPLAY_LAG_MUTANTS: readonly Mutant[] = [
     file: CATCHING_UP,
     find: "if (!hasReplayed(recruiting, candidate)) {",
     replace: "if (false) {",
-    why: "The candidate has replayed its log before it is asked to lead (docs/protocol.md#replay-lag)",
+    why: "The candidate has replayed its log before it is asked to lead (docs/development/protocol.md#replay-lag)",
     script: "replay_lag_of_all_standbys.txt",
   },
   {
@@ -26,7 +26,7 @@ export const REPLAY_LAG_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/void.ts",
     find: "    if (writer?.replayLsn !== undefined) return false;\n",
     replace: "",
-    why: "A writer that has not replayed its log may hold the mark (docs/protocol.md#void)",
+    why: "A writer that has not replayed its log may hold the mark (docs/development/protocol.md#voiding-a-change)",
     script: "replay_lag_hides_a_mark.txt",
   },
   {
@@ -34,7 +34,7 @@ export const REPLAY_LAG_MUTANTS: readonly Mutant[] = [
     file: KEEPER,
     find: " || (partialRecord && position.timeline !== term)",
     replace: "",
-    why: "A walreceiver would ask for the rest of a partial record (docs/protocol.md#the-end-of-a-log)",
+    why: "A walreceiver would ask for the rest of a partial record (docs/development/protocol.md#partial-wal-records)",
     script: "partial_record_needs_no_restart.txt",
   },
 ];

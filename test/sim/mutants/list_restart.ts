@@ -7,7 +7,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/restart_record.ts",
     find: 'leading.mark !== "durable" || ',
     replace: "",
-    why: "A leader whose ruleset is not decided leaves no record for the next sidecar, which would take it for decided (docs/protocol.md#sidecar-restarts)",
+    why: "A leader whose ruleset is not decided leaves no record for the next sidecar, which would take it for decided (docs/development/protocol.md#sidecar-restarts)",
     script: "adopted_after_a_change.txt",
   },
   {
@@ -15,7 +15,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/adopt.ts",
     find: "if (fault !== null) return fault;",
     replace: "",
-    why: "A sidecar adopts a leader's Postgres only if the names in force are those of its rules (docs/protocol.md#sidecar-restarts)",
+    why: "A sidecar adopts a leader's Postgres only if the names in force are those of its rules (docs/development/protocol.md#sidecar-restarts)",
     script: "restarted_sidecar_in_doubt.txt",
   },
   {
@@ -23,7 +23,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/adopt.ts",
     find: "|| compareNumbers(rules.newestNumber, settled) !== 0)",
     replace: ")",
-    why: "A sidecar adopts a leader's Postgres only if the newest ruleset was decided (docs/protocol.md#sidecar-restarts)",
+    why: "A sidecar adopts a leader's Postgres only if the newest ruleset was decided (docs/development/protocol.md#sidecar-restarts)",
     script: "adopted_after_a_change.txt",
   },
   {
@@ -31,7 +31,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/adopt.ts",
     find: "if (under !== promise.term || found.history.timeline !== under)",
     replace: "if (under > promise.term)",
-    why: "A sidecar adopts Postgres only in the term that the node has promised (docs/protocol.md#sidecar-restarts)",
+    why: "A sidecar adopts Postgres only in the term that the node has promised (docs/development/protocol.md#sidecar-restarts)",
     script: "restarted_sidecar_in_doubt.txt",
   },
   {
@@ -39,7 +39,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/adopt.ts",
     find: "untilMs <= ctx.nowMs) return",
     replace: "untilMs < 0) return",
-    why: "A sidecar adopts a leader's Postgres only while its lease still runs (docs/protocol.md#sidecar-restarts)",
+    why: "A sidecar adopts a leader's Postgres only while its lease still runs (docs/development/protocol.md#sidecar-restarts)",
     script: "killed_leader_adopted.txt",
   },
   {
@@ -47,7 +47,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_held.ts",
     find: "if (lease.servesUntilMs > 0 && grant.stampMs < (leading.establishedMs ?? 0)) return;",
     replace: "",
-    why: "An answer to the sidecar before does not shorten the longer lease that it took for the restart (docs/protocol.md#sidecar-restarts)",
+    why: "An answer to the sidecar before does not shorten the longer lease that it took for the restart (docs/development/protocol.md#sidecar-restarts)",
     script: "bridged_past_an_old_answer.txt",
   },
   {
@@ -55,7 +55,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/sidecar_restart/restart_record.ts",
     find: " || isHandingOver(state)) return null;",
     replace: ") return null;",
-    why: "A leader that hands over leaves no record: its door may be shut at this moment (docs/protocol.md#sidecar-restarts)",
+    why: "A leader that hands over leaves no record: its door may be shut at this moment (docs/development/protocol.md#sidecar-restarts)",
     script: "killed_leader_adopted.txt",
   },
   {
@@ -63,7 +63,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/runtime/loop.ts",
     find: "    this.ports.fuse.update(result.state);\n",
     replace: "    if (result.state.volatile.leading !== null) this.ports.fuse.update(result.state);\n",
-    why: "The fuse learns at once that a term has ended, so that no later sidecar resumes it (docs/protocol.md#sidecar-restarts)",
+    why: "The fuse learns at once that a term has ended, so that no later sidecar resumes it (docs/development/protocol.md#sidecar-restarts)",
     script: "killed_leader_adopted.txt",
   },
   {
@@ -71,7 +71,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_granted.ts",
     find: "const leaseMs = Math.max(ordinaryMs, grantedMs);",
     replace: "const leaseMs = ordinaryMs;",
-    why: "A follower that has granted a longer lease persists it, and reports it after a restart (docs/protocol.md#leases)",
+    why: "A follower that has granted a longer lease persists it, and reports it after a restart (docs/development/protocol.md#leases)",
     script: "leaves_with_a_longer_lease.txt",
   },
   {
@@ -79,7 +79,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/term/lease_granted.ts",
     find: "Object.values(lease.granted).some(({ untilMs }) => untilMs > coveredUntilMs)",
     replace: "Object.values(lease.granted).length < 0",
-    why: "The persisted lease becomes shorter only when no longer one can run (docs/protocol.md#leases)",
+    why: "The persisted lease becomes shorter only when no longer one can run (docs/development/protocol.md#leases)",
     script: "leaves_with_a_longer_lease.txt",
   },
   {
@@ -87,7 +87,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/lease.ts",
     find: "if (ctx.volatile.lease.servesUntilMs > 0 && holdsLease(",
     replace: "if (ctx.volatile.lease.servesUntilMs < 0 && holdsLease(",
-    why: "A longer lease holds only under the rules for which it was granted (docs/protocol.md#sidecar-restarts)",
+    why: "A longer lease holds only under the rules for which it was granted (docs/development/protocol.md#sidecar-restarts)",
     script: "leaves_with_a_longer_lease.txt",
   },
 ];

@@ -10,7 +10,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: REWIND,
     find: "  ctx.promise({ nonVoter: true });\n  ctx.operate(",
     replace: "  ctx.operate(",
-    why: "A node persists that it has no vote before a rewind begins (docs/protocol.md#rejoin)",
+    why: "A node persists that it has no vote before a rewind begins (docs/development/protocol.md#rejoining)",
     script: "rewind_crashes.txt",
   },
   {
@@ -19,7 +19,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     find: '  ctx.setPostgres({ data: "present", process: "stopped", finalPosition: null });\n',
     replace:
       '  ctx.setPostgres({ data: "present", process: "stopped", finalPosition: null });\n  ctx.promise({ nonVoter: false });\n',
-    why: "It votes again only when it has flushed all WAL that its leader then reported (docs/protocol.md#rejoin)",
+    why: "It votes again only when it has flushed all WAL that its leader then reported (docs/development/protocol.md#rejoining)",
     script: "rewound_and_votes_again_late.txt",
   },
   {
@@ -27,7 +27,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: REWIND,
     find: 'if (facts.others === "suffice" && facts.checkpointed) return { way: "rewind" };',
     replace: 'if (facts.others === "suffice") return { way: "rewind" };',
-    why: "A rewind waits for the new leader's first checkpoint: before that pg_rewind does nothing (docs/postgres.md#trap-8)",
+    why: "A rewind waits for the new leader's first checkpoint: before that pg_rewind does nothing (docs/development/postgres.md#trap-8)",
     script: "rewind_before_the_checkpoint.txt",
   },
   {
@@ -35,7 +35,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: "src/core/status/status.ts",
     find: 'checkpointed: leading?.checkpoint === "done",',
     replace: 'checkpointed: leading != null && leading.checkpoint !== "due",',
-    why: "The leader reports its checkpoint when it is done, not when it was asked for (docs/postgres.md#trap-8)",
+    why: "The leader reports its checkpoint when it is done, not when it was asked for (docs/development/postgres.md#trap-8)",
     script: "rewind_before_the_checkpoint.txt",
   },
   {
@@ -43,7 +43,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: REWIND,
     find: '  return suffice(streaming) ? "suffice" : suffice(heard) ? "not_yet" : "too_few";',
     replace: '  return suffice(streaming) || true ? "suffice" : "too_few";',
-    why: "A node whose vote is needed clones instead of rewinding (docs/protocol.md#rejoin)",
+    why: "A node whose vote is needed clones instead of rewinding (docs/development/protocol.md#rejoining)",
     script: "clone_since_the_vote_is_needed.txt",
   },
   {
@@ -51,7 +51,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: REWIND,
     find: "    if (id === leader || peer.status.streaming) streaming.push(id);",
     replace: "    streaming.push(id);",
-    why: "A node that is about to rewind does not count as a voter for another rewind (docs/protocol.md#rejoin)",
+    why: "A node that is about to rewind does not count as a voter for another rewind (docs/development/protocol.md#rejoining)",
     script: "clone_since_the_vote_is_needed.txt",
   },
   {
@@ -59,7 +59,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: "src/core/state/postgres.ts",
     find: 'return data.rewindIncomplete === true ? "rewind_incomplete" : data.present',
     replace: "return data.present",
-    why: "Postgres is never started on data that a crash left half rewound (docs/protocol.md#rejoin)",
+    why: "Postgres is never started on data that a crash left half rewound (docs/development/protocol.md#rejoining)",
     script: "rewind_crashes.txt",
   },
   {
@@ -67,7 +67,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: REWIND,
     find: '  return left === "present" && (before === "rewind_incomplete" || failed === "rewind") ? "rewind_incomplete" : left;',
     replace: "  return left;",
-    why: "Data that a failed rewind left counts as no log (docs/protocol.md#rejoin)",
+    why: "Data that a failed rewind left counts as no log (docs/development/protocol.md#rejoining)",
     script: "rewind_crashes.txt",
   },
   {
@@ -75,7 +75,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: DAMAGED_WAL,
     find: "  ctx.promise({ nonVoter: true });\n",
     replace: "",
-    why: "A node with damaged WAL is a non-voter on disk before a clone replaces its data (docs/protocol.md#damaged-wal)",
+    why: "A node with damaged WAL is a non-voter on disk before a clone replaces its data (docs/development/protocol.md#damaged-wal)",
     script: "damaged_wal_reclones.txt",
   },
   {
@@ -83,7 +83,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: DAMAGED_WAL,
     find: "clone?.term === following.term || hasQuorumWithoutSelf(ctx, following)",
     replace: "true",
-    why: "Damaged data is replaced only if the leader has a quorum without this node (docs/protocol.md#damaged-wal)",
+    why: "Damaged data is replaced only if the leader has a quorum without this node (docs/development/protocol.md#damaged-wal)",
     script: "damaged_wal_waits.txt",
   },
   {
@@ -91,7 +91,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: DAMAGED_WAL,
     find: " && durable.systemIdentifier === systemIdentifier",
     replace: "",
-    why: "Damaged data of another system is never replaced (docs/protocol.md#damaged-wal)",
+    why: "Damaged data of another system is never replaced (docs/development/protocol.md#damaged-wal)",
     script: "damaged_wal_waits.txt",
   },
 ];

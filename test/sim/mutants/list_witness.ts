@@ -15,7 +15,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     file: "src/core/proposal/decide.ts",
     find: "(from) => covers(from, answer) && ",
     replace: "(from) => ",
-    why: "A witness gives a candidate what it lacks only if its log reaches back so far (docs/protocol.md#choose)",
+    why: "A witness gives a candidate what it lacks only if its log reaches back so far (docs/development/protocol.md#candidate-selection)",
     script: "witness_with_the_newest_wal.txt",
   },
   {
@@ -23,7 +23,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/wanted.ts",
     find: "      ...(witness ? { witness } : {}),\n",
     replace: "",
-    why: "The rules say which member is a witness: only then leaders tell them by the WAL (docs/postgres.md#rules-for-witnesses)",
+    why: "The rules say which member is a witness: only then leaders tell them by the WAL (docs/development/postgres.md#rulesets-on-witnesses)",
     script: "witness_joins.txt",
   },
   {
@@ -39,7 +39,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     file: "src/core/acceptor/acceptor.ts",
     find: "          ...(ctx.postgres.walFrom === null ? {} : { walFrom: ctx.postgres.walFrom }),\n",
     replace: "",
-    why: "A witness answers a recruitment with the beginning of its log (docs/protocol.md#choose)",
+    why: "A witness answers a recruitment with the beginning of its log (docs/development/protocol.md#candidate-selection)",
     script: "witness_with_the_newest_wal.txt",
   },
   {
@@ -63,7 +63,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     file: "src/core/view/lowest_copy.ts",
     find: " || status.incarnation !== incarnation) return null;",
     replace: ") return null;",
-    why: "What a wiped node says is not the position of the member (docs/protocol.md#h8)",
+    why: "What a wiped node says is not the position of the member (docs/development/protocol.md#h8)",
     script: "witness_keeps_wal.txt",
   },
   {

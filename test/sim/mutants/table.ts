@@ -26,7 +26,7 @@ export function toJson(verdicts: readonly Verdict[]) {
   };
 }
 
-/** A citation such as `docs/protocol.md#h5` as a link of the report in test/sim/reports. */
+/** A citation such as `docs/development/protocol.md#h5` as a link of the report in test/sim/reports. */
 function linked(text: string): string {
   return text.replace(/(?<!\/)docs\/([\w-]+\.md)#([\w-]+)/g, "[$2](../../../docs/$1#$2)");
 }

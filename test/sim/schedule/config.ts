@@ -47,13 +47,13 @@ export interface SimConfig {
   readonly operationFails: number;
   readonly operationSlow: number;
   readonly promoteSwallowed: number;
-  /** Out of a million dials by a diverged follower, so many are let in and count (docs/postgres.md#trap-1). */
+  /** Out of a million dials by a diverged follower, so many are let in and count (docs/development/postgres.md#trap-1). */
   readonly falseAcks: number;
   /** Whether a standby serves other standbys. */
   readonly cascades: number;
-  /** Never drawn. Followers stream without slots, so that a name may count twice (docs/postgres.md#trap-17). */
+  /** Never drawn. Followers stream without slots, so that a name may count twice (docs/development/postgres.md#trap-17). */
   readonly slotless: boolean;
-  /** A walsender loads new names this late after the reload (docs/postgres.md#trap-15). */
+  /** A walsender loads new names this late after the reload (docs/development/postgres.md#trap-15). */
   readonly namesLateUs: number;
   /** Clocks differ in speed by up to so many parts of a million. */
   readonly clockDriftPpm: number;
@@ -65,7 +65,7 @@ export interface SimConfig {
   readonly leases: boolean;
   /** Whether leaders watch the progress of their quorum. */
   readonly progress: boolean;
-  /** `beyond`: clocks break the bound on which leases rest (docs/protocol.md#leases). Then I8 is not checked, all else is. */
+  /** `beyond`: clocks break the bound on which leases rest (docs/development/protocol.md#leases). Then I8 is not checked, all else is. */
   readonly clocks: "within" | "beyond";
   /** During the faults, a sidecar that starts gets this `detect`; 0: it keeps the old one. */
   readonly loweredDetectMs: number;

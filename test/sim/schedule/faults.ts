@@ -30,7 +30,7 @@ export function plan(world: World, schedule: readonly Action[], active: () => bo
 
 /**
  * Only the memory of the other nodes shows that a node was restored from a snapshot
- * (docs/protocol.md#restored-and-foreign-data). So none of them is restarted until the restored node knows it, on disk.
+ * (docs/development/protocol.md#restored-and-foreign-data). So none of them is restarted until the restored node knows it, on disk.
  */
 const ENDS_A_SIDECAR: ReadonlySet<string> = new Set([
   ...[

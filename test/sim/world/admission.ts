@@ -35,7 +35,7 @@ export function hasRemovedWal(
   return !replication.slots.keepsWalFrom(down.id, from) || !witnessLog.covers(from);
 }
 
-/** Whether Postgres accepts a follower whose log has diverged. Now and then it does (docs/postgres.md#trap-1). */
+/** Whether Postgres accepts a follower whose log has diverged. Now and then it does (docs/development/postgres.md#trap-1). */
 export function isLetInDiverged({ machine, flushed }: Postgres, down: Postgres): boolean {
   const { world } = machine;
   if (holds(down.flushed, flushed)) return false;

@@ -22,7 +22,7 @@ interface Empty {
 }
 
 /**
- * What a log has beyond its last whole record (docs/postgres.md#trap-26): a part of one more record, or a timeline without
+ * What a log has beyond its last whole record (docs/development/postgres.md#trap-26): a part of one more record, or a timeline without
  * any. A part that fills its segment keeps a walreceiver from streaming from a server without the whole record. An empty
  * timeline keeps any receiver from one that leads another, until Postgres starts again.
  */

@@ -1,6 +1,6 @@
 /**
  * Clusters that begin with data: before, another program ran a primary and its standbys, and an operator adopts them
- * (docs/protocol.md#founding-from-data). n1 has the primary. It takes writes until its sidecar takes it over.
+ * (docs/development/protocol.md#bootstrap-from-existing-data). n1 has the primary. It takes writes until its sidecar takes it over.
  */
 import type { Unadopted } from "../../../src/core/messages/unadopted.js";
 import type { Machine } from "./machine.js";

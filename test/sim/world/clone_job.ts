@@ -13,7 +13,7 @@ export interface Clone {
   ready: { readonly tip: Tip; readonly system: string } | null;
 }
 
-/** A clone that grows beside the data (docs/postgres.md#clones). A fault at either end interrupts it. */
+/** A clone that grows beside the data (docs/development/postgres.md#clones). A fault at either end interrupts it. */
 export class CloneJob {
   current: Clone | null = null;
 

@@ -30,7 +30,7 @@ export class Commits {
     });
   }
 
-  /** Followers report once a second even without new WAL. That releases commits that a report missed (docs/postgres.md#trap-13). */
+  /** Followers report once a second even without new WAL. That releases commits that a report missed (docs/development/postgres.md#trap-13). */
   private askReplies(): void {
     if (this.askingReplies) return;
     this.askingReplies = true;
@@ -43,7 +43,7 @@ export class Commits {
   }
 
   /**
-   * A client cancels its wait: COMMIT returns with a warning, and the row is visible (docs/postgres.md#trap-14).
+   * A client cancels its wait: COMMIT returns with a warning, and the row is visible (docs/development/postgres.md#trap-14).
    * @returns the write.
    */
   cancel(): number | undefined {

@@ -12,7 +12,7 @@ export interface Connection {
   /** application_name: `n2@7`. */
   readonly name: string;
   readonly pid: number;
-  /** The names that this walsender has loaded. A reload reaches each process at another moment (docs/postgres.md#trap-15). */
+  /** The names that this walsender has loaded. A reload reaches each process at another moment (docs/development/postgres.md#trap-15). */
   names: Names;
   /** What waits until the names that it is loading are loaded; null while it loads none. */
   loading: (() => void)[] | null;
@@ -24,6 +24,6 @@ export interface Connection {
   sent: Tip | null;
   /** The flushed LSN that the follower has last reported. */
   reported: number;
-  /** The follower's log has diverged. It reports its position all the same, and gets no WAL (docs/postgres.md#trap-1). */
+  /** The follower's log has diverged. It reports its position all the same, and gets no WAL (docs/development/postgres.md#trap-1). */
   readonly diverged: boolean;
 }

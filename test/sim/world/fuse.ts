@@ -4,13 +4,13 @@ import type { State } from "../../../src/core/state/state.js";
 import type { Machine } from "./machine.js";
 import type { Rng } from "./prng.js";
 
-/** Time that the fuse needs to end Postgres, in microseconds (docs/postgres.md#the-fuse). */
+/** Time that the fuse needs to end Postgres, in microseconds (docs/development/postgres.md#fencing-watchdog). */
 const KILL_US = [1_000, 20_000] as const;
 /** One of so many records for the next sidecar is missing: the disk is full, or the fuse was killed as well. */
 const RECORD_LOST_ODDS = 8;
 
 /**
- * The fuse (docs/protocol.md#fuse). It ends Postgres if its sidecar is dead, or hangs for longer than the lease allows, and
+ * The fuse (docs/development/protocol.md#fencing-watchdog). It ends Postgres if its sidecar is dead, or hangs for longer than the lease allows, and
  * leaves a record for the next sidecar. The core sets its time. After the end of a term the fuse goes on until Postgres is
  * certainly gone. It freezes with its machine, but not with its sidecar.
  */

@@ -244,7 +244,7 @@ export class Operations extends Standstill {
       postgres.primary = action.term;
       postgres.pending = { branch, count: 0 };
       postgres.visible = tip;
-      // Sessions on a standby would become writable now (docs/postgres.md#trap-22), so they were ended before.
+      // Sessions on a standby would become writable now (docs/development/postgres.md#trap-22), so they were ended before.
       postgres.insert(0, null, () => {});
       postgres.observer.changed();
     });
@@ -294,7 +294,7 @@ export class Operations extends Standstill {
           if (this.current === operation) loaded();
         });
       };
-      // No commit is released by a mixture of old and new names (docs/postgres.md#changing-the-names).
+      // No commit is released by a mixture of old and new names (docs/development/postgres.md#changing-synchronous_standby_names).
       put(GATE, () => {
         // The sidecar writes a small record, which every follower reports.
         put(parseNames(text), () => postgres.replication.askReplies());

@@ -29,8 +29,8 @@ export function parseNames(text: string): Names {
 /**
  * A model of Postgres with its traps:
  * - Inserted, flushed and replayed WAL end at three different places. After a crash the unflushed end may be there or not.
- * - After a crash, commits that waited for a quorum are visible (docs/postgres.md#trap-14).
- * - It always starts as a standby behind a shut door (docs/postgres.md#safe-start), with exactly the WAL that it had flushed.
+ * - After a crash, commits that waited for a quorum are visible (docs/development/postgres.md#trap-14).
+ * - It always starts as a standby behind a shut door (docs/development/postgres.md#safe-start), with exactly the WAL that it had flushed.
  */
 export class Postgres {
   readonly operations: Operations;
@@ -53,7 +53,7 @@ export class Postgres {
   flushed: Tip | null = null;
   /** End of the WAL in memory: inserted by a primary, or received by a standby. */
   pending: Tip | null = null;
-  /** End of the replayed WAL. A standby's sessions see no more, and neither does a query for the rulesets (docs/protocol.md#h6). */
+  /** End of the replayed WAL. A standby's sessions see no more, and neither does a query for the rulesets (docs/development/protocol.md#h6). */
   replayed: Tip | null = null;
   /** The timeline it writes, when it is a primary. */
   primary: bigint | null = null;
@@ -61,7 +61,7 @@ export class Postgres {
   door: "shut" | "open" = "shut";
   /** A primary's sessions see all WAL from before the promotion, and every commit released since. */
   visible: Tip | null = null;
-  /** A standby that has not streamed since its start may hold undecided commits (docs/postgres.md#trap-18). */
+  /** A standby that has not streamed since its start may hold undecided commits (docs/development/postgres.md#trap-18). */
   streamedSinceStart = false;
   stalledUntilUs = 0;
   /** Set for a standby that is to fall far behind in replay. */
@@ -69,7 +69,7 @@ export class Postgres {
   pausedUntilUs = 0;
   /** End of its last freeze. */
   thawedUs = Number.NEGATIVE_INFINITY;
-  /** The postmaster was killed and left sessions of this term behind, which still read (docs/postgres.md#processes). */
+  /** The postmaster was killed and left sessions of this term behind, which still read (docs/development/postgres.md#process-management). */
   orphansOf: bigint | null = null;
   private flushing = false;
   private replaying = false;

@@ -25,7 +25,7 @@ export class Replication {
   private pids = 0;
   private dials = 0;
   private dialling = 0;
-  /** The sidecar receives, and not a walreceiver (docs/protocol.md#replay-lag). */
+  /** The sidecar receives, and not a walreceiver (docs/development/protocol.md#replay-lag). */
   isInterim = false;
 
   constructor(private readonly self: Postgres) {
@@ -114,7 +114,7 @@ export class Replication {
       if (silent(connection.down.machine)) world.after(WAL_SENDER_TIMEOUT_US, () => this.dropSender(connection));
   }
 
-  /** Ends the walreceiver for good. It still flushes and reports its last bytes (docs/postgres.md#stopping-replication). */
+  /** Ends the walreceiver for good. It still flushes and reports its last bytes (docs/development/postgres.md#stopping-replication). */
   stopReceiving(): void {
     this.target = null;
     this.isInterim = false;
@@ -227,7 +227,7 @@ export class Replication {
     if (self.primary !== null) noteObserver(self, id, incarnation);
     this.self.observer.changed();
     this.send(connection);
-    // The first report that releases commits may come as late as the status interval (docs/postgres.md#trap-13).
+    // The first report that releases commits may come as late as the status interval (docs/development/postgres.md#trap-13).
     down.wait(STATUS_INTERVAL_US, () => down.replication.reply(connection));
     return connection;
   }

@@ -4,13 +4,13 @@ import type { Rng } from "./prng.js";
 import type { Tip } from "./wal.js";
 import { holds, lastShared, positionOf, recordsBetween } from "./wal.js";
 
-/** Time for the comparison of both sides, and for the least that is copied (docs/postgres.md#pg_rewind). */
+/** Time for the comparison of both sides, and for the least that is copied (docs/development/postgres.md#pg_rewind). */
 const LEAST_US = [50_000, 1_500_000] as const;
 const RECORD_US = 4_000;
 const LOOK_US = 50_000;
 
 /**
- * A model of `pg_rewind`, which compares checkpoints (docs/postgres.md#trap-8):
+ * A model of `pg_rewind`, which compares checkpoints (docs/development/postgres.md#trap-8):
  * - If the source has made none on its own timeline, it says that no rewind is required, and changes nothing.
  * - If the target's checkpoint is of an older timeline than its log, it fails.
  * - While it works, and after a crash until a clone replaces it, the directory is no log.

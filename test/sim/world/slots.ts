@@ -5,7 +5,7 @@ import { lsnOf } from "./wal.js";
 /** The sidecar makes a lost slot again after so long. */
 const UPKEEP_US = 1_000_000;
 
-/** The physical slots of one Postgres. A follower without one is refused (docs/postgres.md#trap-17). */
+/** The physical slots of one Postgres. A follower without one is refused (docs/development/postgres.md#trap-17). */
 export class Slots {
   private readonly slots = new Map<string, string>();
   /** The followers that are to have a slot, each with its incarnation. */
@@ -27,7 +27,7 @@ export class Slots {
     return lsn >= (this.walGone.get(id) ?? 0);
   }
 
-  /** WAL that a follower still needs is removed, and its slot is lost (docs/postgres.md#slots). */
+  /** WAL that a follower still needs is removed, and its slot is lost (docs/development/postgres.md#replication-slots). */
   lose(id: string): void {
     const { self } = this;
     if (self.flushed === null || !this.slots.delete(id)) return;

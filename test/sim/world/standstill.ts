@@ -126,7 +126,7 @@ export abstract class Standstill extends OperationQueue {
     else this.whenReplayed(() => this.finish(this.revoked()));
   }
 
-  /** The position is that of the flushed WAL. The rulesets are those that it has replayed (docs/protocol.md#h6). */
+  /** The position is that of the flushed WAL. The rulesets are those that it has replayed (docs/development/protocol.md#h6). */
   private revoked() {
     const { postgres } = this;
     return {

@@ -49,7 +49,7 @@ export function lsnOf({ branch, count }: Tip): number {
   return count === 0 ? branch.startLsn : (branch.records[count - 1]?.end ?? branch.startLsn);
 }
 
-/** The position of the last record. A timeline without a record raises no position (docs/protocol.md#a-timeline-is-a-term). */
+/** The position of the last record. A timeline without a record raises no position (docs/development/protocol.md#terms-and-timelines). */
 export function positionOf(tip: Tip | null): Position {
   let at = tip;
   while (at !== null && at.count === 0 && at.branch.parent !== null) at = at.branch.parent;

@@ -10,7 +10,7 @@ const NO_ROOM_PPM = 20_000;
 
 /**
  * A witness keeps the end of the log alone: what the data node lacks that is furthest behind. It has no table of rulesets, and knows
- * those that a leader has told by the log (docs/postgres.md#rules-for-witnesses).
+ * those that a leader has told by the log (docs/development/postgres.md#rulesets-on-witnesses).
  */
 export class WitnessLog {
   private from = 0;

@@ -1,5 +1,5 @@
 /**
- * The leader changes the rules while writes go on (docs/protocol.md#changing-the-rules).
+ * The leader changes the rules while writes go on (docs/development/protocol.md#ruleset-changes).
  *
  * The order of the steps makes it safe. The names for the old and the new rules together are in force before the new
  * ruleset is written. The decided mark is written once that ruleset is durable under both, and the old rules end once
