@@ -1,43 +1,50 @@
-/** What `quorate/feed` offers. The package ships the types of this file and of index.ts alone. */
+/** The public types of `quorate/feed`. The package ships type declarations only for this file and index.ts. */
 
 export interface FeedOptions {
   /**
-   * All nodes, as `quorate uri` prints them: `postgresql://role@10.0.0.1:5432,10.0.0.2:5432/shop`. The role needs REPLICATION. A
-   * password stands in the address, in PGPASSWORD, or in ~/.pgpass.
+   * A connection URI that lists all nodes, as printed by `quorate uri`:
+   * `postgresql://role@10.0.0.1:5432,10.0.0.2:5432/shop`. The role needs the REPLICATION attribute. The password is
+   * read from the URI, PGPASSWORD or ~/.pgpass.
    */
   readonly uri: string;
-  /** The publication whose tables to follow, or several. */
+  /** The publication or publications to stream changes from. */
   readonly publication: string | readonly string[];
-  /** The name under which Postgres keeps the place of this consumer: a replication slot. Each consumer has its own. */
+  /**
+   * The name of the logical replication slot that stores this consumer's position. Each consumer needs its own slot.
+   */
   readonly slot: string;
   /**
-   * `resume`, if absent: behind the last `ack`. `snapshot`: anew, with a copy of the tables first. `now`: anew, with what is committed
-   * from now on. Both of these give up the place that the slot had.
+   * Where to start. `resume` (default): after the last `ack`. `snapshot`: with a snapshot of the tables, followed by
+   * all later changes. `now`: with the transactions committed from now on. Both `snapshot` and `now` drop the slot if
+   * it exists, discarding its position.
    */
   readonly start?: "resume" | "snapshot" | "now";
-  /** The `lsn` of the last transaction that the consumer has, if it keeps that itself: this one and all before it are left out. */
+  /**
+   * For consumers that store their own position: the `lsn` of the last transaction processed. That transaction and all
+   * earlier ones are skipped.
+   */
   readonly after?: string;
   /**
-   * Ends the feed when it aborts, as `break` does. Within a transaction the loop over its changes throws the reason: the
-   * consumer has only a part of them.
+   * Aborting the signal ends the feed, like `break`. In the middle of a transaction, the loop over its changes throws
+   * the abort reason, because the consumer has received only some of them.
    */
   readonly signal?: AbortSignal;
-  /** Is told, in words for people, why the feed waits or connects again. */
+  /** Receives human-readable status messages, such as why the feed is waiting or reconnecting. */
   readonly onNote?: (note: string) => void;
 }
 
 export interface Feed extends AsyncIterable<Transaction> {
-  /** As `ack` of the transaction with this `lsn`. */
+  /** Equivalent to calling `ack` on the transaction with this `lsn`. */
   ack(lsn: string): void;
-  /** How far this consumer is behind. Null while there is no leader, or the tables are copied. */
+  /** Returns this consumer's lag. Null while there is no leader, and during the initial snapshot. */
   progress(): Promise<Progress | null>;
 }
 
 /**
- * Ends a feed. All other troubles make it connect again.
+ * An error that ends the feed. After any other error the feed reconnects.
  *
- * `place_lost`: it cannot go on without a gap, and has to begin anew. `refused`: something has to be put right first. The message
- * says what.
+ * `place_lost`: the feed cannot continue without a gap and must be restarted with `start: "snapshot"` or `start:
+ * "now"`. `refused`: a problem, described in the message, must be fixed first.
  */
 export interface FeedFailure extends Error {
   readonly name: "FeedError";
@@ -45,20 +52,23 @@ export interface FeedFailure extends Error {
 }
 
 export interface Transaction {
-  /** Where its commit stands in the log. Later commits have a higher one, also after a failover. */
+  /** The LSN of the commit record. It increases with each commit, including across failovers. */
   readonly lsn: string;
-  /** True for the copy of the tables with which `start: "snapshot"` begins. It holds inserts alone, and replaces all that came before. */
+  /**
+   * True for the initial snapshot produced by `start: "snapshot"`. It contains only inserts and replaces all data
+   * received earlier.
+   */
   readonly snapshot: boolean;
   readonly committedAt: Date;
-  /** To be read once, before the next transaction. What was not read is skipped. */
+  /** Can be iterated once, and only before the next transaction is requested. Unread changes are skipped. */
   readonly changes: AsyncIterable<Change>;
-  /** This transaction and all before it need never come again. */
+  /** Acknowledges this transaction and all earlier ones, so that they need not be delivered again. */
   ack(): void;
 }
 
 export type Change = Insert | Update | Delete | Truncate;
 
-/** By name of the column. Values are written as Postgres writes them, so that none loses a digit. */
+/** Values by column name, in PostgreSQL's text format, so that no precision is lost. */
 export type Row = Readonly<Record<string, string | null>>;
 
 export interface Insert {
@@ -73,18 +83,18 @@ export interface Update {
   /** The row after the change, without the columns in `unchanged`. */
   readonly row: Row;
   /**
-   * The key columns as they were before the change. There are always some: Postgres refuses the UPDATE of a published table
+   * The values of the key columns before the change. Never empty: PostgreSQL rejects an UPDATE of a published table
    * that has no replica identity.
    */
   readonly key: Row;
-  /** Large values that this change did not touch. Postgres does not send them. */
+  /** Columns with TOASTed values that this update did not modify. PostgreSQL does not send these values. */
   readonly unchanged: readonly string[];
 }
 
 export interface Delete {
   readonly kind: "delete";
   readonly table: Table;
-  /** The key columns of the row that is gone. */
+  /** The key columns of the deleted row. */
   readonly key: Row;
 }
 
@@ -95,7 +105,7 @@ export interface Truncate {
   readonly restartIdentity: boolean;
 }
 
-/** Another object once the columns have changed. */
+/** Changes to a table share one `Table` object. A new object is created when the columns change. */
 export interface Table {
   readonly schema: string;
   readonly name: string;
@@ -104,17 +114,20 @@ export interface Table {
 
 export interface Column {
   readonly name: string;
-  /** The `oid` of its type in `pg_type`. */
+  /** The OID of the column's type in `pg_type`. */
   readonly type: number;
-  /** Part of the replica identity, by which rows are found: the primary key, unless the table says otherwise. */
+  /** Whether the column is part of the replica identity, which by default is the primary key. */
   readonly key: boolean;
 }
 
 export interface Progress {
-  /** WAL that the leader has written since the last `ack`. */
+  /** Bytes of WAL that the leader has written since the last acknowledged transaction. */
   readonly lagBytes: bigint;
-  /** How long ago the oldest transaction was committed that waits for its `ack`; 0: none does. */
+  /** Seconds since the commit of the oldest unacknowledged transaction, or 0 if there is none. */
   readonly lagSeconds: number;
-  /** WAL that may still be written before Postgres gives up the place of this consumer. Null: any amount. */
+  /**
+   * Bytes of WAL that can still be written before PostgreSQL invalidates this consumer's slot. Null if there is no
+   * limit.
+   */
   readonly sparedBytes: bigint | null;
 }

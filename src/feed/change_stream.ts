@@ -1,33 +1,33 @@
 /**
- * What a walsender sends, as messages to take one by one. What is not taken yet stays with Postgres, but for a bounded part.
+ * Exposes the output of a walsender as a sequence of messages, with a bounded buffer and backpressure.
  *
- * `pg-logical-replication` has a service for this, which confirms by itself what it has received, every ten seconds. A consumer that
- * dies before it has acknowledged that would miss it.
+ * The service in `pg-logical-replication` is not used because it confirms everything it has received every ten seconds.
+ * A consumer that crashed before acknowledging those changes would lose them.
  */
 import type { Client, Connection, Submittable } from "pg";
 import type { Lsn } from "../core/log/lsn.js";
 import { changesMissing } from "./failure.js";
 import { Decoder, type Message } from "./pgoutput.js";
 
-/** So many bytes of messages wait here at most, and what one read of the socket brings on top. */
+/** The buffer limit. It can be exceeded by one socket read. */
 const WAITING_MAX_BYTES = 1 << 20;
 const REPORT_EVERY_MS = 2_000;
-/** Acknowledgements that follow one another closely travel together. */
+/** Delay for batching acknowledgements into one status update. */
 const REPORT_SOON_MS = 50;
-/** Microseconds from 1970 to 2000, from where Postgres counts. */
+/** PostgreSQL's epoch, 2000-01-01, in microseconds since the Unix epoch. */
 const EPOCH_US = 946_684_800_000_000n;
 const WAL_HEADER_BYTES = 25;
 
 /**
- * The code of the warning by which Postgres 18 says that it sends no changes, because a publication did not exist when they were
- * written. Its text is in the language of the server.
+ * SQLSTATE of the warning that PostgreSQL 18 sends when it skips changes because a publication did not exist when they
+ * were written. The message text is localized and cannot be matched.
  */
 const NOT_READY = "55000";
 
 /** Since PostgreSQL 17, this function warns with the same code while decoding waits for a standby. No change is skipped. */
 const WAITS_FOR_STANDBY = "StandbySlotsHaveCaughtup";
 
-/** What `pg` has and its types lack. */
+/** Methods that `pg` implements but omits from its type declarations. */
 type CopyBoth = Connection & { sendCopyFromChunk(chunk: Buffer): void; endCopyFrom(): void };
 
 interface Waiting {
@@ -36,7 +36,7 @@ interface Waiting {
 }
 
 export interface StreamEvents {
-  /** A transaction arrives, and is not taken yet. */
+  /** Called when a BEGIN message arrives, before it is consumed. */
   readonly begins: (lsn: Lsn) => void;
 }
 
@@ -48,7 +48,7 @@ export class ChangeStream implements Submittable {
   readonly #timer: NodeJS.Timeout;
   #soon: NodeJS.Timeout | null = null;
   #waiting: Waiting[] = [];
-  /** The first of `#waiting` that was not taken. */
+  /** Index of the first unconsumed message in the buffer. */
   #next = 0;
   #bytes = 0;
   #paused = false;
@@ -56,12 +56,12 @@ export class ChangeStream implements Submittable {
   #failure: unknown = null;
   #ended: () => void = () => undefined;
   #confirmed: Lsn;
-  /** Whether a transaction has begun to arrive, and not ended. */
+  /** True between the arrival of a BEGIN and that of its COMMIT. */
   #within = false;
   #quietUpTo: Lsn = 0n;
   #heardMs = performance.now();
 
-  /** @param from 0: where the slot stands. Else all commits before it are left out. */
+  /** @param from commits before this LSN are skipped. 0 starts at the slot's confirmed position. */
   constructor(
     client: Client,
     { slot, publications, from }: { slot: string; publications: string; from: Lsn },
@@ -75,17 +75,17 @@ export class ChangeStream implements Submittable {
     this.#timer = setInterval(() => this.#report(), REPORT_EVERY_MS);
     client.on("notice", ({ code, message, routine }) => {
       if (code === NOT_READY && routine !== WAITS_FOR_STANDBY)
-        this.#fail(changesMissing(message ?? "Postgres left out changes"));
+        this.#fail(changesMissing(message ?? "PostgreSQL skipped changes"));
     });
     client.query(this);
   }
 
   submit(connection: Connection): void {
-    connection.once("end", () => this.#fail(new Error("Postgres closed the connection")));
+    connection.once("end", () => this.#fail(new Error("PostgreSQL closed the connection")));
     connection.query(this.#command);
   }
 
-  /** Rejects once the connection is gone, and what had arrived before it was taken. */
+  /** After a connection failure, returns the buffered messages first and then rejects. */
   next(): Message | Promise<Message> {
     const waiting = this.#waiting[this.#next];
     if (waiting === undefined) {
@@ -108,7 +108,7 @@ export class ChangeStream implements Submittable {
     return waiting.message;
   }
 
-  /** Tells Postgres that no commit before this LSN has to come again. */
+  /** Reports to PostgreSQL that commits before this LSN need not be sent again. */
   confirm(lsn: Lsn): void {
     if (lsn <= this.#confirmed) return;
     this.#confirmed = lsn;
@@ -119,17 +119,20 @@ export class ChangeStream implements Submittable {
     return this.#confirmed;
   }
 
-  /** Up to here there is nothing more for this consumer than what was taken. 0: not known. */
+  /** The LSN up to which every message for this consumer has been consumed, or 0 if unknown. */
   get quietUpTo(): Lsn {
     return this.#waiting.length > 0 || this.#within ? 0n : this.#quietUpTo;
   }
 
-  /** For so long Postgres has been silent, although it was asked. */
+  /** Time since the last message from PostgreSQL. Every status update requests a reply. */
   get silentMs(): number {
     return this.#paused ? 0 : performance.now() - this.#heardMs;
   }
 
-  /** Ends in order: Postgres has the last confirmation when this resolves, unless the connection is gone. */
+  /**
+   * Ends the stream cleanly. When this resolves, PostgreSQL has received the last confirmation, unless the connection
+   * was lost.
+   */
   async end(patienceMs: number): Promise<void> {
     if (this.#failure !== null) return;
     const over = new Promise<void>((resolve) => {
@@ -137,14 +140,14 @@ export class ChangeStream implements Submittable {
     });
     this.#report();
     this.#connection.endCopyFrom();
-    // What still comes is dropped, and the last answer comes behind it.
+    // The final response follows any remaining data, so keep reading and discard it.
     this.#connection.stream.resume();
     const late = setTimeout(() => this.#ended(), patienceMs);
     await over;
     clearTimeout(late);
   }
 
-  /** Rejects a `next` that waits. The stream goes on. */
+  /** Rejects a pending `next` without ending the stream. */
   interrupt(): void {
     this.#taker?.fail(new Error("interrupted"));
     this.#taker = null;
@@ -158,10 +161,10 @@ export class ChangeStream implements Submittable {
 
   handleCopyData({ chunk }: { readonly chunk: Buffer }): void {
     this.#heardMs = performance.now();
-    if (chunk[0] === 0x6b /* k: keepalive, whose last byte asks for a reply */) {
+    if (chunk[0] === 0x6b /* k: keepalive, whose last byte requests a reply */) {
       if (!this.#within) this.#quietUpTo = chunk.readBigUInt64BE(1);
       if (chunk.at(-1) === 1) this.#report();
-    } else if (chunk[0] === 0x77 /* w: a message of the plugin */) this.#arrive(chunk.subarray(WAL_HEADER_BYTES));
+    } else if (chunk[0] === 0x77 /* w: XLogData */) this.#arrive(chunk.subarray(WAL_HEADER_BYTES));
   }
 
   #arrive(data: Buffer): void {
@@ -191,7 +194,7 @@ export class ChangeStream implements Submittable {
     this.#connection.stream.pause();
   }
 
-  /** https://www.postgresql.org/docs/current/protocol-replication.html */
+  /** Sends a standby status update: https://www.postgresql.org/docs/current/protocol-replication.html */
   #report(): void {
     this.#soon = null;
     if (this.#failure !== null) return;
@@ -199,7 +202,7 @@ export class ChangeStream implements Submittable {
     report.write("r");
     for (const at of [1, 9, 17]) report.writeBigUInt64BE(this.#confirmed, at);
     report.writeBigInt64BE(BigInt(Date.now()) * 1000n - EPOCH_US, 25);
-    // The answer shows that Postgres is there.
+    // Request a reply, as a liveness check.
     report[33] = 1;
     this.#connection.sendCopyFromChunk(report);
   }
@@ -216,7 +219,7 @@ export class ChangeStream implements Submittable {
   }
 
   handleReadyForQuery(): void {
-    this.#fail(new Error("Postgres ended the stream"));
+    this.#fail(new Error("PostgreSQL ended the replication stream"));
   }
 
   handleRowDescription(): void {}

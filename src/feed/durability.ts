@@ -1,7 +1,8 @@
 /**
- * Proves that a quorum has the log up to some place: by a commit of its own, which returns once a quorum has flushed it, and so all
- * before it. Clients rely on the same (docs/concepts/guarantees.md#commits), so this holds for every policy, and needs no right to look
- * at followers.
+ * Confirms that a quorum has flushed the WAL up to an LSN, by committing a probe transaction. The commit returns only
+ * after a quorum has flushed it, and therefore all earlier WAL. Clients rely on the same guarantee
+ * (docs/concepts/guarantees.md#commits), so this works with every durability policy and needs no privilege to inspect
+ * standbys.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
@@ -9,14 +10,20 @@ import { type Lsn, parseLsn } from "../core/log/lsn.js";
 import { FeedError } from "./feed_error.js";
 import { firstRow } from "./sessions.js";
 
-/** It touches no table. Subscribers do not see it, unless they ask for messages. */
+/** The probe modifies no table. Subscribers see it only if they request logical decoding messages. */
 const PROOF = `
   select pg_catalog.pg_logical_emit_message(true, 'quorate/feed', '')::text as lsn,
          pg_catalog.current_setting('synchronous_standby_names') as names`;
 
-/** The function of Postgres that warns with each commit of a database whose transaction ids run short. It begins a transaction. */
+/**
+ * The PostgreSQL function that warns about transaction ID wraparound in every transaction. Its warning is unrelated to
+ * the commit.
+ */
 const OF_THE_BEGINNING = "GetNewTransactionId";
-/** A user may cancel a wait. A warning that comes with each commit would let the feed stand still without a word. */
+/**
+ * A user may cancel a wait, so probes are retried. Without a limit, a warning on every commit would stall the feed
+ * silently.
+ */
 const CANCELLED_MAX = 20;
 const AGAIN_MS = 50;
 
@@ -28,25 +35,25 @@ interface Waiter {
 
 export class Durability {
   readonly #client: Client;
-  /** All that ends at or before it is durable. */
+  /** All records that end at or before this LSN are durable. */
   #proven: Lsn = 0n;
   #wanted: Lsn = 0n;
   #running = false;
-  /** What Postgres warned of during the last proof. */
+  /** The warning received during the last probe. */
   #warning: string | null = null;
-  /** Proofs in a row that came with a warning. */
+  /** Number of consecutive probes that returned with a warning. */
   #cancelled = 0;
   #failure: unknown = null;
   #waiters: Waiter[] = [];
   #askedMs: number | null = null;
   #last: Promise<unknown> = Promise.resolve();
 
-  /** @param client a session on the leader that only this object uses. */
+  /** @param client a session on the leader, for the exclusive use of this object. */
   constructor(client: Client) {
     this.#client = client;
-    // A wait that was cancelled returns with a warning, and proves nothing.
+    // A cancelled wait for synchronous replication returns with a warning and does not confirm durability.
     client.on("notice", ({ message, routine }) => {
-      if (routine !== OF_THE_BEGINNING) this.#warning = message ?? "it does not say of what";
+      if (routine !== OF_THE_BEGINNING) this.#warning = message ?? "(no message text)";
     });
   }
 
@@ -54,7 +61,7 @@ export class Durability {
     return this.#proven;
   }
 
-  /** One statement after the other: proofs, and looks at the leader. */
+  /** Serializes the statements on the session: probes and health checks. */
   ask<Answer extends Record<string, string | null>>(sql: string): Promise<Answer | null> {
     const ask = async () => {
       this.#askedMs = performance.now();
@@ -67,12 +74,12 @@ export class Durability {
     return answered;
   }
 
-  /** For so long the statement that runs has had no answer. */
+  /** How long the current statement has been running, or 0 if there is none. */
   get waitingMs(): number {
     return this.#askedMs === null ? 0 : performance.now() - this.#askedMs;
   }
 
-  /** Begins a proof for a commit that has arrived, before it is asked for. */
+  /** Starts a probe for this LSN without waiting for the result. */
   want(lsn: Lsn): void {
     if (lsn > this.#wanted) this.#wanted = lsn;
     if (!this.#running && this.#failure === null && this.#wanted >= this.#proven) void this.#run();
@@ -80,7 +87,7 @@ export class Durability {
 
   /** Resolves when the record that begins at this LSN is durable. */
   async of(lsn: Lsn): Promise<void> {
-    // A proof ends with a record, so one that ends behind the beginning of another record covers that one wholly.
+    // The probe's LSN is a record boundary, so if it is past the start of another record, it covers that whole record.
     if (lsn < this.#proven) return;
     if (this.#failure !== null) throw this.#failure;
     const proven = new Promise<void>((done, fail) => {
@@ -90,7 +97,7 @@ export class Durability {
     await proven;
   }
 
-  /** Rejects all that wait. The proof goes on. */
+  /** Rejects all waiters. A running probe continues. */
   interrupt(error: unknown = new Error("interrupted")): void {
     const waiters = this.#waiters;
     this.#waiters = [];
@@ -115,7 +122,7 @@ export class Durability {
     if (this.#warning !== null) {
       this.#cancelled += 1;
       if (this.#cancelled > CANCELLED_MAX)
-        throw new Error(`Postgres warns with each commit, so nothing is known to be durable: ${this.#warning}`);
+        throw new Error(`could not confirm durability: every commit returns a warning: ${this.#warning}`);
       await delay(AGAIN_MS);
       return;
     }
@@ -123,7 +130,8 @@ export class Durability {
     if (answer.names === "")
       throw new FeedError(
         "refused",
-        "this Postgres acknowledges commits that no other node has (synchronous_standby_names is empty), so nothing can be shown as durable; next: connect to a cluster of Quorate",
+        "could not confirm durability: synchronous_standby_names is empty, so this server acknowledges commits " +
+          "that no standby has. Hint: connect to a Quorate cluster.",
       );
     this.#proven = parseLsn(answer.lsn);
     const { proven } = this;

@@ -1,46 +1,60 @@
+/** Classifies errors and converts them to `FeedError`. */
 import { messageOf } from "../platform/errors.js";
 import { FeedError } from "./feed_error.js";
 
-export const BROKE_OFF = "the copy of the tables broke off, and cannot be continued";
+export const BROKE_OFF = "could not complete the initial snapshot";
 const NO_RIGHT = "42501";
 const NO_SUCH_OBJECT = "42704";
-/** Another connection has the slot, mostly the last one of this feed, which Postgres has not noticed to be gone. */
+/**
+ * Another connection holds the slot, usually this feed's previous connection, whose loss PostgreSQL has not yet
+ * detected.
+ */
 const IN_USE = "55006";
 
 /**
- * What ended the beginning of a feed. An error that Postgres names will come again. If the connection broke, the same works a
- * moment later.
+ * Converts an error during the start of a feed. An ERROR from PostgreSQL would recur, so it becomes `refused`. After a
+ * connection failure a restart is likely to succeed, so it becomes `place_lost`.
  */
 export function failure(what: string, error: unknown): FeedError {
   if (error instanceof FeedError) return error;
   if (!(error instanceof Error && "severity" in error && error.severity === "ERROR"))
-    return new FeedError("place_lost", `${what}: ${messageOf(error)}; next: begin anew`);
+    return new FeedError(
+      "place_lost",
+      `${what}: ${messageOf(error)}. Hint: restart the feed with a copy of the tables (snapshot), or without one ` +
+        "(now).",
+    );
   const mayNot = "code" in error && error.code === NO_RIGHT;
-  const next = "; next: grant this role select on all tables of the publication, and bypassrls if they have policies";
+  const next =
+    ". Hint: grant this role SELECT on all tables of the publication, and BYPASSRLS if they have row security " +
+    "policies.";
   return new FeedError("refused", `${messageOf(error)}${mayNot ? next : ""}`);
 }
 
 /**
- * What Postgres says of a place in its log, and not of a moment: the same connection made again would fail there again. Postgres ends
- * a session with a FATAL error if it stops, and so does a leader that leaves office.
+ * Whether the error depends on the WAL position and would recur after reconnecting. A server shutdown or a leader that
+ * steps down ends the session with FATAL, not ERROR.
  */
 export function isOfThePlace(error: unknown): error is Error {
   return error instanceof Error && "severity" in error && error.severity === "ERROR" && codeOf(error) !== IN_USE;
 }
 
-/** What ends a feed that cannot get beyond a place of the log. */
+/** The error for a feed that repeatedly fails at the same WAL position. */
 export function stuck(error: Error): FeedError {
   if (codeOf(error) === NO_SUCH_OBJECT) return changesMissing(messageOf(error));
   return new FeedError(
     "place_lost",
-    `Postgres cannot go on from this place of its log: ${messageOf(error)}; next: begin anew`,
+    `could not continue decoding at the current WAL position: ${messageOf(error)}. Hint: restart the feed with a ` +
+      "copy of the tables (snapshot), or without one (now).",
   );
 }
 
-/** The log goes on, and something in it can never be read by this consumer. */
+/** The error for changes in the WAL that this consumer can never decode. */
 export function changesMissing(text: string): FeedError {
-  const cause = "a publication that was dropped and created again has no changes of the time in between";
-  return new FeedError("place_lost", `${text} (${cause}); next: begin anew`);
+  const cause = "if a publication is dropped and recreated, the changes made in between are not published";
+  return new FeedError(
+    "place_lost",
+    `${text} (${cause}). Hint: restart the feed with a copy of the tables (snapshot), or without one (now).`,
+  );
 }
 
 function codeOf(error: Error): string {

@@ -4,8 +4,9 @@ import { RunningFeed } from "./running_feed.js";
 export type * from "./api.js";
 
 /**
- * Follows a publication, from whichever node leads. Yields whole transactions in the order of their commits, once a quorum has them:
- * no later leader lacks one. Goes on by itself after a failover or a switchover. Throws a `FeedFailure` if it cannot.
+ * Streams the changes of a publication from the current leader (change data capture). Yields complete transactions in
+ * commit order, and only after a quorum has flushed them, so no failover can lose a transaction that was delivered.
+ * Reconnects automatically after a failover or switchover, and throws a `FeedFailure` if it cannot continue.
  */
 export function feed(options: FeedOptions): Feed {
   return new RunningFeed(options);

@@ -1,4 +1,4 @@
-/** Finds the node that leads, and connects to it twice: one connection streams, the other one proves and looks. */
+/** The leader and two connections to it: one for streaming, one for durability probes and health checks. */
 
 import type { Client } from "pg";
 import { messageOf } from "../platform/errors.js";
@@ -17,18 +17,18 @@ export interface Leader {
   readonly timeline: number;
 }
 
-/** What must not change while a feed runs. */
+/** The cluster identity that a leader must match after a reconnect. */
 export interface Known {
   readonly system: string;
-  /** A node on an older timeline does not lead any more, even if it has not noticed. */
+  /** A primary on an older timeline is a former leader, even if it has not detected that yet. */
   readonly timeline: number;
 }
 
-/** These do not pass by themselves, and what to do next. */
+/** Hints for permanent errors, by SQLSTATE. */
 const LASTING: ReadonlyMap<string, string> = new Map([
-  [WRONG_PASSWORD, "check the role, and its password in PGPASSWORD, ~/.pgpass or the address"],
-  ["3D000", "name a database that exists"],
-  ["42501", "give the role the attribute REPLICATION, and the right to connect to the database"],
+  [WRONG_PASSWORD, "check the role name and its password in PGPASSWORD, ~/.pgpass or the connection URI"],
+  ["3D000", "specify an existing database"],
+  ["42501", "grant the role the REPLICATION attribute and the CONNECT privilege on the database"],
 ]);
 
 const WHO = `
@@ -36,7 +36,9 @@ const WHO = `
          pg_catalog.current_setting('server_version_num') as version`;
 type Who = { started: string; follows: string; version: string };
 
-/** The first leader that answers; silent nodes delay nothing. @throws Error that says what each node answered. */
+/**
+ * Tries all nodes in parallel and returns the first leader to respond. @throws Error listing the failure of each node.
+ */
 export async function findLeader(addresses: readonly Address[], slot: string, known: Known | null): Promise<Leader> {
   let found = false;
   const tries = addresses.map(async (address) => {
@@ -46,17 +48,18 @@ export async function findLeader(addresses: readonly Address[], slot: string, kn
       return leader;
     }
     leave(leader);
-    throw new Error("another one was faster");
+    throw new Error("another node responded first");
   });
   try {
     return await Promise.any(tries);
   } catch (error) {
     const reasons = error instanceof AggregateError ? error.errors : [error];
     const text = reasons.map((reason, i) => `${placeOf(addresses[i]?.uri ?? "")}: ${messageOf(reason)}`).join("; ");
-    // Later the same may come from a follower that has not replayed a new role or database.
+    // After the first connection, the same errors may come from a follower that has not yet replayed a new role or
+    // database.
     const lasting = known === null ? reasons.find((reason) => LASTING.has(codeOf(reason))) : undefined;
     if (lasting !== undefined)
-      throw new FeedError("refused", `${messageOf(lasting)}; next: ${LASTING.get(codeOf(lasting))}`);
+      throw new FeedError("refused", `${messageOf(lasting)}. Hint: ${LASTING.get(codeOf(lasting))}.`);
     throw new Error(text);
   }
 }
@@ -72,14 +75,15 @@ async function ifLeader(address: Address, slot: string, known: Known | null): Pr
   try {
     const id = await firstRow<{ systemid: string; timeline: string }>(walsender, "IDENTIFY_SYSTEM");
     const who = await firstRow<Who>(walsender, WHO);
-    if (id === null || who === null) throw new Error("it says nothing of itself");
-    if (who.follows === "true") throw new Error("it follows");
+    if (id === null || who === null) throw new Error("server did not identify itself");
+    if (who.follows === "true") throw new Error("server is a standby");
     const timeline = Number(id.timeline);
-    if (known !== null && id.systemid !== known.system) throw new Error("it belongs to another cluster");
-    if (known !== null && timeline < known.timeline) throw new Error("it led before, and does not any more");
+    if (known !== null && id.systemid !== known.system) throw new Error("server belongs to another cluster");
+    if (known !== null && timeline < known.timeline) throw new Error("server is a former leader on an older timeline");
     session = await connected(address, slot, "sql");
-    // Behind a load balancer two connections may lead to two nodes.
-    if ((await firstRow<Who>(session, WHO))?.started !== who.started) throw new Error("the leader changes");
+    // Behind a load balancer, the two connections may reach different nodes.
+    if ((await firstRow<Who>(session, WHO))?.started !== who.started)
+      throw new Error("leader changed while connecting");
     const major = Math.floor(Number(who.version) / 10_000);
     return { place: placeOf(address.uri), address, walsender, session, major, system: id.systemid, timeline };
   } catch (error) {

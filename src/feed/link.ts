@@ -1,4 +1,4 @@
-/** The connection of a feed with one leader, and a watch over it: a machine that hangs closes no connection. */
+/** A feed's connection to one leader, with a health check, because a frozen host does not close its connections. */
 
 import { escapeIdentifier, escapeLiteral } from "pg";
 import type { Lsn } from "../core/log/lsn.js";
@@ -11,9 +11,9 @@ import type { Message } from "./pgoutput.js";
 import { connected, firstRow, hangUp } from "./sessions.js";
 
 const WATCH_EVERY_MS = 1_000;
-/** A statement that has no answer for so long makes the feed look for another leader. */
+/** When a statement has run for this long, the feed checks whether the leader has changed. */
 const DOUBTFUL_MS = 3_000;
-/** A walsender that decodes a large transaction may say nothing for a while. */
+/** Generous, because a walsender may send nothing while it decodes a large transaction. */
 const SILENT_MS = 60_000;
 const GOODBYE_MS = 1_000;
 
@@ -23,7 +23,7 @@ export interface LinkOptions {
   readonly publications: readonly string[];
 }
 
-/** What the leader says of this consumer. LSNs and numbers as text. */
+/** The leader's flush LSN and the slot's `safe_wal_size`, as text. */
 export type Standing = { written: string; spared: string | null };
 
 export class Link {
@@ -48,7 +48,7 @@ export class Link {
     this.#watch = setInterval(() => void this.#look(), WATCH_EVERY_MS);
   }
 
-  /** The next message. A transaction begins here only once a quorum has its commit. */
+  /** Returns the next message. A BEGIN is returned only after a quorum has flushed the transaction's commit. */
   async next(): Promise<Message> {
     const message = await this.stream.next();
     if (message.kind === "begin") await this.durability.of(message.lsn);
@@ -67,7 +67,7 @@ export class Link {
     this.durability.interrupt();
   }
 
-  /** Gives up the connection. `next` rejects with the reason. */
+  /** Closes the connection immediately. `next` rejects with the reason. */
   drop(reason: unknown): void {
     clearInterval(this.#watch);
     this.stream.stop(reason);
@@ -84,9 +84,9 @@ export class Link {
     if (this.#looking) return;
     this.#looking = true;
     try {
-      if (this.stream.silentMs > SILENT_MS) throw new Error("it has been silent for too long");
+      if (this.stream.silentMs > SILENT_MS) throw new Error("walsender is unresponsive");
       if (this.durability.waitingMs > DOUBTFUL_MS) await this.#doubt();
-      // An answer shows that the machine is there.
+      // Any response shows that the host is alive.
       else if (this.durability.waitingMs === 0) void this.standing().catch((error: unknown) => this.drop(error));
     } catch (error) {
       this.drop(error);
@@ -95,14 +95,17 @@ export class Link {
     }
   }
 
-  /** A commit may rightly wait for followers. It waits in vain if another node leads, or if this session is gone. */
+  /**
+   * A commit may legitimately wait for followers. Throws if the wait cannot end: another node is the leader, or the
+   * session is gone.
+   */
   async #doubt(): Promise<void> {
     const { addresses, slot } = this.#options;
     const { system, timeline, address, session } = this.leader;
     const next = await findLeader(addresses, slot, { system, timeline: timeline + 1 }).catch(() => null);
     if (next !== null) {
       leave(next);
-      throw new Error(`${next.place} leads now`);
+      throw new Error(`${next.place} is the new leader`);
     }
     const other = await connected(address, slot, "sql").catch(() => null);
     if (other === null) return;
@@ -111,7 +114,7 @@ export class Link {
       other,
       `select pid::text from pg_catalog.pg_stat_activity where pid = ${pid}`,
     ).finally(() => hangUp(other));
-    if (found === null) throw new Error("its connection is gone");
+    if (found === null) throw new Error("session no longer exists on the server");
   }
 }
 

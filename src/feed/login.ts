@@ -1,17 +1,17 @@
-/** A role whose password the program knows, and its user has not named. */
+/** Credentials supplied by Quorate rather than by the user. */
 export interface Login {
-  /** Null: that of the address. */
+  /** Null: use the role in the URI. */
   readonly user: string | null;
-  /** It goes only to a server that lets it be proven by SCRAM. Null: there is none, or the user has it in ~/.pgpass. */
+  /** Used only for SCRAM authentication. Null: no password, or the one in ~/.pgpass. */
   readonly password: string | null;
 }
 
-/** Asked for each connection, since passwords change. The first one that Postgres lets in is taken. */
+/** Called for each connection, because passwords change. The first login that PostgreSQL accepts is used. */
 export type Logins = () => Promise<readonly Login[]>;
 
 /** One node. */
 export interface Address {
   readonly uri: string;
-  /** Null: the role and the password of the address. */
+  /** Null: use the role and password in the URI. */
   readonly logins: Logins | null;
 }

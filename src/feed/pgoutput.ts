@@ -1,8 +1,8 @@
 /**
- * Reads what Postgres' plugin pgoutput writes: https://www.postgresql.org/docs/current/protocol-logicalrep-message-formats.html
+ * Decodes pgoutput messages: https://www.postgresql.org/docs/current/protocol-logicalrep-message-formats.html
  *
- * The package reads all that describes rows. The rows are read here, since it makes numbers and dates of JavaScript out of their
- * values, which lose digits, and drops a byte order mark.
+ * `pg-logical-replication` parses the metadata messages. Rows are parsed here, because the package converts values to
+ * JavaScript numbers and dates, which loses precision, and strips byte order marks.
  */
 import { PgoutputPlugin } from "pg-logical-replication";
 import { type Lsn, parseLsn } from "../core/log/lsn.js";
@@ -18,7 +18,7 @@ const UNKNOWN: Table = { schema: "", name: "", columns: [] };
 interface Tuple {
   readonly row: Record<string, string | null>;
   readonly unchanged: string[];
-  /** Where the next part of the message begins. */
+  /** Offset of the next part of the message. */
   readonly end: number;
 }
 
@@ -26,7 +26,7 @@ export class Decoder {
   readonly #plugin = new PgoutputPlugin({ protoVersion: 1, publicationNames: [] });
   readonly #tables = new Map<number, Table>();
 
-  /** @param data valid during this call alone. Null: a message that changes nothing. */
+  /** Returns null for a message that carries no change. @param data valid only during this call. */
   decode(data: Buffer): Message | null {
     switch (data[0]) {
       case 0x49 /* I */:
@@ -75,7 +75,7 @@ export class Decoder {
           name,
           columns: columns.map((c) => ({ name: c.name, type: c.typeOid >>> 0, key: (c.flags & 1) === 1 })),
         };
-        // Postgres describes a table again after each change of any table.
+        // PostgreSQL resends the Relation message after a change to any table. Keep the object if it is unchanged.
         const id = message.relationOid >>> 0;
         if (JSON.stringify(this.#tables.get(id)) !== JSON.stringify(table)) this.#tables.set(id, table);
         return null;
@@ -94,7 +94,7 @@ export class Decoder {
 
   #table(id: number): Table {
     const table = this.#tables.get(id);
-    if (table === undefined) throw new Error(`Postgres sent a row of table ${id} and did not describe the table`);
+    if (table === undefined) throw new Error(`received a row for relation ${id} without a preceding Relation message`);
     return table;
   }
 }
@@ -121,7 +121,7 @@ function readTuple(data: Buffer, start: number, { columns }: Table = UNKNOWN): T
       at = end;
     } else if (kind === 0x6e /* n */) row[name] = null;
     else if (kind === 0x75 /* u */) unchanged.push(name);
-    else throw new Error(`Postgres sent a value of the unknown kind ${kind}`);
+    else throw new Error(`unrecognized column value kind ${kind} in pgoutput message`);
   }
   return { row, unchanged, end: at };
 }

@@ -1,14 +1,14 @@
-/** The place of a consumer: a logical slot on the leader, which from Postgres 17 on followers have as well. */
+/** Manages a consumer's logical replication slot on the leader. */
 import { type Client, escapeIdentifier, escapeLiteral } from "pg";
 import { type Lsn, parseLsn } from "../core/log/lsn.js";
 import { FeedError } from "./feed_error.js";
 import type { Leader } from "./leader.js";
 import { firstRow } from "./sessions.js";
 
-/** From this version on Postgres copies a slot to followers. */
+/** The first major version that synchronizes logical slots to standbys. */
 const COPIES_SLOTS_FROM = 17;
 
-/** Postgres 15 has neither `failover` nor `invalidation_reason`, so the row is read as JSON. */
+/** PostgreSQL 15 has neither `failover` nor `invalidation_reason`, so these columns are read through JSON. */
 type SlotRow = {
   plugin: string | null;
   database: string | null;
@@ -25,7 +25,7 @@ export function survivesFailover({ major }: Leader): boolean {
   return major >= COPIES_SLOTS_FROM;
 }
 
-/** Checks what the slot needs, so that the feed ends at once with a reason instead of later with a riddle. */
+/** Checks the prerequisites, so that the feed fails early with a clear error. */
 export async function checkLeader(
   { session }: Leader,
   { publications, note }: { readonly publications: readonly string[]; readonly note: (text: string) => void },
@@ -34,7 +34,8 @@ export async function checkLeader(
   if (level?.wal_level !== "logical")
     throw new FeedError(
       "refused",
-      `wal_level is ${level?.wal_level}, and a feed needs logical; next: set wal_level: logical in postgres.settings on all nodes, then quorate restart --pending`,
+      `wal_level is ${level?.wal_level}, but a feed requires logical. Hint: set wal_level: logical in ` +
+        "postgres.settings on all nodes, then run quorate restart --pending.",
     );
   const { rows } = await session.query<{ pubname: string }>("select pubname from pg_catalog.pg_publication");
   const missing = publications.filter((name) => !rows.some(({ pubname }) => pubname === name));
@@ -42,13 +43,15 @@ export async function checkLeader(
   if (missing.length > 0)
     throw new FeedError(
       "refused",
-      `there is no publication ${missing.join(", ")} in database ${here?.database}; next: name its database, or create publication ${escapeIdentifier(missing[0] ?? "")} for table ...`,
+      `publication ${missing.join(", ")} does not exist in database ${here?.database}. Hint: connect to the ` +
+        `database that contains the publication, or run: create publication ${escapeIdentifier(missing[0] ?? "")} ` +
+        "for table ...",
     );
   const refused = await refusedUpdates(session, publications);
   if (refused !== null) note(refused);
 }
 
-/** Makes the place anew: it begins with the commits from now on. */
+/** Recreates the slot at the current WAL position. */
 export async function createPlace(leader: Leader, slot: string): Promise<Lsn> {
   await giveUp(leader, slot);
   const failover = survivesFailover(leader) ? ", FAILOVER" : "";
@@ -59,7 +62,7 @@ export async function createPlace(leader: Leader, slot: string): Promise<Lsn> {
   return parseLsn(created?.consistent_point ?? "");
 }
 
-/** Makes the place out of the temporary slot of a snapshot. */
+/** Creates the permanent slot from the temporary slot of a snapshot. */
 export async function keepPlace(leader: Leader, temporary: string, slot: string): Promise<void> {
   await leader.session.query("select pg_catalog.pg_copy_logical_replication_slot($1, $2, false)", [temporary, slot]);
   if (survivesFailover(leader)) await markForFailover(leader, slot);
@@ -70,7 +73,7 @@ async function markForFailover({ walsender }: Leader, slot: string): Promise<voi
   await walsender.query(`ALTER_REPLICATION_SLOT ${escapeIdentifier(slot)} (FAILOVER)`);
 }
 
-/** Ends the place that the slot had, if there is one. */
+/** Drops the slot if it exists. */
 export async function giveUp({ session }: Leader, slot: string): Promise<void> {
   const row = await look(session, slot);
   if (row === null) return;
@@ -80,25 +83,25 @@ export async function giveUp({ session }: Leader, slot: string): Promise<void> {
 }
 
 /**
- * Makes sure that the slot goes on without a gap.
- * @param confirmed the highest LSN that this feed has confirmed; null: it has just started, and only the slot knows.
+ * Verifies that streaming can resume from the slot without a gap.
+ * @param confirmed the highest LSN that this feed has confirmed, or null if it has just started.
  */
 export async function requirePlace(leader: Leader, slot: string, confirmed: Lsn | null): Promise<void> {
   const row = await look(leader.session, slot);
   if (row === null)
     throw lost(
       slot,
-      confirmed === null ? "there is no such slot" : "the leader that took over has no such slot",
+      confirmed === null ? "the slot does not exist" : "the slot does not exist on the new leader",
       leader,
     );
   requireOwn(row, slot);
   if (row.wal_status === "lost" || row.invalid !== null || row.confirmed === null)
-    throw lost(slot, `Postgres has given it up (${row.invalid ?? "its log was removed"})`, leader);
+    throw lost(slot, `PostgreSQL invalidated the slot (${row.invalid ?? "required WAL was removed"})`, leader);
   if (confirmed !== null && parseLsn(row.confirmed) > confirmed)
-    throw lost(slot, `it stands at ${row.confirmed}, and this consumer does not have all before that`, leader);
+    throw lost(slot, `the slot has advanced to ${row.confirmed}, past the position of this consumer`, leader);
   if (!survivesFailover(leader) && parseLsn(row.restart_lsn ?? "0/0") < (await beginOfTimeline(leader)))
-    throw lost(slot, "it dates from before the last change of the leader", leader);
-  // This may be this very consumer, before its connection broke.
+    throw lost(slot, "the slot predates the last leader change", leader);
+  // Retryable: the slot may be held by this consumer's previous connection.
   if (row.active_pid !== null) throw new Error(inUse(row, slot));
   if (survivesFailover(leader) && row.failover !== "true") await markForFailover(leader, slot);
 }
@@ -113,42 +116,50 @@ async function look(session: Leader["session"], slot: string): Promise<SlotRow |
   );
 }
 
-/** Slots of all databases and programs share their names. */
+/** Slot names are shared by all databases and applications. */
 function requireOwn({ plugin, database, here }: SlotRow, slot: string): void {
   if (plugin === "pgoutput" && database === here) return;
   throw new FeedError(
     "refused",
-    `slot ${slot} belongs to another program (${plugin ?? "physical"}, database ${database ?? "none"}); next: choose another name for the slot`,
+    `replication slot ${slot} belongs to another application (${plugin ?? "physical"}, database ` +
+      `${database ?? "none"}). Hint: choose another slot name.`,
   );
 }
 
 function inUse({ active_pid }: SlotRow, slot: string): string {
-  return `slot ${slot} is in use by another connection (process ${active_pid} of Postgres); next: end the other consumer, or give this one a slot of its own`;
+  return (
+    `replication slot ${slot} is in use by another connection (PostgreSQL PID ${active_pid}). Hint: stop the other ` +
+    "consumer, or give each consumer its own slot."
+  );
 }
 
-/** Where the present leadership began. Postgres 15 and 16 decode older log with a catalog that may lack rows. */
+/**
+ * The LSN at which the current timeline began. PostgreSQL 15 and 16 decode earlier WAL with a catalog that may be
+ * missing rows.
+ */
 async function beginOfTimeline({ walsender, timeline }: Leader): Promise<Lsn> {
   if (timeline === 1) return 0n;
   const file = await firstRow<{ content: string }>(walsender, `TIMELINE_HISTORY ${timeline}`);
   const lines = [...(file?.content ?? "").matchAll(/^\s*\d+\s+([0-9A-Fa-f]+\/[0-9A-Fa-f]+)/gm)];
   const last = lines.at(-1)?.[1];
-  if (last === undefined) throw new Error(`the history of timeline ${timeline} does not say where it began`);
+  if (last === undefined) throw new Error(`could not find a switch point in the history file of timeline ${timeline}`);
   return parseLsn(last);
 }
 
 function lost(slot: string, why: string, leader: Leader): FeedError {
   const limit = survivesFailover(leader)
     ? ""
-    : ` Postgres ${leader.major} keeps no logical slot over a change of the leader; 17 does.`;
+    : ` PostgreSQL ${leader.major} does not preserve logical slots across a leader change; version 17 and later do.`;
   return new FeedError(
     "place_lost",
-    `the place of consumer ${slot} is lost: ${why}.${limit} Next: begin anew with a copy of the tables (snapshot), or without one (now)`,
+    `could not resume from replication slot ${slot}: ${why}.${limit} Hint: restart the feed with a copy of the ` +
+      "tables (snapshot), or without one (now).",
   );
 }
 
 const SHOWN = 3;
 
-/** A view of Postgres leaves out tables that are published through their partitioned one. */
+/** pg_publication_tables omits partitions that are published through their partitioned table. */
 function withoutIdentity(publications: readonly string[]): string {
   return `
   select distinct pg_catalog.format('%I.%I', t.schemaname, t.tablename) as name
@@ -162,12 +173,15 @@ function withoutIdentity(publications: readonly string[]): string {
    order by 1`;
 }
 
-/** What a publication breaks for the applications that write to its tables; null: nothing. */
+/** Returns a warning about published tables that have no replica identity, or null if there are none. */
 export async function refusedUpdates(session: Client, publications: readonly string[]): Promise<string | null> {
   const { rows } = await session.query<{ name: string }>(withoutIdentity(publications));
   const [first] = rows;
   if (first === undefined) return null;
   const shown = rows.slice(0, SHOWN).map(({ name }) => name);
   const more = rows.length > SHOWN ? ` and ${rows.length - SHOWN} more` : "";
-  return `Postgres refuses each UPDATE and DELETE of ${shown.join(", ")}${more} to applications, since a published table needs a primary key or another replica identity; next: alter table ${first.name} replica identity full`;
+  return (
+    `PostgreSQL rejects every UPDATE and DELETE on ${shown.join(", ")}${more}, because a published table needs a ` +
+    `primary key or another replica identity. Hint: alter table ${first.name} replica identity full`
+  );
 }

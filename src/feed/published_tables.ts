@@ -1,16 +1,16 @@
-/** What a copy of a publication consists of, by the catalog of its snapshot. */
+/** Reads the tables, columns and row filters of publications from the catalog, as of a snapshot. */
 import { type Client, escapeLiteral } from "pg";
 import type { Column, Table } from "./api.js";
 
-/** From this version on a publication may hold generated columns. Before, its changes lack them. */
+/** The first major version that can publish generated columns. Earlier versions omit them from changes. */
 const GENERATED_FROM = 18;
 
 export interface PublishedTable {
   readonly table: Table;
-  /** Where the rows are: the table itself, or its partitions. */
+  /** The relations that store the rows: the table itself, or its partitions. */
   readonly parts: readonly Part[];
   readonly filter: RowFilter | null;
-  /** Has a generated column, which a table's COPY leaves out. */
+  /** Whether a needed column is generated. COPY of a table omits such columns. */
   readonly generated: boolean;
 }
 
@@ -26,7 +26,7 @@ export interface RowFilter {
 
 interface FilterColumn {
   readonly name: string;
-  /** Its value, out of a text of the same name. */
+  /** SQL expression that casts a text column of the same name to this column's type. */
   readonly value: string;
   readonly generated: boolean;
 }
@@ -41,7 +41,7 @@ type TableRow = {
   partitioned: string;
 };
 
-/** Columns and filters are those of the publication. A table may be in several, and their filters then add up. */
+/** A table may be in several publications, in which case their row filters are combined with OR. */
 function tablesSql(publications: readonly string[], major: number): string {
   return `
   select c.oid::text, p.schemaname as schema, p.tablename as name, (c.relkind = 'p')::text as partitioned,
@@ -76,7 +76,10 @@ function partitionsSql(table: string): string {
    order by c.oid`;
 }
 
-/** The publication depends on them. Filters take types of Postgres alone, so a column of another type is only shown. */
+/**
+ * Finds a filter's columns through pg_depend. Filters allow only built-in types, so a column of another type is only in
+ * the column list.
+ */
 function filterColumnsSql(table: string, publications: readonly string[]): string {
   return `
   select distinct a.attname as name, (a.attgenerated <> '')::text as generated,
@@ -93,7 +96,7 @@ function filterColumnsSql(table: string, publications: readonly string[]): strin
    where r.prrelid = ${table} and a.attnum > 0`;
 }
 
-/** @param session within the transaction of the snapshot. All its values are text. */
+/** @param session in the snapshot's transaction. It returns all values as text. */
 export async function publishedTables(
   session: Client,
   publications: readonly string[],

@@ -8,9 +8,9 @@ import { addressesOf } from "./sessions.js";
 import { Source, type SourceOptions } from "./source.js";
 import { beginNow, beginWithCopy } from "./start.js";
 
-/** Names of slots, by the rules of Postgres. */
+/** PostgreSQL's rule for slot names. */
 const SLOT = /^[a-z0-9_]{1,63}$/;
-/** The sidecars drop slots with this prefix that they do not know. */
+/** The sidecars drop unknown slots with this prefix. */
 const RESERVED = "quorate_";
 
 export class RunningFeed implements Feed {
@@ -20,8 +20,8 @@ export class RunningFeed implements Feed {
   #source: Source | null = null;
 
   /**
-   * @param logins null: the role and the password of the address.
-   * @throws if an option makes no sense.
+   * @param logins null: use the role and password in the URI.
+   * @throws if an option is invalid.
    */
   constructor(
     { uri, slot, publication, after, signal, onNote, start = "resume" }: FeedOptions,
@@ -30,11 +30,12 @@ export class RunningFeed implements Feed {
     if (!SLOT.test(slot) || slot.startsWith(RESERVED))
       throw new FeedError(
         "refused",
-        `${slot} is no name for a slot; next: name one (slot, --slot) of up to 63 lower-case letters, digits and _, that does not begin with ${RESERVED}`,
+        `invalid slot name "${slot}". Hint: set slot (--slot) to at most 63 lower-case letters, digits and ` +
+          `underscores, not starting with ${RESERVED}.`,
       );
     this.#start = start;
     this.#after =
-      after === undefined ? 0n : given(() => parseLsn(after), "name the `lsn` of a transaction of this feed");
+      after === undefined ? 0n : given(() => parseLsn(after), "specify the `lsn` of a transaction from this feed");
     this.#options = {
       slot,
       addresses: given(() => addressesOf(uri)).map((address) => ({ uri: address, logins })),
@@ -53,7 +54,7 @@ export class RunningFeed implements Feed {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Transaction, void, undefined> {
-    if (this.#source !== null) throw new Error("a feed can be read once; call feed() again");
+    if (this.#source !== null) throw new Error("a feed can be iterated only once. Hint: call feed() again.");
     const options = this.#options;
     const source = new Source(options, this.#after);
     this.#source = source;
@@ -62,7 +63,7 @@ export class RunningFeed implements Feed {
       if (this.#start === "snapshot") yield* beginWithCopy(source, options);
       for (;;) {
         const message = await source.next();
-        // Else it is the rest of a transaction that was not read to its end.
+        // Any other message is the unread remainder of the previous transaction.
         if (message.kind === "begin") yield transactionOf(source, message);
       }
     } catch (error) {
@@ -81,16 +82,16 @@ function withoutRepeats(onNote: FeedOptions["onNote"]): (text: string) => void {
   };
 }
 
-/** What the caller wrote wrongly, as the feed tells of all that has to be put right. */
+/** Reports an invalid option as a `refused` error. */
 function given<Value>(read: () => Value, next?: string): Value {
   try {
     return read();
   } catch (error) {
-    throw new FeedError("refused", `${messageOf(error)}${next === undefined ? "" : `; next: ${next}`}`);
+    throw new FeedError("refused", `${messageOf(error)}${next === undefined ? "" : `. Hint: ${next}.`}`);
   }
 }
 
-/** The transaction that begins with this message. The messages that follow are its changes, and the commit. */
+/** Builds the transaction for a BEGIN message. Its changes are read from the source up to the COMMIT. */
 function transactionOf(source: Source, begin: Extract<Message, { kind: "begin" }>): Transaction {
   return {
     lsn: formatLsn(begin.lsn),
@@ -105,8 +106,9 @@ async function* changesUntilCommit(source: Source): AsyncGenerator<Change, void,
   for (;;) {
     const message = await source.next();
     if (message.kind === "commit") return;
-    // Another transaction begins only if this one was left behind, and is read after the next.
-    if (message.kind === "begin") throw new Error("read the changes of a transaction before you ask for the next one");
+    // This happens only if the consumer reads these changes after requesting the next transaction.
+    if (message.kind === "begin")
+      throw new Error("the changes of a transaction must be read before the next transaction is requested");
     yield message;
   }
 }

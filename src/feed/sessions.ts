@@ -1,18 +1,18 @@
-/** Connections of a feed to one node. */
+/** Opens a feed's connections to one node. */
 import { Client, type ClientConfig } from "pg";
 import { nameDatabase } from "../postgres/session/database_of_uri.js";
 import { ScramClient } from "../postgres/session/scram_client.js";
 import type { Address, Login } from "./login.js";
 
 const CONNECT_MS = 5_000;
-/** As Postgres calls it. */
+/** SQLSTATE invalid_password. */
 export const WRONG_PASSWORD = "28P01";
-/** No line of pg_hba.conf for the role, a wrong password or no such role, no right to connect or to replicate. */
+/** No pg_hba.conf entry for the role; wrong password or unknown role; no CONNECT or REPLICATION privilege. */
 const NOT_LET_IN = ["28000", WRONG_PASSWORD, "42501"];
 
 /**
- * They travel in the startup packet, where they beat ALTER ROLE and ALTER DATABASE. The first line makes every value come as
- * pg_dump writes it, whatever the server's habits are.
+ * Sent in the startup packet, so they override ALTER ROLE and ALTER DATABASE. The first group selects the output format
+ * that pg_dump uses, regardless of the server's defaults.
  */
 const SETTINGS = [
   ...[
@@ -23,16 +23,16 @@ const SETTINGS = [
     "bytea_output=hex",
     "search_path=",
   ],
-  // The commits of this session prove what is durable. Only a warning says that the wait for a quorum was cancelled.
+  // Commits in this session confirm durability. A warning is the only sign that the wait for a quorum was cancelled.
   ...["synchronous_commit=on", "client_min_messages=warning", "default_transaction_read_only=off"],
-  // While it skips changes, a walsender answers after half of this time.
+  // While it skips changes, a walsender responds after half of this timeout.
   "wal_sender_timeout=30s",
   ...["statement_timeout=0", "lock_timeout=0", "idle_session_timeout=0", "idle_in_transaction_session_timeout=0"],
 ];
 
 /**
- * A snapshot that a walsender has exported keeps a transaction open, for as long as the first copy takes. Versions before 17 do
- * not know the setting, and would refuse the connection.
+ * An exported snapshot keeps a transaction open for the whole initial copy. This is not a startup setting because
+ * versions before 17 do not have transaction_timeout and would reject the connection.
  */
 const NO_END_OF_TRANSACTIONS = `
   select pg_catalog.set_config(name, '0', false) from pg_catalog.pg_settings
@@ -40,20 +40,21 @@ const NO_END_OF_TRANSACTIONS = `
 
 const URI = /^(postgres(?:ql)?:\/\/)([^@/?]*@)?([^/?]*)([^?]*)(?:\?(.*))?$/;
 
-/** One address for each host of a connection string. @throws TypeError if it is none. */
+/** Splits a multi-host connection URI into one URI per host. @throws TypeError if it is malformed. */
 export function addressesOf(uri: string, settings: readonly string[] = SETTINGS): readonly string[] {
   const [, scheme, login = "", hosts = "", database = "", query = ""] = URI.exec(uri) ?? [];
-  if (scheme === undefined) throw new TypeError("the address is not of the form postgresql://role@host:5432/database");
+  if (scheme === undefined)
+    throw new TypeError("invalid connection URI: expected postgresql://role@host:5432/database");
   const parameters = new URLSearchParams(query);
   parameters.delete("target_session_attrs");
   const options = [parameters.get("options") ?? "", ...settings.map((setting) => `-c ${setting}`)];
   parameters.set("options", options.join(" ").trim());
-  // `URLSearchParams` writes a space as +, which only forms read as one.
+  // `URLSearchParams` encodes a space as +, which is valid only in form data.
   const more = parameters.toString().replaceAll("+", "%20");
   return hosts.split(",").map((host) => `${scheme}${login}${host}${database}?${more}`);
 }
 
-/** The same place, another database. */
+/** Replaces the database in a connection URI. */
 export function intoDatabase(uri: string, database: string): string {
   return uri.replace(URI, (_, scheme, login: string | undefined, hosts, __, query: string | undefined) => {
     const more = query === undefined ? "" : `?${query}`;
@@ -68,7 +69,7 @@ export function placeOf(address: string): string {
 
 type Kind = "sql" | "walsender";
 
-/** The caller ends it. A session that fails later rejects its queries. */
+/** The caller must close the client. If the connection fails later, its queries reject. */
 export async function connected({ uri, logins }: Address, slot: string, kind: Kind): Promise<Client> {
   const all = logins === null ? [] : await logins();
   for (const login of all) {
@@ -109,9 +110,9 @@ async function connect(uri: string, slot: string, kind: Kind, Way: typeof Client
     return client;
   } catch (error) {
     hangUp(client);
-    // `pg` names a step of the protocol instead.
+    // The error from `pg` describes a SCRAM protocol step instead of the cause.
     if (error instanceof Error && /client password must be a/.test(error.message))
-      throw Object.assign(new Error("Postgres asks for a password, and there is none"), { code: WRONG_PASSWORD });
+      throw Object.assign(new Error("PostgreSQL requires a password, but none was supplied"), { code: WRONG_PASSWORD });
     throw error;
   }
 }
@@ -120,7 +121,7 @@ function asText(value: string): string {
   return value;
 }
 
-/** Does not wait for the server, which may be frozen. */
+/** Closes the connection without waiting for the server, which may be frozen. */
 export function hangUp(client: Client): void {
   client.end().catch(() => undefined);
   client.connection.stream.destroy();

@@ -1,16 +1,19 @@
-/** What a feed has handed out. After a connection broke, Postgres sends again what it has no confirmation for. */
+/**
+ * Tracks what a feed has delivered, to drop duplicates: after a reconnect, PostgreSQL resends everything that was not
+ * confirmed.
+ */
 import { type Lsn, minLsn } from "../core/log/lsn.js";
 import { FeedError } from "./feed_error.js";
 import type { Message } from "./pgoutput.js";
 
 export class Shown {
-  /** The last transaction that was handed out wholly. */
+  /** The last transaction that was delivered completely. */
   #whole: Lsn;
-  /** The one of which some changes were handed out, and not its commit. */
+  /** The transaction whose BEGIN was delivered but whose COMMIT was not. */
   #partly: { readonly lsn: Lsn; changes: number } | null = null;
-  /** How many changes of the present transaction come again. */
+  /** Number of resent changes of the current transaction that remain to be skipped. */
   #repeats = 0;
-  /** Transactions that were handed out and not acknowledged, from `#oldest` on. */
+  /** Delivered but unacknowledged transactions, starting at index `#oldest`. */
   #open: { readonly lsn: Lsn; readonly committedMs: number }[] = [];
   #oldest = 0;
 
@@ -22,7 +25,7 @@ export class Shown {
     return this.#partly === null;
   }
 
-  /** When the oldest transaction was committed that is not acknowledged; null: all are. */
+  /** Commit time of the oldest unacknowledged transaction, or null if there is none. */
   get oldestMs(): number | null {
     return this.#open[this.#oldest]?.committedMs ?? null;
   }
@@ -31,16 +34,16 @@ export class Shown {
     return this.isWhole && this.#oldest === this.#open.length;
   }
 
-  /** A new connection begins before all that was handed out and not confirmed. */
+  /** Call after a reconnect: the new stream starts before all unconfirmed transactions. */
   beginAgain(): void {
     this.#repeats = 0;
   }
 
-  /** Whether to hand out this message. @throws FeedError if a part of a transaction was handed out that is not there any more. */
+  /** Whether to deliver this message. @throws FeedError if a partially delivered transaction no longer exists. */
   isNew(message: Message): boolean {
     if (message.kind === "begin") return this.#begins(message.lsn, message.committedAt.getTime());
     const partly = this.#partly;
-    // The rest of a transaction that was handed out before.
+    // Part of a transaction that was already delivered.
     if (partly === null) return false;
     if (message.kind === "commit") {
       this.#whole = partly.lsn;
@@ -55,11 +58,11 @@ export class Shown {
     return true;
   }
 
-  /** Up to where nothing has to come again, if all up to this LSN is acknowledged. */
+  /** Records an acknowledgement up to this LSN, and returns the LSN up to which nothing needs to be resent. */
   acknowledged(lsn: Lsn): Lsn {
     const upTo = minLsn(lsn, this.#whole);
     while (this.#oldest < this.#open.length && (this.#open[this.#oldest]?.lsn ?? 0n) <= upTo) this.#oldest += 1;
-    // A consumer may be a million transactions behind, and acknowledge one by one.
+    // Compact only occasionally: a consumer may be a million transactions behind and acknowledge them one at a time.
     if (this.#oldest > this.#open.length / 2) {
       this.#open = this.#open.slice(this.#oldest);
       this.#oldest = 0;
@@ -76,7 +79,7 @@ export class Shown {
     if (this.#partly !== null)
       throw new FeedError(
         "place_lost",
-        "the leader that took over lacks a transaction of which this consumer has a part; next: begin anew",
+        "could not resume: a partially delivered transaction does not exist on the new leader. Hint: restart the feed with a copy of the tables (snapshot), or without one (now).",
       );
     this.#partly = { lsn, changes: 0 };
     this.#open.push({ lsn, committedMs });

@@ -1,9 +1,9 @@
 /**
- * The rows of all tables of a publication, as they were at one place of the log.
+ * Reads the rows of all published tables as of one snapshot.
  *
- * They are read by COPY, and not by a query. COPY looks whether a name is that of a table once it has locked it, so no owner
- * can put a view in its place. And it plans nothing: the planner runs functions that stand in the indexes and constraints of
- * a table, with the rights of whoever asks.
+ * COPY is used instead of SELECT for security. COPY checks that the relation is a table after locking it, so its owner
+ * cannot substitute a view. COPY also bypasses the planner, which runs functions from a table's indexes and constraints
+ * with the caller's privileges.
  */
 import { type Client, escapeIdentifier, escapeLiteral } from "pg";
 import type { Insert } from "./api.js";
@@ -13,14 +13,14 @@ import type { Leader } from "./leader.js";
 import { type Part, type PublishedTable, publishedTables, type RowFilter } from "./published_tables.js";
 import { TableCopy, type Values } from "./table_copy.js";
 
-/** As pg_dump does since CVE-2024-7348. Older versions do not know the setting, and answer with no row. */
+/** pg_dump has done the same since CVE-2024-7348. Older versions do not have the setting and return no row. */
 const TABLES_ALONE = `
   select pg_catalog.set_config(name, 'view, foreign-table', true) as restricted from pg_catalog.pg_settings
    where name = 'restrict_nonsystem_relation_kind'`;
 
 /**
- * What ends the copy is thrown into the loop of the consumer, so it is put into words here.
- * @param snapshot that the slot has exported. The session is in no transaction before and after.
+ * Errors are converted here because they are thrown directly into the consumer's loop.
+ * @param snapshot exported by the slot. The session is outside a transaction before and after the call.
  */
 export async function* rowsOf(
   leader: Pick<Leader, "session" | "walsender" | "major">,
@@ -32,7 +32,7 @@ export async function* rowsOf(
   await session.query("begin isolation level repeatable read, read only");
   try {
     await session.query(`set transaction snapshot ${escapeLiteral(snapshot)}`);
-    // The log holds all rows, so the copy must not leave out those that a policy hides from this role.
+    // The WAL contains all rows, so the snapshot must not omit rows that row security hides from this role.
     await session.query("set local row_security = off");
     const { rows } = await session.query(TABLES_ALONE);
     for (const published of await publishedTables(session, publications, major)) {
@@ -43,7 +43,7 @@ export async function* rowsOf(
     signal.throwIfAborted();
     throw failure(BROKE_OFF, error);
   } finally {
-    // If the connection is gone, so is the transaction.
+    // If the connection is lost, the transaction has already ended.
     await session.query("rollback").catch(() => undefined);
   }
 }
@@ -59,7 +59,7 @@ async function* rowsOfPart(
   const list = names.map((column) => escapeIdentifier(column)).join(", ");
   const from = `${escapeIdentifier(schema)}.${escapeIdentifier(name)}`;
   const where = filter === null ? "" : ` where ${filter.expression}`;
-  // COPY of a table refuses generated columns.
+  // COPY of a table rejects generated columns.
   const what = generated ? `(select ${list} from only ${from}${where})` : `${from}${list === "" ? "" : ` (${list})`}`;
   const copy = new TableCopy(session, `copy ${what} to stdout`);
   try {
@@ -79,7 +79,7 @@ function rowOf(names: readonly string[], values: Values): Insert["row"] {
   return row;
 }
 
-/** The consumer left the rest unread. The session is still needed. */
+/** Cancels a COPY that the consumer did not read to the end, keeping the session usable. */
 async function breakOff(copy: TableCopy, session: Client, walsender: Client): Promise<void> {
   const pid = (session as { processID?: number }).processID ?? 0;
   await walsender.query(`select pg_catalog.pg_cancel_backend(${pid})`).catch(() => undefined);
@@ -89,15 +89,16 @@ async function breakOff(copy: TableCopy, session: Client, walsender: Client): Pr
 function tooOld({ table }: PublishedTable): FeedError {
   return new FeedError(
     "refused",
-    `the filter of ${table.schema}.${table.name} has a generated column, which this Postgres cannot copy safely; next: update it to 15.8, 16.4 or later`,
+    `could not copy ${table.schema}.${table.name} safely: its row filter uses a generated column. Hint: update ` +
+      "PostgreSQL to 15.8, 16.4 or later.",
   );
 }
 
 /**
- * The rows that the filter of a publication lets through. Postgres judges the values alone, without the table: a query that
- * names a table runs functions of its owner (docs/security/threat-model.md#database-users).
- * @param names of the columns in the rows.
- * @param client a session that nothing else uses meanwhile.
+ * Returns the rows that pass a publication's row filter. PostgreSQL evaluates the filter on the values alone, because a
+ * query that references the table would run its owner's functions (docs/security/threat-model.md#database-users).
+ * @param names the column names of the rows.
+ * @param client a session that is not used concurrently.
  */
 export async function filtered(
   rows: readonly Values[],
@@ -109,7 +110,7 @@ export async function filtered(
   const given = rows.map((row) => Object.fromEntries(needed.map(({ name, at }) => [name, row[at] ?? null])));
   const texts = columns.map(({ name }) => `${escapeIdentifier(name)} text`);
   const values = columns.map(({ name, value }) => `${value} as ${escapeIdentifier(name)}`);
-  // A filter without columns is a constant, and a record needs one.
+  // A constant filter has no columns, but a record needs at least one.
   const record = texts.length === 0 ? "nothing text" : texts.join(", ");
   const { rows: judged } = await client.query<{ kept: string }>(
     `select coalesce((${expression}), false)::text as kept

@@ -1,6 +1,6 @@
 /**
- * The messages of a publication as one endless sequence, whatever happens to leaders: each message once, and of durable
- * transactions alone.
+ * Presents the messages of a publication as one continuous sequence across leader changes. Each message is delivered
+ * once, and only for durable transactions.
  */
 
 import { setTimeout as delay } from "node:timers/promises";
@@ -16,11 +16,11 @@ import { checkLeader, requirePlace, survivesFailover } from "./place.js";
 import { Shown } from "./shown.js";
 
 const AGAIN_MS = { first: 50, most: 1_000 };
-/** A feed tries a place of the log again so many times after Postgres has refused it. */
+/** Number of retries after PostgreSQL fails to decode at one WAL position. */
 const SAME_PLACE_TIMES = 5;
 const IDLE_LOOK_MS = 1_000;
 const NOTE_AFTER_MS = 5_000;
-/** How often an idle feed moves its place on. Each time costs a small commit, so it does so ever more seldom. */
+/** How often an idle feed advances its slot. Each advance costs a small commit, so the interval grows. */
 const IDLE_PROOF_MS = { first: 5_000, most: 300_000 };
 
 export interface SourceOptions extends LinkOptions {
@@ -34,18 +34,18 @@ export class Source {
   readonly #timer: NodeJS.Timeout;
   #link: Link | null = null;
   #known: Known | null = null;
-  /** All commits before it need not come again. Null: only the slot knows. */
+  /** Commits before this LSN need not be resent. Null: use the slot's position. */
   #confirmed: Lsn | null = null;
   #acked: Lsn = 0n;
   #shown: Shown;
   #onAck: (() => void) | null = null;
   #idleProof = { everyMs: IDLE_PROOF_MS.first, lastMs: performance.now() };
-  /** Connections in a row that broke before a message came. */
+  /** Consecutive connections that failed before delivering a message. */
   #losses = 0;
-  /** Those in a row that Postgres itself ended, because of this place of its log. */
+  /** Consecutive connections that ended with a decoding error. */
   #refusals = 0;
 
-  /** @param after the transaction up to which the consumer has all. 0: the slot knows. */
+  /** @param after the LSN of the last transaction that the consumer has processed, or 0 to use the slot's position. */
   constructor(options: SourceOptions, after: Lsn) {
     this.#options = options;
     this.#after = after;
@@ -60,7 +60,7 @@ export class Source {
     this.#onAck?.();
   };
 
-  /** Goes on with the commits from this LSN on, over the connections with a leader that has made the place. */
+  /** Starts streaming at this LSN, using the connections on which the slot was just created. */
   begin(leader: Leader, from: Lsn): void {
     this.#acked = from - 1n;
     this.#shown = new Shown(this.#acked);
@@ -88,13 +88,13 @@ export class Source {
         if (error instanceof FeedError) throw error;
         this.#refusals = isOfThePlace(error) ? this.#refusals + 1 : 0;
         if (isOfThePlace(error) && this.#refusals > SAME_PLACE_TIMES) throw stuck(error);
-        this.#options.note(`lost ${link.leader.place}: ${messageOf(error)}; looking for the leader`);
+        this.#options.note(`lost connection to ${link.leader.place}: ${messageOf(error)}; searching for the leader`);
         await this.#rest();
       }
     }
   }
 
-  /** A connection that breaks each time before anything comes must not be tried in a circle. */
+  /** Avoids a busy loop when every connection fails before its first message. */
   async #rest(): Promise<void> {
     const ms = Math.min(AGAIN_MS.first * 2 ** this.#losses, AGAIN_MS.most);
     this.#losses += 1;
@@ -107,12 +107,12 @@ export class Source {
     this.#onAck?.();
   }
 
-  /** Resolves once this LSN is acknowledged. @param signal ends the waiting. */
+  /** Resolves once this LSN is acknowledged. @param signal aborts the wait. */
   async acked(lsn: Lsn, signal: AbortSignal): Promise<void> {
     const { note } = this.#options;
     const wake = () => this.#onAck?.();
     signal.addEventListener("abort", wake);
-    const told = setTimeout(() => note("waits until the copy of the tables is acknowledged"), NOTE_AFTER_MS);
+    const told = setTimeout(() => note("waiting for the consumer to acknowledge the initial snapshot"), NOTE_AFTER_MS);
     try {
       while (this.#acked < lsn) {
         signal.throwIfAborted();
@@ -146,7 +146,7 @@ export class Source {
     this.#link = null;
   }
 
-  /** Resolves when one is there, however long that takes. */
+  /** Waits for a leader, with no timeout. */
   findLeader(): Promise<Leader> {
     return this.#until(async (leader) => leader);
   }
@@ -160,7 +160,7 @@ export class Source {
     });
   }
 
-  /** Tries again until this succeeds with a leader, or cannot succeed. */
+  /** Retries `attempt` on the current leader until it succeeds or fails permanently. */
   async #until<Done>(attempt: (leader: Leader) => Promise<Done>): Promise<Done> {
     const { signal, note, slot, addresses } = this.#options;
     for (let waitMs = AGAIN_MS.first; ; waitMs = Math.min(2 * waitMs, AGAIN_MS.most)) {
@@ -172,7 +172,7 @@ export class Source {
       } catch (error) {
         if (leader !== null) leave(leader);
         if (error instanceof FeedError) throw error;
-        note(`waits for ${leader === null ? "a leader" : leader.place}: ${messageOf(error)}`);
+        note(`waiting for ${leader === null ? "a leader" : leader.place}: ${messageOf(error)}`);
         await delay(waitMs, undefined, { signal }).catch(() => undefined);
       }
     }
@@ -182,15 +182,17 @@ export class Source {
     this.#known = leader;
     this.#shown.beginAgain();
     this.#link = new Link(leader, this.#options, from);
-    const limit = `; Postgres ${leader.major} forgets the place of this consumer when another node leads, and the feed then has to begin anew`;
+    const limit =
+      `; PostgreSQL ${leader.major} loses the replication slot when the leader changes, after which the feed ` +
+      "cannot resume";
     this.#options.note(`connected to ${leader.place}${survivesFailover(leader) ? "" : limit}`);
     return this.#link;
   }
 
-  /** Confirms what was acknowledged, as far as it was read. */
+  /** Confirms the acknowledged LSN, limited to what has been delivered. */
   #confirm(): void {
     const lsn = this.#shown.acknowledged(this.#acked);
-    // A commit that begins behind this LSN is another one.
+    // Any later commit record starts after this LSN.
     if (lsn > 0n) this.#confirmUpTo(lsn + 1n);
   }
 
@@ -199,12 +201,12 @@ export class Source {
     this.#link?.stream.confirm(lsn);
   }
 
-  /** Without this the slot of an idle consumer would hold back the log of all other tables. */
+  /** Without this, the slot of an idle consumer would retain the WAL written for all other tables. */
   #moveOn(): void {
     const link = this.#link;
     if (link === null || !this.#shown.allAcknowledged) return;
     const { quietUpTo } = link.stream;
-    // What no quorum has may be written anew by the next leader, and then hold something for this consumer.
+    // WAL that no quorum has flushed may be replaced by the next leader with WAL that has changes for this consumer.
     const durable = minLsn(quietUpTo, link.durability.proven);
     if (durable > link.stream.confirmed) this.#confirmUpTo(durable);
     if (quietUpTo <= link.stream.confirmed) return;

@@ -1,4 +1,4 @@
-/** How a feed begins anew: from now on, or with a copy of the tables. */
+/** Starts a feed with a new slot, either at the current WAL position or with a snapshot of the tables. */
 
 import { escapeIdentifier } from "pg";
 import { formatLsn, parseLsn } from "../core/log/lsn.js";
@@ -24,15 +24,15 @@ export async function beginNow(source: Source, options: SourceOptions): Promise<
   } catch (error) {
     leave(leader);
     signal.throwIfAborted();
-    throw failure("the leader was lost before the feed had a place", error);
+    throw failure("could not create the replication slot", error);
   } finally {
     unwatch();
   }
 }
 
 /**
- * A machine that hangs closes no connection, and what was asked of it has no answer. So the connections with this leader are given up
- * once another node leads, or the feed ends.
+ * A frozen host neither responds nor closes its connections, so close them when another node becomes leader or the feed
+ * ends.
  */
 function watch(leader: Leader, { addresses, slot, signal }: SourceOptions): () => void {
   const { system, timeline } = leader;
@@ -53,8 +53,8 @@ function watch(leader: Leader, { addresses, slot, signal }: SourceOptions): () =
 }
 
 /**
- * The place comes into being when the consumer has acknowledged the copy. So a copy that breaks off leaves none, and cannot be
- * taken for a whole one.
+ * The permanent slot is created only after the consumer acknowledges the snapshot. An interrupted snapshot therefore
+ * leaves no slot and cannot be mistaken for a complete one.
  */
 export async function* beginWithCopy(
   source: Source,
@@ -73,11 +73,11 @@ export async function* beginWithCopy(
       `CREATE_REPLICATION_SLOT ${escapeIdentifier(temporary)} TEMPORARY LOGICAL pgoutput (SNAPSHOT 'export')`,
     );
     const [created] = rows;
-    if (created === undefined) throw new Error("Postgres made no snapshot");
+    if (created === undefined) throw new Error("CREATE_REPLICATION_SLOT returned no snapshot");
     const from = parseLsn(created.consistent_point);
-    // The snapshot shows commits as soon as they are in the leader's log, so it waits until a quorum has all of them.
+    // The snapshot includes commits that exist only in the leader's WAL, so wait until a quorum has flushed them.
     await new Durability(leader.session).of(from);
-    // All commits from `from` on are still to come.
+    // Commits at or after `from` are delivered by the stream.
     const lsn = from - 1n;
     yield {
       lsn: formatLsn(lsn),
@@ -100,21 +100,21 @@ export async function* beginWithCopy(
   }
 }
 
-/*
- * A first copy may take hours, and is of use only while Postgres keeps the log that follows it. The slot for that belongs to a
- * connection that says nothing meanwhile, and ends with it.
+/**
+ * The initial snapshot may take hours and is useful only while PostgreSQL retains the WAL that follows it. The
+ * temporary slot that retains this WAL belongs to an idle connection and is dropped when that connection ends.
  */
 
-/** A user or the checkpointer ended the session, which Postgres does not tell apart. */
+/** A user or the checkpointer terminated the session. PostgreSQL uses the same SQLSTATE for both. */
 const ENDED = "57P01";
 
 export interface HeldSlot {
-  /** Aborts with the reason, as soon as the slot is gone, or with the feed. */
+  /** Aborts when the slot is lost or the feed ends. */
   readonly signal: AbortSignal;
   release(): void;
 }
 
-/** Gives up the connections with this leader once its slot is gone: the copy could not be continued. */
+/** Disconnects from the leader when the temporary slot is lost, because the snapshot is then useless. */
 function holdSlot(leader: Leader, feed: AbortSignal): HeldSlot {
   const { walsender } = leader;
   const gone = new AbortController();
@@ -127,10 +127,13 @@ function holdSlot(leader: Leader, feed: AbortSignal): HeldSlot {
 }
 
 function slotGone(error: Error): FeedError {
-  const what = `the copy of the tables cannot be continued: its slot is gone with the connection that held it (${messageOf(error)})`;
+  const what =
+    "could not complete the initial snapshot: the connection that held its temporary slot was lost " +
+    `(${messageOf(error)})`;
   const ended = "code" in error && error.code === ENDED;
   const next = ended
-    ? "; more log was written meanwhile than rejoin.keep_wal allows, or an administrator ended the connection; next: raise rejoin.keep_wal if the copy needs longer, and begin anew"
-    : "; next: begin anew";
+    ? ". Either more WAL was written than rejoin.keep_wal allows, or an administrator terminated the connection. " +
+      "Hint: increase rejoin.keep_wal if the snapshot needs more time, and restart the feed."
+    : ". Hint: restart the feed.";
   return new FeedError("place_lost", `${what}${next}`);
 }

@@ -1,7 +1,7 @@
-/** The rows of one COPY, to take part by part. What is not taken yet stays with Postgres, but for a bounded part. */
+/** Reads the rows of one COPY in batches, with a bounded buffer and backpressure. */
 import type { Client, Connection, Submittable } from "pg";
 
-/** So many characters of rows wait here at most, and what one read of the socket brings on top. */
+/** The buffer limit, in characters. It can be exceeded by one socket read. */
 const WAITING_MAX = 1 << 20;
 
 /** One row, in the order of its columns. */
@@ -21,7 +21,7 @@ export class TableCopy implements Submittable {
   #failure: unknown = null;
   #wake: () => void = () => undefined;
 
-  /** @param command a COPY to stdout, in text. */
+  /** @param command a COPY TO STDOUT in text format. */
   constructor(client: Client, command: string) {
     this.#command = command;
     client.query(this);
@@ -32,7 +32,7 @@ export class TableCopy implements Submittable {
     connection.query(this.#command);
   }
 
-  /** The rows that have arrived, at least one; null: there are no more. */
+  /** Returns the buffered rows (at least one), or null at the end. */
   async next(): Promise<readonly Values[] | null> {
     while (this.#lines.length === 0 && !this.#over) await this.#change();
     if (this.#failure !== null) throw this.#failure;
@@ -47,7 +47,7 @@ export class TableCopy implements Submittable {
     return this.#over;
   }
 
-  /** Takes no more rows. Resolves when Postgres has ended the command. */
+  /** Discards the remaining rows. Resolves when PostgreSQL has ended the command. */
   async drop(): Promise<void> {
     this.#dropped = true;
     this.#lines = [];
@@ -68,7 +68,7 @@ export class TableCopy implements Submittable {
 
   handleCopyData({ chunk }: { readonly chunk: Buffer }): void {
     if (this.#dropped) return;
-    // Each message is one row, with its line feed. `pg` uses its memory again.
+    // Each message is one row, ending in a newline. Copy it now, because `pg` reuses the buffer.
     const line = chunk.toString("utf8", 0, chunk.length - 1);
     this.#lines.push(line);
     this.#waiting += line.length;
