@@ -1,4 +1,7 @@
-/** The agent beside one PgBouncer: hears from all sidecars where clients may go, and has them held while the leader changes. */
+/**
+ * The agent that runs next to one PgBouncer. It receives routes from all sidecars and pauses clients during a leader
+ * change.
+ */
 import { randomUUID } from "node:crypto";
 import { createConnection } from "node:net";
 import type { ClusterConfig } from "../config/cluster_config.js";
@@ -27,18 +30,18 @@ export interface AgentOptions
   extends Omit<BouncerOptions, "held">,
     Pick<MonitorOptions, "databases" | "pinned">,
     ClusterHeard {
-  /** The cluster to which databases move; absent: they stay. */
+  /** The target cluster of a migration, if any. */
   readonly also?: ClusterHeard | undefined;
-  /** The single Postgres whose databases move to the cluster; absent: there is none. */
+  /** The standalone source of a migration to this cluster, if any. */
   readonly from?: Place | undefined;
-  /** As `status` shows this agent. */
+  /** The agent's name in `quorate status`. */
   readonly name: string;
   readonly log: PoolerLog;
 }
 
 const TRY_EVERY_MS = 250;
 const TRY_WITHIN_MS = 1_000;
-/** Transactions that end within this time are not worth a word. */
+/** Transactions that end within this time are not reported. */
 const NAME_RUNNING_MS = 300;
 
 export class Agent {
@@ -51,7 +54,7 @@ export class Agent {
   private problems: readonly Trouble[] = [];
   private routes: ReadonlyMap<string, { readonly at: string; readonly client: RouteClient }> = new Map();
   private readonly timer: NodeJS.Timeout;
-  /** The question that was answered last, and whether with yes. `held` is null if the clients cannot be held. */
+  /** The last response to a pause request. `held` is null if the clients cannot be paused. */
   private said: { readonly askedMs: number; readonly held: boolean | null } | null = null;
   private trying = false;
 
@@ -81,7 +84,7 @@ export class Agent {
     this.timer = setInterval(() => this.look(), TRY_EVERY_MS);
   }
 
-  /** The nodes of these configurations are heard from now on, and no others. */
+  /** Connects to the nodes of these configurations and disconnects from all others. */
   know(config: ClusterConfig, also?: ClusterConfig): void {
     this.clusters = also === undefined ? [config] : [config, also];
     const before = this.routes;
@@ -103,7 +106,7 @@ export class Agent {
   private listenTo({ id, place }: NodeHeard): RouteClient {
     const heard = (route: Route) => this.hear({ kind: "route", node: id, route });
     const lost = (news: string | null) => {
-      if (news !== null) this.options.log.warn(`does not hear ${id}: ${news}`);
+      if (news !== null) this.options.log.warn(`no connection to the sidecar of ${id}: ${news}`);
       this.hear({ kind: "lost", node: id });
     };
     const client = new RouteClient({ ...place, pooler: this.pooler, heard, lost });
@@ -111,14 +114,14 @@ export class Agent {
     return client;
   }
 
-  /** One line for people. */
+  /** A one-line status. */
   get does(): string {
     const { leader, heldMs } = this.holder;
-    if (heldMs !== null) return "holds the clients until another leader serves";
-    return leader === null ? "has heard of no leader yet" : `leads the clients to ${leader.node}`;
+    if (heldMs !== null) return "clients are paused until a new leader is available";
+    return leader === null ? "waiting for a leader" : `routing clients to ${leader.node}`;
   }
 
-  /** Lets the clients go on, and ends. */
+  /** Resumes the clients and shuts down. */
   async close(): Promise<void> {
     clearInterval(this.timer);
     this.monitor.close();
@@ -133,7 +136,8 @@ export class Agent {
     const { leader, gaveUp, heldMs } = this.holder;
     if (gaveUp && !before.gaveUp)
       this.options.log.warn(
-        `no leader since ${this.options.holdMs / 1000} s: clients get errors until one serves; next: quorate explain says why there is none`,
+        `no leader for ${this.options.holdMs / 1000} s: clients get errors until one is available. Hint: run ` +
+          "quorate explain.",
         "hold_expired",
       );
     const { single } = this.holder;
@@ -150,7 +154,7 @@ export class Agent {
     void this.tryPostgres();
   }
 
-  /** Only its Postgres tells whether a leader that is not heard is dead, or has merely a new sidecar. */
+  /** Probes PostgreSQL to distinguish a failed leader from one whose sidecar is restarting. */
   private async tryPostgres(): Promise<void> {
     if (this.trying) return;
     this.trying = true;
@@ -159,11 +163,11 @@ export class Agent {
     this.trying = false;
   }
 
-  /** Tells the leader that asks whether the clients are held. */
+  /** Responds to a pending pause request. */
   private answer(): void {
     const asked = askedBy(this.holder);
     if (asked === null) {
-      // A leader whose connection broke has forgotten the answer.
+      // A leader discards the response when its connection fails.
       this.said = null;
       return;
     }
@@ -171,7 +175,8 @@ export class Agent {
     const held = ofOthers === true || this.bouncer.isHeld || (this.bouncer.cannotHold ? null : false);
     if (this.said?.askedMs === askedMs && this.said.held === held) return;
     this.said = { askedMs, held };
-    // "Not held" would blame a transaction. The leader waits briefly for a silent pooler, logs its name, and continues.
+    // "Not paused" would blame a transaction. With no response, the leader waits briefly, logs the pooler's name and
+    // continues.
     this.routes.get(node)?.client.say(held === null ? NO_ANSWER : { askedMs, held, running: "" });
     if (held === false) setTimeout(() => void this.nameRunning(askedMs), NAME_RUNNING_MS);
   }
@@ -185,7 +190,7 @@ export class Agent {
 }
 
 interface NodeHeard {
-  /** Both clusters may have a node of the same name. */
+  /** Qualified by the cluster if necessary, because both clusters may have a node of the same name. */
   readonly id: string;
   readonly side: number;
   readonly place: Omit<RouteFrom, "pooler" | "heard" | "lost">;
@@ -208,7 +213,7 @@ function readersOf({ nodes, leader }: Holder): Targets["readers"] {
   );
 }
 
-/** The question whether the server speaks TLS. A postmaster that takes connections answers it with one letter, before any login. */
+/** An SSLRequest message. A running postmaster responds with one byte, before authentication. */
 const SSL_REQUEST = Buffer.from([0, 0, 0, 8, 4, 210, 22, 47]);
 
 export function answers({ host, port }: Place, withinMs: number): Promise<boolean> {

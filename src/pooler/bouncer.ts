@@ -1,6 +1,6 @@
 /**
- * Brings one PgBouncer to the state that `holder.ts` decides on: PAUSE, then the new hosts, RELOAD and RESUME. If the console breaks,
- * everything is done again from the beginning, since PgBouncer may have been restarted meanwhile.
+ * Drives one PgBouncer to the state chosen by the routing logic: PAUSE, write the new hosts, RELOAD, RESUME. If the
+ * console connection fails, the whole sequence is repeated, because PgBouncer may have been restarted.
  */
 import { explain } from "../platform/errors.js";
 import { Console, type ConsolePlace, namesOf, refusalOf, SpareConsole, socketOf } from "./console.js";
@@ -16,7 +16,7 @@ import { RouteLoader } from "./route_loader.js";
 
 export interface Wish {
   readonly hold: boolean;
-  /** Null: no leader is known yet, and the file stays as it is. */
+  /** Null: no leader is known yet, and the include file is left unchanged. */
   readonly targets: Targets | null;
 }
 
@@ -32,16 +32,16 @@ export interface BouncerOptions {
   readonly reads: readonly ReadName[];
   readonly holdMs: number;
   readonly log: PoolerLog;
-  /** Called when the last transaction has ended and none begins. */
+  /** Called when the last transaction has ended and no new one can begin. */
   readonly held: () => void;
-  /** Called each time PgBouncer has read where the leader is. */
+  /** Called each time PgBouncer has loaded the leader's address. */
   readonly led?: () => void;
 }
 
 const RECONNECT_MS = 250;
-/** A PgBouncer that is restarted is back within this time. */
+/** The time allowed for a restart of PgBouncer. */
 const RESTART_MS = 1_000;
-/** Between two attempts to load a configuration that has an error. */
+/** Interval between attempts to load an invalid configuration. */
 const RELOAD_RETRY_MS = { holding: 1_000, otherwise: 5_000 };
 
 export class Bouncer {
@@ -54,13 +54,13 @@ export class Bouncer {
   private readonly pausedDatabases = new Set<string>();
   private guard: Guard | null = null;
   private pid: number | null = null;
-  /** The leader that clients were sent to last. */
+  /** The address of the leader that clients were last routed to. */
   private led: string | null = null;
   private onFollowers: ReadonlySet<string> = new Set();
   private ownsFallback = true;
-  /** Counts pauses and reloads, which outdate an inspection that runs meanwhile. */
+  /** Counts pauses and reloads, which invalidate a concurrent inspection. */
   private changes = 0;
-  /** The steps that are under way. */
+  /** The reconciliation in progress. */
   private working: Promise<void> | null = null;
   private ending = false;
   private closed = false;
@@ -72,25 +72,25 @@ export class Bouncer {
     this.route = new RouteLoader(options.file, options.reads);
   }
 
-  /** Call it regularly: that also repeats a RELOAD that has failed. */
+  /** Sets the desired state. Call it periodically, which also retries a failed RELOAD. */
   want(wish: Wish): void {
-    // News that comes while the agent ends would have clients held, and no process to let them go.
+    // A pause that began during shutdown would leave no process to resume the clients.
     if (this.ending) return;
     this.wish = wish;
     void this.work();
   }
 
-  /** The lines of `--databases`, for the next call of `want`. Null: that file is invalid. */
+  /** Sets the lines of `--databases` for the next call of `want`. Null: that file is invalid. */
   useLines(lines: readonly DatabaseLine[] | null): void {
     this.route.lines = lines;
   }
 
-  /** Whether no transaction runs, and none begins. */
+  /** Whether clients are paused and no transaction is running. */
   get isHeld(): boolean {
     return this.wish.hold && this.pause?.isDrained === true && this.pause.isComplete;
   }
 
-  /** Whether waiting is in vain: not transactions, but a fault keeps the clients from being held. */
+  /** Whether a fault, rather than an open transaction, prevents the pause, so that waiting is pointless. */
   get cannotHold(): boolean {
     if (this.down !== null) return performance.now() - this.down.sinceMs > RESTART_MS;
     return this.pause?.isDrained === true && !this.pause.isComplete;
@@ -102,19 +102,22 @@ export class Bouncer {
     return [wrong("console_unreachable", what, "run quorate pooler --check on that host")];
   }
 
-  /** Who is still in a transaction, for people. A console that breaks is reported elsewhere. */
+  /** Describes the clients that are still in a transaction. Console failures are reported elsewhere. */
   async running(): Promise<string> {
     return (await this.pause?.running().catch(() => "")) ?? "";
   }
 
-  /** Its console, if PgBouncer has read where clients are to go now; else null. */
+  /** Returns the console if PgBouncer has loaded the current route, otherwise null. */
   async onceLed(): Promise<Console | null> {
     await this.working;
     const { targets } = this.wish;
     return targets !== null && this.route.isLoaded(targets) ? this.console : null;
   }
 
-  /** Runs an inspection between changes, and acts on it. @returns null if it did not run, or if a change has outdated it. */
+  /**
+   * Runs an inspection between changes and applies its result. @returns null if it did not run, or if a change
+   * invalidated it.
+   */
   async observe(inspect: (console: Console, pid: number | null) => Promise<Inspection>): Promise<Inspection | null> {
     await this.working;
     const { console, changes } = this;
@@ -125,16 +128,16 @@ export class Bouncer {
     });
     if (inspection === null || changes !== this.changes) return null;
     this.ownsFallback = inspection.ownsFallback;
-    // Another stamp: the file was replaced, for example from a backup, and may name a former leader.
+    // A different stamp means that the file was replaced, for example from a backup, and may name a former leader.
     if (!inspection.isLoaded || inspection.stamp !== this.route.stamp) this.route.invalidate();
     return inspection;
   }
 
-  /** Lets the clients go, and ends. */
+  /** Resumes the clients and shuts down. */
   async close(): Promise<void> {
     this.ending = true;
     this.wish = { ...this.wish, hold: false };
-    // Steps under way may have begun to hold the clients.
+    // A reconciliation in progress may have started a pause.
     await this.working;
     await this.work();
     this.closed = true;
@@ -161,14 +164,14 @@ export class Bouncer {
     try {
       while (await this.next());
       if (this.console === null) return;
-      if (this.down !== null) this.options.log.info("leads the clients of PgBouncer again");
+      if (this.down !== null) this.options.log.info("reconnected to the PgBouncer console");
       this.down = null;
     } catch (error) {
       this.failed(explain(error));
     }
   }
 
-  /** Takes one step, and returns whether there may be another. */
+  /** Performs one step and returns whether another may be needed. */
   private async next(): Promise<boolean> {
     const console = this.console ?? (await this.connect());
     const { wish, pause } = this;
@@ -183,7 +186,7 @@ export class Bouncer {
       return true;
     }
     if (pause === null) return false;
-    // Clients that continued now would reach the former leader.
+    // Clients resumed now would reach the former leader.
     const isStale = targets !== null && !this.route.isLoaded(targets) && !isSame(targets.leader, pause.leader);
     if (isStale && this.holdLeftMs(pause) > 0) return false;
     await this.endPause(pause);
@@ -200,16 +203,16 @@ export class Bouncer {
     const before = this.led;
     this.led = `${targets.leader.host}:${targets.leader.port}`;
     this.options.led?.();
-    this.options.log.info(`clients go to ${this.led}${this.readsGo(targets)}`, "route_loaded");
-    // What an agent finds at its start may lead to the same leader under another name.
+    this.options.log.info(`routing clients to ${this.led}${this.readsGo(targets)}`, "route_loaded");
+    // At startup, existing connections may go to the same leader under another host name.
     if (before !== this.led && (before !== null || this.pause !== null)) await this.endStuck(console);
     this.onFollowers = new Set(targets.readers.length === 0 ? [] : this.options.reads.map(({ name }) => name));
   }
 
-  /** The file changes with the followers too, if it leads there. */
+  /** With `--reads`, the include file also changes when the followers do. */
   private readsGo({ readers }: Targets): string {
     if (this.options.reads.length === 0) return "";
-    return `, reads to ${readers.length === 0 ? "it as well" : readers.map(({ host }) => host).join(" and ")}`;
+    return `, reads to ${readers.length === 0 ? "the same server" : readers.map(({ host }) => host).join(" and ")}`;
   }
 
   private async connect(): Promise<Console> {
@@ -233,13 +236,16 @@ export class Bouncer {
     this.guard = bouncer === null ? null : Guard.watch(bouncer, socket);
     const missing =
       bouncer === null
-        ? ["the process of PgBouncer is not found", "run both as the same user, in one container"]
+        ? [
+            "could not find the PgBouncer process",
+            "run PgBouncer and quorate pooler as the same user, in the same container",
+          ]
         : this.guard?.runs === true
           ? null
-          : ["bash cannot be started", "install it"];
+          : ["could not start bash", "install bash"];
     if (missing !== null)
       this.options.log.warn(
-        `${missing[0]}, so nothing lets the clients go if this agent dies while it holds them; next: ${missing[1]}`,
+        `${missing[0]}: clients will stay paused if this agent dies during a pause. Hint: ${missing[1]}.`,
       );
   }
 
@@ -253,27 +259,28 @@ export class Bouncer {
     this.changes++;
     guard?.hold(holdMs / 1000);
     await pause.begin();
-    log.info("holds the clients", "clients_paused");
+    log.info("paused client connections", "clients_paused");
   }
 
   private async endPause(pause: Pause): Promise<void> {
-    // Before RESUME: a leader that asks meanwhile must not be told that clients are held.
+    // Cleared before RESUME, so that a leader asking in the meantime is not told that clients are paused.
     this.pause = null;
-    // Only the guard could end a SUSPEND if the console broke.
+    // Only the guard could end a SUSPEND if the console connection failed.
     const logInFirst = this.guard?.runs === true && this.holdLeftMs(pause) > FIRST_LOGINS_MS;
     const resumed = await pause.end(logInFirst).finally(() => pause.close());
     this.spare.keep();
     this.guard?.free();
-    if (resumed) this.options.log.info("lets the clients go on", "clients_resumed");
+    if (resumed) this.options.log.info("resumed client connections", "clients_resumed");
     else
       this.options.log.warn(
-        "could not resume PgBouncer: it began to shut down while it was paused; next: send it a second SIGTERM, so that its clients reconnect",
+        "could not resume PgBouncer: it began to shut down while paused. Hint: send PgBouncer a second SIGTERM, " +
+          "so that its clients reconnect.",
       );
   }
 
   /**
-   * A frozen or unplugged leader closes no connection, and clients in a transaction or session there would wait for ever. PgBouncer
-   * marks connections that lead elsewhere than its file says.
+   * A frozen or disconnected leader does not close its connections, so clients in a transaction or session there would
+   * wait forever. PgBouncer sets close_needed on server connections whose address no longer matches its configuration.
    */
   private async endStuck(console: Console): Promise<void> {
     const left = (await serversInUse(console, this.scope)).filter((server) => String(server.close_needed) !== "0");
@@ -283,9 +290,10 @@ export class Bouncer {
       if (!stuck.has(client.ptr)) continue;
       if (client.id === undefined)
         return this.options.log.warn(
-          `${namesOf([client])} is still connected to the former leader, and may wait until TCP gives up; next: PgBouncer 1.24 or newer ends such clients`,
+          `client ${namesOf([client])} is still connected to the former leader and may hang until TCP times out. ` +
+            "Hint: upgrade to PgBouncer 1.24 or later, which can disconnect such clients.",
         );
-      // A refusal means that the client has disconnected meanwhile.
+      // An error means that the client has already disconnected.
       await refusalOf(console, `KILL_CLIENT ${String(client.id)}`);
     }
   }
@@ -295,15 +303,14 @@ export class Bouncer {
     this.console = null;
     this.pause = null;
     this.route.invalidate();
-    // The guard stays until PgBouncer has received RESUME: nothing else lets the clients go if it does not answer this agent.
+    // Keep the guard until PgBouncer has received RESUME: if the console stays unreachable, only the guard can resume
+    // the clients.
     void console?.close();
     pause?.close();
     this.spare.close();
     if (this.closed) return;
     if (reason !== this.down?.reason)
-      this.options.log.warn(
-        `cannot lead the clients of PgBouncer: ${reason}; next: quorate pooler --check says what is missing`,
-      );
+      this.options.log.warn(`could not control PgBouncer: ${reason}. Hint: run quorate pooler --check.`);
     this.down = { sinceMs: this.down?.sinceMs ?? performance.now(), reason };
     setTimeout(() => void this.work(), RECONNECT_MS);
   }

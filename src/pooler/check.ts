@@ -1,4 +1,4 @@
-/** `quorate pooler --check`: what a PgBouncer lacks, so that its clients see no error when the leader changes. */
+/** `quorate pooler --check`: reports PgBouncer settings that would cause client errors during a leader change. */
 import { access, constants } from "node:fs/promises";
 import { userInfo } from "node:os";
 import type { ClusterConfig } from "../config/cluster_config.js";
@@ -45,7 +45,10 @@ export async function checkBouncer(options: CheckOptions): Promise<Checked> {
   }
 }
 
-/** Debian's directory belongs to root, so the agent cannot create the file, and PgBouncer does not start without it. */
+/**
+ * On Debian the directory belongs to root, so the agent cannot create the file, and PgBouncer does not start without
+ * it.
+ */
 async function judgeFile(file: string): Promise<readonly Finding[]> {
   const writable = await access(file, constants.W_OK).then(
     () => true,
@@ -53,5 +56,5 @@ async function judgeFile(file: string): Promise<readonly Finding[]> {
   );
   if (writable) return [];
   const next = `as root: install -o ${userInfo().username} -m 640 /dev/null ${shellWord(file)}`;
-  return [wrong("file_not_writable", `${file} is missing, or this user may not write it`, next)];
+  return [wrong("file_not_writable", `${file} does not exist or is not writable by this user`, next)];
 }

@@ -1,13 +1,13 @@
 /**
- * The console of one PgBouncer, by its Unix socket: it lets in the operating system's user that it runs as, without a password.
- * It knows only simple queries.
+ * PgBouncer's admin console, reached through its Unix socket. The operating system user that PgBouncer runs as can log
+ * in without a password. The console supports only the simple query protocol.
  */
 
 import { join } from "node:path";
 import pg from "pg";
 
 export interface ConsolePlace {
-  /** The folder of its socket. */
+  /** The socket directory. */
   readonly folder: string;
   readonly port: number;
 }
@@ -23,7 +23,7 @@ export class Console {
     readonly ended: Promise<string>,
   ) {}
 
-  /** @throws if PgBouncer does not run, or lets this user not in. */
+  /** @throws if PgBouncer is not running or rejects this user. */
   static async open({ folder, port }: ConsolePlace): Promise<Console> {
     const client = new pg.Client({
       host: folder,
@@ -31,7 +31,7 @@ export class Console {
       user: "pgbouncer",
       database: "pgbouncer",
       connectionTimeoutMillis: 2_000,
-      // The console refuses start parameters that it does not know.
+      // The console rejects unknown startup parameters.
       application_name: "quorate",
     });
     const ended = new Promise<string>((resolve) => {
@@ -52,10 +52,10 @@ export class Console {
   }
 }
 
-/** Whether PgBouncer has answered with an error, in contrast to a broken connection. */
+/** Whether PgBouncer returned an error, as opposed to a connection failure. */
 const isRefusal = (error: unknown): error is Error => error instanceof pg.DatabaseError;
 
-/** Runs a command that PgBouncer may refuse. @returns its error message, or null if it succeeded. */
+/** Runs a command that PgBouncer may reject. @returns the error message, or null on success. */
 export function refusalOf(console: Console, command: string): Promise<string | null> {
   return console.ask(command).then(
     () => null,
@@ -66,19 +66,22 @@ export function refusalOf(console: Console, command: string): Promise<string | n
   );
 }
 
-/** Rows of SHOW CLIENTS, for people. */
+/** Formats rows of SHOW CLIENTS for a message. */
 export function namesOf(clients: readonly Row[]): string {
   const names = clients.slice(0, 3).map(({ user, addr, port }) => `${String(user)} at ${String(addr)}:${String(port)}`);
   return names.join(", ") + (clients.length > 3 ? `, and ${clients.length - 3} more` : "");
 }
 
-/** A console that has logged in before it is needed: clients meet the errors of a dead leader until PAUSE has reached PgBouncer. */
+/**
+ * A console connection opened in advance, because clients get errors from a failed leader until PAUSE reaches
+ * PgBouncer.
+ */
 export class SpareConsole {
   private opened: Promise<Console> | null = null;
 
   constructor(private readonly place: ConsolePlace) {}
 
-  /** Opens one, beside everything else. */
+  /** Opens a connection in the background. */
   keep(): void {
     this.close();
     const opened = Console.open(this.place);
@@ -89,7 +92,7 @@ export class SpareConsole {
     opened.then(({ ended }) => ended).then(forget, forget);
   }
 
-  /** @throws if PgBouncer does not run, or lets this user not in. */
+  /** @throws if PgBouncer is not running or rejects this user. */
   take(): Promise<Console> {
     const { opened } = this;
     this.opened = null;

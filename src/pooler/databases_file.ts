@@ -18,7 +18,10 @@ export class DatabasesFile {
     this.poll();
   }
 
-  /** A change applies when two polls agree: PgBouncer disconnects the clients of a line that a half-written file lacks. */
+  /**
+   * A change is applied only when two polls agree, because PgBouncer disconnects the clients of a database that is
+   * missing from a half-written file.
+   */
   poll(): void {
     try {
       const before = this.seen;
@@ -32,7 +35,7 @@ export class DatabasesFile {
       this.problem = wrong(
         "databases_file_invalid",
         `could not read ${this.path}: ${explain(error)}. The previous database lines stay in effect`,
-        "correct the file; the agent reads it again by itself",
+        "correct the file; the agent reloads it automatically",
       );
     }
   }

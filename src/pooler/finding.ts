@@ -1,6 +1,6 @@
 /** A problem of one PgBouncer, as `quorate pooler --check`, the agent's log and `quorate status` report it. */
 export interface Finding {
-  /** *Wrong*: clients will see errors. *Better*: some will after a fault, or with some drivers. */
+  /** `wrong`: clients will see errors. `better`: some clients will, after a fault or with certain drivers. */
   readonly kind: "wrong" | "better";
   readonly code: string;
   readonly what: string;

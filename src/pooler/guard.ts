@@ -1,13 +1,14 @@
 /**
- * A PAUSE outlives the console that gave it. So a small child process lets the clients go if the agent dies, or hangs for longer
- * than clients may be held.
+ * A PAUSE outlives the console session that issued it. A small child process therefore resumes the clients if the agent
+ * dies, or hangs for longer than the maximum pause.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import type { ProcessId } from "../platform/proc_table.js";
 
 /**
- * Each line is `hold SECONDS`, `database NAME` or `free`. SIGUSR2 is PgBouncer's RESUME for all but single databases. A later process may have the number of a PgBouncer that
- * has ended: it began at another time. systemd ends all processes of a unit together, and the guard has to be the last one.
+ * Each input line is `hold SECONDS`, `database NAME` or `free`. SIGUSR2 makes PgBouncer end a global pause, but not
+ * that of individual databases. The start time is compared because PgBouncer's PID may have been reused. Signals are
+ * ignored because systemd stops all processes of a unit together, and the guard must exit last.
  */
 const SCRIPT = `
 trap '' TERM INT HUP
@@ -37,8 +38,9 @@ done
 `;
 
 /**
- * A paused database needs `RESUME NAME` on the console. The arguments are the socket and the names. It speaks the protocol itself,
- * because the package that the agent was started from may have been replaced since.
+ * A paused database needs `RESUME NAME` on the console. The arguments are the socket path and the database names. The
+ * script implements the wire protocol itself, because the installed package may have been replaced since the agent
+ * started.
  */
 const RESUME_DATABASES = `
 const [path, ...names] = process.argv.slice(1);
@@ -66,7 +68,7 @@ export class Guard {
   static watch({ pid, startTicks }: ProcessId, socket: string): Guard {
     const args = [`${pid}`, startTicks ?? "", process.execPath, "-e", RESUME_DATABASES, "--", socket];
     const child = spawn("bash", ["--norc", "-p", "-c", SCRIPT, "quorate-pooler-guard", ...args], {
-      // It must outlive an agent whose whole process group is killed.
+      // The guard must survive when the agent's whole process group is killed.
       detached: true,
       cwd: "/",
       env: {},
@@ -86,12 +88,15 @@ export class Guard {
     return this.child.pid !== undefined && this.child.exitCode === null && this.child.signalCode === null;
   }
 
-  /** Clients are held from now on, for so long at most. */
+  /** Arms the guard: it resumes the clients after at most this many seconds. */
   hold(seconds: number): void {
     this.child.stdin?.write(`hold ${seconds}\n`);
   }
 
-  /** This database is about to be paused. Databases are resumed in reverse order. @param argument its name, as RESUME takes it. */
+  /**
+   * Registers a database that is about to be paused. Databases are resumed in reverse order. @param argument its name,
+   * quoted for RESUME.
+   */
   addDatabase(argument: string): void {
     this.child.stdin?.write(`database ${argument}\n`);
   }
@@ -100,7 +105,7 @@ export class Guard {
     this.child.stdin?.write("free\n");
   }
 
-  /** Ends it. Clients that are still held are let go, as if the agent had died. */
+  /** Stops the guard. Clients that are still paused are resumed, as if the agent had died. */
   close(): void {
     this.child.stdin?.end();
   }

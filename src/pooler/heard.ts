@@ -1,4 +1,3 @@
-/** What an agent knows of one node. */
 import type { MovePart, Route } from "../core/view/route.js";
 
 export interface Place {
@@ -6,20 +5,22 @@ export interface Place {
   readonly port: number;
 }
 
-/** What is known of one node. */
+/** The agent's view of one node. */
 export interface Heard {
   readonly host: string;
-  /** Of two clusters between which databases move, the one that it belongs to: 0 is the one that had them first. */
+  /** The node's cluster in a migration: 0 for the source, 1 for the target. */
   readonly side: number;
-  /** What it said last; null: nothing yet. */
+  /** The last route received from the node, or null if there is none yet. */
   readonly route: Route | null;
-  /** Whether it is heard now. */
+  /** Whether the agent is currently connected to the node's sidecar. */
   readonly connected: boolean;
-  /** Whether its Postgres takes connections; asked only while a leader is not heard. Null: not known yet. */
+  /**
+   * Whether its PostgreSQL accepts connections. Probed only while the leader's sidecar is unreachable. Null: unknown.
+   */
   readonly answers: boolean | null;
 }
 
-/** What the leader of a cluster says; null: none is heard. */
+/** The route reported by a cluster's leader, or null if no leader is connected. */
 export function leaderAmong(nodes: readonly Heard[]): Route | null {
   let leader: Route | null = null;
   for (const { route, connected } of nodes)
@@ -28,14 +29,14 @@ export function leaderAmong(nodes: readonly Heard[]): Route | null {
 }
 
 /**
- * The part of a cluster in a move; null: none is known. Its leader knows it at once, and others up to some seconds later. A node that
- * is gone may have told of a move that was over long ago.
+ * A cluster's role in a migration, or null if none is known. The leader reports a change immediately, and other nodes
+ * up to a few seconds later. The last report of a disconnected node may describe a migration that ended long ago.
  */
 export function partOf(nodes: readonly Heard[]): MovePart | null {
   const leader = leaderAmong(nodes);
   if (leader?.part !== undefined) return leader.part;
   let newest: MovePart | null = null;
-  // The sidecar of a leader tells none for a moment when it has just begun: then the others know.
+  // A leader's sidecar reports no role just after it starts, so fall back to the other nodes.
   for (const { route, connected } of nodes)
     if (route?.part !== undefined && (connected || leader === null) && route.part.turn > (newest?.turn ?? -1))
       newest = route.part;

@@ -1,9 +1,9 @@
 /**
- * Decides where the clients of one PgBouncer go, and when they are held. Pure: what the nodes say and the time go in, a wish
- * comes out. `bouncer.ts` fulfils it.
+ * Decides where one PgBouncer routes its clients and when they are paused. A pure function of the nodes' reports and
+ * the time.
  *
- * Clients are held from the moment when the leader that they use is about to leave, or is gone, until a leader of a higher term
- * serves. No wait is longer than `holdMs`.
+ * Clients are paused from the moment their leader is about to step down, or has failed, until a leader with a higher
+ * term accepts clients. No pause is longer than `holdMs`.
  */
 import { lookUp } from "../core/look_up.js";
 import type { MovePart, Route } from "../core/view/route.js";
@@ -17,17 +17,17 @@ export interface Leader extends Place {
 
 export interface Holder {
   readonly nodes: Readonly<Record<string, Heard>>;
-  /** Where clients are sent; null before any leader is known. */
+  /** The leader that clients are routed to; null until one is known. */
   readonly leader: Leader | null;
-  /** Since when clients are held; null if they are not. */
+  /** When the pause began; null if clients are not paused. */
   readonly heldMs: number | null;
-  /** Clients were held for as long as they may be, and get PgBouncer's errors until another leader serves. */
+  /** The pause reached its time limit. Clients get PgBouncer's errors until another leader accepts clients. */
   readonly gaveUp: boolean;
-  /** From which databases move to the cluster; null: from none. */
+  /** The standalone source of a migration to this cluster, if any. */
   readonly single: SinglePostgres | null;
 }
 
-/** No move concerns the cluster. */
+/** The role of a cluster that is not part of a migration. */
 const NO_PART: MovePart = { serves: true, turn: -1 };
 
 type Hosts = Readonly<Record<string, { readonly host: string; readonly side?: number }>>;
@@ -36,14 +36,14 @@ export function freshHolder(nodes: Hosts, single: SinglePostgres | null = null):
   return withNodes({ nodes: {}, leader: null, heldMs: null, gaveUp: false, single }, nodes);
 }
 
-/** The configuration has other nodes now. What is known of those that stay is kept. */
+/** Replaces the set of nodes after a configuration change, keeping the state of those that remain. */
 export function withNodes(holder: Holder, nodes: Hosts): Holder {
   const unheard = { route: null, connected: false, answers: null };
   const known = Object.entries(nodes).map(([id, { host, side = 0 }]) => {
     const before = lookUp(holder.nodes, id);
     return [id, before?.host === host ? before : { host, side, ...unheard }] as const;
   });
-  // Clients stay where they are until a leader is heard, as at the start.
+  // As at startup, the route is left unchanged until a leader is known.
   const { leader } = holder;
   const stays = leader !== null && (leader.node === SINGLE_NODE || Object.hasOwn(nodes, leader.node));
   return withOldSide({ ...holder, nodes: Object.fromEntries(known), leader: stays ? leader : null });
@@ -58,7 +58,7 @@ function withOldSide(holder: Holder): Holder {
 export type News =
   | { readonly kind: "route"; readonly node: string; readonly route: Route }
   | { readonly kind: "lost"; readonly node: string }
-  /** A try to connect to the Postgres of a node that is not heard. */
+  /** The result of probing PostgreSQL on a node whose sidecar is unreachable. */
   | { readonly kind: "tried"; readonly node: string; readonly answers: boolean }
   | { readonly kind: "time" };
 
@@ -89,14 +89,14 @@ function judge(holder: Holder, nowMs: number, holdMs: number): Holder {
       sideOf(holder, next) !== sideOf(holder, leader) ||
       isOfEarlierCluster(holder, leader));
   if (follows) return { ...holder, leader: next, heldMs: null, gaveUp: false };
-  // Where no leader was ever heard, PgBouncer does what its configuration says.
+  // Until a leader is known, PgBouncer keeps its existing configuration.
   if (leader === null || servesStill(holder, leader)) return { ...holder, heldMs: null, gaveUp: false };
   if (gaveUp) return holder;
   if (heldMs === null) return { ...holder, heldMs: nowMs };
   return nowMs - heldMs < holdMs ? holder : { ...holder, heldMs: null, gaveUp: true };
 }
 
-/** The node that serves under the highest term. An earlier leader may not know yet that it is one no more. */
+/** The serving node with the highest term. A former leader may not have detected yet that it was replaced. */
 function newestLeader(holder: Holder): Leader | null {
   const serving = servingSide(holder);
   let newest: Leader | null = null;
@@ -107,9 +107,9 @@ function newestLeader(holder: Holder): Leader | null {
 }
 
 /**
- * The cluster that has the databases. Terms of two clusters say nothing about each other, so each tells its part in the move. One
- * that tells none comes after one that does, and the first one before a second one that may still be empty. Null: the sides are
- * just changing.
+ * The index of the cluster that serves the databases, or null during a cutover. Terms of different clusters are not
+ * comparable, so the clusters' migration roles decide. A cluster that reports a role takes precedence over one that
+ * reports none. On a tie the source wins, because the target may still be empty.
  */
 function servingSide({ nodes, single }: Holder): number | null {
   if (single !== null) return single.left ? 1 : 0;
@@ -125,15 +125,15 @@ function servingSide({ nodes, single }: Holder): number | null {
 const sideOf = ({ nodes }: Holder, { node }: Leader): number => lookUp(nodes, node)?.side ?? 0;
 
 /**
- * Terms only grow, until a cluster is founded anew. Its leader's own node says so. If that node is gone, clients have had no leader
- * for so long by now that none of the old ones can still take itself for one.
+ * Terms decrease only when a cluster is bootstrapped again, which shows as a lower term on the previous leader's node.
+ * If that node is down, the pause has expired by now, so no node of the old cluster can still consider itself leader.
  */
 function isOfEarlierCluster({ nodes, gaveUp }: Holder, { node, term }: Leader): boolean {
   const { route, connected } = lookUp(nodes, node) ?? { route: null, connected: false };
   return gaveUp || (connected && route !== null && route.state !== "closed" && route.term < term);
 }
 
-/** A sidecar that is restarted is not heard for a moment, and its Postgres goes on. */
+/** A restarting sidecar is briefly unreachable while its PostgreSQL keeps running. */
 function servesStill({ nodes }: Holder, { node, term }: Leader): boolean {
   const { route, connected, answers } = lookUp(nodes, node) ?? { route: null, connected: false, answers: null };
   return route?.state === "serves" && route.term === term && (connected || answers !== false);
@@ -142,14 +142,14 @@ function servesStill({ nodes }: Holder, { node, term }: Leader): boolean {
 export interface Question {
   readonly node: string;
   readonly askedMs: number;
-  /** It is about the clients of a single Postgres, and this PgBouncer has none of them. */
+  /** The request concerns the clients of a standalone server that this PgBouncer does not route to. */
   readonly ofOthers?: true;
 }
 
-/** The question that waits for the word that clients are held, and who asks it: mostly the leader. Null if none does. */
+/** The pending request to pause clients, which usually comes from the leader. Null if there is none. */
 export function askedBy({ leader, nodes, single }: Holder): Question | null {
   const ofSingle = asker(nodes);
-  // Without an answer the move would wait in vain, and then refuse for the transactions of these clients.
+  // Without a response, the cutover would time out and wrongly blame the transactions of these clients.
   if (ofSingle !== null && single === null) return { ...ofSingle, ofOthers: true };
   if (leader?.node === SINGLE_NODE) return ofSingle;
   const heard = leader === null ? undefined : lookUp(nodes, leader.node);
@@ -157,7 +157,7 @@ export function askedBy({ leader, nodes, single }: Holder): Question | null {
   return leader === null || askedMs === null ? null : { node: leader.node, askedMs };
 }
 
-/** Nodes whose Postgres has to be tried, since only that tells whether clients can go on. */
+/** Nodes whose PostgreSQL must be probed to decide whether clients can continue. */
 export function toTry({ leader, nodes }: Holder): readonly (Place & { readonly node: string })[] {
   if (leader === null || lookUp(nodes, leader.node)?.connected !== false) return [];
   return [{ node: leader.node, host: leader.host, port: leader.port }];

@@ -1,4 +1,4 @@
-/** The file that the configuration of PgBouncer includes: where its databases are. The agent alone writes it. */
+/** The file with the database addresses that PgBouncer's configuration includes. Only the agent writes it. */
 
 import { readFileSync } from "node:fs";
 import { chmod, open, rename, stat, writeFile } from "node:fs/promises";
@@ -10,17 +10,19 @@ export interface Targets {
   readonly leader: Place;
   /** Followers that clients may read from. */
   readonly readers: readonly Place[];
-  /** The single Postgres whose databases have moved to this leader. */
+  /** The standalone server whose databases were migrated to this leader. */
   readonly movedFrom?: Place;
 }
 
-/** A database for reads alone: `shop_ro` leads to `shop` on the followers. */
+/** A read-only alias: for example, `shop_ro` routes to `shop` on the followers. */
 export interface ReadName {
   readonly name: string;
   readonly database: string;
 }
 
-/** An agent that begins after the end of a move finds here that it has taken place. */
+/**
+ * Records the cutover for an agent that starts after the migration has ended. The text is parsed and must not change.
+ */
 export const movedLine = ({ host, port }: Place): string => `; the databases of ${host}:${port} have moved`;
 
 /** A database line that no client uses. SHOW DATABASES shows whether PgBouncer has read the file up to this last line. */
@@ -36,7 +38,7 @@ export function hostsText(
   lines: readonly DatabaseLine[] = [],
 ): string {
   const anywhere = readers.length === 0 ? [leader] : readers;
-  // PgBouncer takes several hosts, and one port for all of them.
+  // PgBouncer accepts several hosts, but only one port for all of them.
   const port = anywhere[0]?.port ?? leader.port;
   const hosts = anywhere.filter((place) => place.port === port).map(({ host }) => host);
   const named = new Set(lines.map(({ name }) => name));
@@ -79,7 +81,7 @@ export function copiedLines(file: string): readonly DatabaseLine[] {
   return parseLines(copies.map((line) => line.slice(COPY.length)).join("\n"));
 }
 
-/** There is no file before the first start. */
+/** Empty before the first start, when the file does not exist. */
 export function hostsFileText(file: string): string {
   try {
     return readFileSync(file, "utf8");
@@ -89,9 +91,10 @@ export function hostsFileText(file: string): string {
 }
 
 /**
- * Replaces the file at once, so that PgBouncer never reads half of it. Its mode stays, unless it contains a password. Debian's directory belongs to root, and only the
- * file to PgBouncer's user: then the file is written in place, and the RELOAD that follows makes good for a reader in between.
- * The file is synced: after a reboot PgBouncer starts from it, and the agent learns from it that a migration has cut over.
+ * Replaces the file atomically, so that PgBouncer never reads a partial file. The mode is preserved unless the file
+ * contains a password. On Debian the directory belongs to root and only the file to PgBouncer's user. The file is then
+ * overwritten in place, and the RELOAD that follows corrects any partial read. The file is synced because PgBouncer
+ * starts from it after a reboot, and the agent uses it to detect an earlier cutover.
  */
 export async function writeHosts(path: string, text: string): Promise<void> {
   const before = ((await stat(path).catch(() => null))?.mode ?? 0o644) & 0o777;

@@ -21,7 +21,7 @@ import { judgeConfig, judgeVersion } from "./settings.js";
 
 export interface InspectOptions {
   readonly console: Console;
-  /** Of PgBouncer; null: unknown. */
+  /** PgBouncer's PID; null if unknown. */
   readonly pid: number | null;
   /** The agent's include file. */
   readonly file: string;
@@ -113,7 +113,7 @@ export async function inspect(options: InspectOptions): Promise<Inspection> {
   };
 }
 
-/** A file that somebody else has damaged has no lines: the agent replaces it. */
+/** A corrupted file is treated as empty: the agent replaces it. */
 function writtenLines(file: string): readonly DatabaseLine[] {
   try {
     return parseLines(hostsFileText(file));
@@ -160,7 +160,7 @@ async function readForeignLines(conffile: string, { file, pid }: InspectOptions)
 interface Fixed {
   readonly name: string;
   readonly address: Place;
-  /** Whether the agent writes a line of the same name, in vain. */
+  /** Whether it overrides a line of the same name that the agent writes. */
   readonly overrides: boolean;
   readonly file: string | undefined;
 }
@@ -175,7 +175,7 @@ async function judgeFixed({ name, address, overrides, file }: Fixed, options: In
   }
   if (options.nodes === null) {
     const what = `could not determine whether ${database} at ${at} points at a node: the cluster's configuration was not found`;
-    return [wrong("nodes_unknown", what, "name the cluster's configuration with --config")];
+    return [wrong("nodes_unknown", what, "specify the cluster's configuration with --config")];
   }
   const node = await options.addresses.find(address, options.nodes);
   if (node === undefined) return [];
@@ -202,7 +202,9 @@ function judgeSessions(following: readonly Row[], users: readonly Row[], fallbac
   const all = fallback === undefined ? [] : [{ name: FALLBACK, pool_mode: optionOf(fallback, "pool_mode") }];
   const names = [...inSessionMode([...following, ...all], "database"), ...inSessionMode(users, "role")];
   if (names.length === 0) return [];
-  const what = `session mode is set for ${names.join(", ")}: a switchover does not wait for these clients, and ends their connections`;
+  const what =
+    `session mode is set for ${names.join(", ")}: a switchover does not wait for these clients and closes their ` +
+    "connections";
   return [
     better("session_mode", what, "make sure that these clients reconnect, or use pool_mode=transaction for them"),
   ];

@@ -1,4 +1,7 @@
-/** Tells each follower that is about to stop its Postgres whether clients of this PgBouncer still read there. */
+/**
+ * Reports to each follower that is about to stop PostgreSQL whether clients of this PgBouncer are still reading from
+ * it.
+ */
 import { lookup } from "node:dns/promises";
 import { BlockList, isIP } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -8,9 +11,9 @@ import { type Console, namesOf, type Row } from "./console.js";
 import type { Heard, Place } from "./heard.js";
 
 export interface LeavingOptions {
-  /** Whether PgBouncer leads any client to followers. */
+  /** Whether PgBouncer routes any clients to followers. */
   readonly reads: boolean;
-  /** Null: PgBouncer may still lead new readers to a follower that leaves. */
+  /** Null: PgBouncer may still route new readers to the stopping follower. */
   readonly console: () => Promise<Console | null>;
   readonly say: (node: string, answer: PoolerAnswer) => void;
 }
@@ -26,7 +29,7 @@ export class LeavingFollowers {
 
   constructor(private readonly options: LeavingOptions) {}
 
-  /** A follower whose connection broke has forgotten the answer, and gets it again. */
+  /** A follower discards the response when its connection fails, so it is sent again after a reconnect. */
   hear(nodes: Readonly<Record<string, Heard>>): void {
     const before = this.questions;
     const now = new Map<string, Question>();
@@ -57,10 +60,13 @@ export class LeavingFollowers {
     }
   }
 
-  /** Who is in a transaction there, for people; null if that is not known: then the follower takes this agent for silent. */
+  /**
+   * Describes the clients in a transaction on that follower. Null if unknown, in which case the follower treats this
+   * agent as unresponsive.
+   */
   private async readers(isThere: (server: Row) => boolean): Promise<string | null> {
     const console = await this.options.console();
-    // The agent tells of a console that breaks, and opens another one.
+    // Console failures are reported, and the console reopened, by the PgBouncer controller.
     const ask = (text: string) => console?.ask(text).catch(() => null);
     const [servers, clients] = [await ask("SHOW SERVERS"), await ask("SHOW CLIENTS")];
     if (servers == null || clients == null) return null;
@@ -69,7 +75,7 @@ export class LeavingFollowers {
   }
 }
 
-/** PgBouncer shows addresses. While a name is not resolved, each server on that port may be the one. */
+/** PgBouncer reports IP addresses. If the host name cannot be resolved, every server on that port matches. */
 async function serversAt({ host, port }: Place): Promise<(server: Row) => boolean> {
   const found = await lookup(host, { all: true }).catch(() => null);
   const addresses = new BlockList();

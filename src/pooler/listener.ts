@@ -2,8 +2,8 @@ import { readdir, readFile, readlink } from "node:fs/promises";
 import { identify, type ProcessId } from "../platform/proc_table.js";
 
 /**
- * The process that listens on a Unix socket, of those that this user may see; null if none is found. It needs no pid file: that of
- * a PgBouncer in a container is often missing.
+ * Finds the process listening on a Unix socket, among those visible to this user; null if there is none. A PID file is
+ * not used because PgBouncer in a container often has none.
  */
 export async function listenerOn(socket: string): Promise<ProcessId | null> {
   const table = await readFile("/proc/net/unix", "utf8").catch(() => "");

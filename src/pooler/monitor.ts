@@ -19,7 +19,7 @@ export interface MonitorOptions {
 }
 
 const INSPECT_EVERY_MS = 2_000;
-/** Mere advice on tuning and versions, which only `--check` prints. */
+/** Advice on tuning and versions, which only `--check` prints. */
 const ADVICE = ["old_version", "max_prepared_statements", "server_connect_timeout", "server_check"];
 
 export class Monitor {
@@ -74,7 +74,7 @@ export class Monitor {
     const missingIn = (others: readonly Finding[]) => (one: Finding) => !others.some(({ what }) => what === one.what);
     const [added, gone] = [now.filter(missingIn(this.reported)), this.reported.filter(missingIn(now))];
     this.reported = now;
-    for (const { what, next } of added) log.warn(`${what}; next: ${next}`);
+    for (const { what, next } of added) log.warn(`${what}. Hint: ${next}`);
     for (const { what } of gone) log.info(`resolved: ${what}`);
     if (added.length + gone.length > 0) changed(now);
   }

@@ -1,9 +1,10 @@
 /**
- * Holds the clients of the cluster's databases, and reports when their transactions have ended.
+ * Pauses the clients of the cluster's databases, and reports when their transactions have ended.
  *
- * A global PAUSE also holds clients of databases that the fallback has not created yet, so it is used wherever PgBouncer serves only
- * this cluster. Otherwise each database is paused by name. The answer to PAUSE is not enough in either case: it also waits for
- * clients in session mode, which keep their server until they disconnect, and for readers on followers.
+ * A global PAUSE also covers databases that the fallback has not created yet, so it is used when PgBouncer serves only
+ * this cluster. Otherwise each database is paused by name. In either case, waiting for PAUSE to return is not
+ * sufficient: it also waits for clients in session mode, which keep their server connection until they disconnect, and
+ * for readers on followers.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -19,7 +20,7 @@ export interface Scope {
   readonly leader: Place | null;
   /** The databases of `--reads`. */
   readonly reads: readonly string[];
-  /** Those of them that lead to followers now: their transactions continue while the leader changes. */
+  /** Those currently routed to followers. Their transactions continue during a leader change. */
   readonly onFollowers: ReadonlySet<string>;
   /** False: the fallback `*` is the administrator's. */
   readonly ownsFallback: boolean;
@@ -47,7 +48,7 @@ export interface PauseOptions {
   readonly spare: SpareConsole;
   readonly guard: Guard | null;
   readonly scope: Scope;
-  /** The databases that this agent has paused by name. It outlives a broken console. */
+  /** The databases that this agent has paused by name. The set survives a console failure. */
   readonly paused: Set<string>;
   readonly warn: (text: string) => void;
   /** Called when the last transaction has ended. */
@@ -56,7 +57,7 @@ export interface PauseOptions {
 }
 
 const POLL_EVERY_MS = 25;
-/** PAUSE answers at once for an idle database, and its console can then be used for the next one. */
+/** PAUSE returns immediately for an idle database, and its console can then be reused for the next one. */
 const IDLE_ANSWER_MS = 2;
 
 export class Pause {
@@ -64,7 +65,7 @@ export class Pause {
   isDrained = false;
   private isGlobal = false;
   private isOver = false;
-  /** Each has sent a PAUSE that may still wait for its answer. */
+  /** Each has sent a PAUSE that may not have returned yet. */
   private readonly consoles: Console[] = [];
   private idle: Console | null = null;
   private readonly unpausable = new Set<string>();
@@ -72,7 +73,7 @@ export class Pause {
 
   constructor(private readonly options: PauseOptions) {}
 
-  /** False: clients of some database are not held. */
+  /** False: some database could not be paused. */
   get isComplete(): boolean {
     return this.unpausable.size === 0;
   }
@@ -95,15 +96,16 @@ export class Pause {
     this.watching = this.watch().catch(fail);
   }
 
-  /** The clients that are still in a transaction, for people. */
+  /** Describes the clients that are still in a transaction. */
   async running(): Promise<string> {
     const links = new Set((await this.transactions()).map(({ link }) => link));
     return namesOf((await this.options.console.ask("SHOW CLIENTS")).filter(({ ptr }) => links.has(ptr)));
   }
 
   /**
-   * @param logInFirst whether waiting clients get their servers before others may begin: see `awaitFirstLogins`.
-   * @returns false if PgBouncer stays paused, because it has begun to shut down.
+   * @param logInFirst whether waiting clients get their server connections before other clients may begin: see
+   * `awaitFirstLogins`.
+   * @returns false if PgBouncer stays paused because it is shutting down.
    */
   async end(logInFirst: boolean): Promise<boolean> {
     const { console, spare, guard, paused } = this.options;
@@ -111,10 +113,11 @@ export class Pause {
     await this.watching;
     const names = new Set(paused);
     const lacks = () => lacksServers(console, (database) => this.isGlobal || names.has(database));
-    // After this answer no RESUME can overtake a PAUSE of another console.
+    // After this query returns, RESUME cannot overtake a PAUSE sent on another console.
     const suspends = (await lacks()) && logInFirst;
     this.close();
-    // A suspended PgBouncer accepts no new console. One that is shutting down may accept none either: its clients just continue.
+    // A suspended PgBouncer accepts no new console connection. One that is shutting down may not either, in which case
+    // SUSPEND is skipped.
     const suspending = suspends ? await spare.take().catch(() => null) : null;
     try {
       const resumable = await resumeAll(console);
@@ -129,7 +132,7 @@ export class Pause {
     }
   }
 
-  /** Leaves PgBouncer as it is. */
+  /** Closes the consoles without resuming PgBouncer. */
   close(): void {
     this.isOver = true;
     for (const console of this.consoles.splice(0)) void console.close();
@@ -145,7 +148,7 @@ export class Pause {
 
   /** @returns whether all of them were paused already. */
   private async pauseEach(databases: readonly Row[]): Promise<boolean> {
-    // A database that the administrator has paused is not ours to resume.
+    // A database that the administrator has paused must not be resumed by the agent.
     const due = databases.filter(({ name, paused }) => Number(paused) === 0 && !this.unpausable.has(String(name)));
     for (const { name } of due) if (!this.isOver) await this.pauseDatabase(String(name));
     return due.length === 0;
@@ -174,10 +177,10 @@ export class Pause {
     await Promise.race([answered, sleep(IDLE_ANSWER_MS)]);
   }
 
-  /** A pause by name is watched to its end, since the fallback may create further databases. */
+  /** A pause by name is monitored until it ends, because the fallback may create more databases. */
   private async watch(): Promise<void> {
     const { console, scope } = this.options;
-    // PgBouncer reads its connections in any order, so the first poll may be earlier than a global PAUSE.
+    // PgBouncer reads its connections in any order, so the first poll may be processed before a global PAUSE.
     for (let polls = 1; !this.isOver && !(this.isGlobal && this.isDrained); polls++) {
       const isPaused = this.isGlobal
         ? polls > 1
@@ -204,10 +207,13 @@ export class Pause {
   }
 }
 
-/** The console takes 63 characters, quotes included. */
+/** Quotes only if necessary, because the console accepts at most 63 characters, including quotes. */
 const argumentOf = (name: string): string => (/^\w+$/.test(name) ? name : `"${name.replaceAll('"', '""')}"`);
 
-/** Ends a global pause, if there is one. @returns false if PgBouncer (1.23 or later) is shutting down, and so refuses RESUME. */
+/**
+ * Ends a global pause, if there is one. @returns false if PgBouncer (1.23 or later) rejects RESUME because it is
+ * shutting down.
+ */
 async function resumeAll(console: Console): Promise<boolean> {
   const refusal = await refusalOf(console, "RESUME");
   if (refusal === null || /not paused/.test(refusal)) return true;
@@ -215,16 +221,19 @@ async function resumeAll(console: Console): Promise<boolean> {
   throw new Error(`RESUME: ${refusal}`);
 }
 
-/** The marker was paused first and is resumed last: while it is paused, a later agent knows that the others are ours. */
+/**
+ * The marker is paused first and resumed last. A later agent that finds it paused can conclude that an agent paused the
+ * others.
+ */
 async function resumeDatabases(console: Console, paused: Set<string>): Promise<void> {
   for (const name of [...paused].reverse()) {
-    // A refusal means that the database is not paused, or is gone.
+    // An error means that the database is not paused or no longer exists.
     await refusalOf(console, `RESUME ${argumentOf(name)}`);
     paused.delete(name);
   }
 }
 
-/** Ends any pause that a broken console or an earlier agent has left behind. */
+/** Ends any pause left behind by a failed console connection or an earlier agent. */
 export async function resumeLeftovers(console: Console, scope: Scope, paused: Set<string>): Promise<void> {
   await resumeAll(console);
   const own = clusterDatabases(await console.ask("SHOW DATABASES"), scope).filter((row) => Number(row.paused) !== 0);
@@ -232,13 +241,13 @@ export async function resumeLeftovers(console: Console, scope: Scope, paused: Se
   await resumeDatabases(console, paused);
 }
 
-/*
- * PgBouncer remembers a login that has failed, also one that PAUSE has cut short. Until the next one succeeds, it sends away each
- * client that begins a transaction, and it tries none while it is paused. Under SUSPEND it logs in for the clients that wait, and
- * reads nothing of the others.
+/**
+ * PgBouncer caches a failed server login, including one interrupted by PAUSE. Until the next login succeeds, it rejects
+ * every client that begins a transaction, and it attempts no login while paused. Under SUSPEND it logs in for the
+ * waiting clients and does not read from the others.
  */
 
-/** Far below `suspend_timeout`, after which PgBouncer ends clients. */
+/** Well below `suspend_timeout`, after which PgBouncer disconnects clients. */
 export const FIRST_LOGINS_MS = 1_000;
 /** SUSPEND also delays the databases on other servers. */
 const FIRST_LOGINS_SHARED_MS = 100;
@@ -246,18 +255,20 @@ const LOOK_EVERY_MS = 2;
 
 /** @param paused whether this database was paused. */
 async function lacksServers(orders: Console, paused: (database: string) => boolean): Promise<boolean> {
-  // A server that is being tested may be one of a frozen leader.
+  // A connection that is being tested may belong to a frozen leader, so it does not count.
   const lacks = ({ cl_waiting, sv_active, sv_idle, sv_used }: Row) =>
     Number(cl_waiting) > 0 && Number(sv_active) + Number(sv_idle) + Number(sv_used) === 0;
   return (await orders.ask("SHOW POOLS")).some((pool) => paused(String(pool.database)) && lacks(pool));
 }
 
-/** Call it right after RESUME, and give RESUME again afterwards. @param spare waits for an answer that may never come. */
+/**
+ * Call immediately after RESUME, and issue RESUME again afterwards. @param spare sends SUSPEND, which may never return.
+ */
 async function awaitFirstLogins(spare: Console, lacks: () => Promise<boolean>, withinMs: number): Promise<void> {
-  // A PgBouncer that refuses it simply goes on.
+  // If PgBouncer rejects SUSPEND, it just keeps running.
   spare.ask("SUSPEND").catch(() => undefined);
   const deadline = deadlineAfter(withinMs);
-  // PgBouncer reads its connections in any order. Once it has answered a later question, no RESUME can overtake SUSPEND.
+  // PgBouncer reads its connections in any order. Once it has answered a later query, RESUME cannot overtake SUSPEND.
   do await sleep(LOOK_EVERY_MS);
   while ((await lacks()) && !deadline.hasPassed());
 }

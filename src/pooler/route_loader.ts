@@ -1,6 +1,7 @@
 /**
- * Writes the include file, reloads PgBouncer, and verifies the result in SHOW DATABASES. The answer to RELOAD proves nothing: up to
- * 1.24 it is a success even if the file did not load, and since 1.25 it is an error for any fault, such as an unreadable certificate.
+ * Writes the include file, reloads PgBouncer, and verifies the result in SHOW DATABASES. The result of RELOAD is not
+ * reliable: up to 1.24 it succeeds even if the file did not load, and since 1.25 it fails for any fault, such as an
+ * unreadable certificate.
  */
 
 import { randomBytes } from "node:crypto";
@@ -18,7 +19,7 @@ export class RouteLoader {
   private rejected: readonly DatabaseLine[] | null = null;
   /** The last attempt; null: PgBouncer's state is unknown. */
   private last: { readonly text: string; readonly atMs: number; readonly loaded: boolean } | null = null;
-  /** Of the include file that this agent has written last. */
+  /** The stamp of the include file that this agent wrote last. */
   stamp: string | null = null;
   private problem: Finding | null = null;
 
@@ -51,7 +52,7 @@ export class RouteLoader {
     if (this.last?.loaded === true) this.last = null;
   }
 
-  /** @returns whether PgBouncer uses these targets now. @throws if the console breaks. */
+  /** @returns whether PgBouncer uses these targets now. @throws if the console connection fails. */
   async load(console: Console, targets: Targets): Promise<boolean> {
     const lines = this.usable;
     let loaded = await this.reload(console, targets, lines);

@@ -1,11 +1,11 @@
-/** The agent as a service of systemd, which ends and restarts one that hangs. */
+/** Runs the agent as a systemd service, with a watchdog that restarts it if it hangs. */
 import { isJournal } from "../platform/systemd/journal.js";
 import { ServiceManager, Watchdog } from "../platform/systemd/notify.js";
 import { createLog } from "../telemetry/log.js";
 import { Agent, type AgentOptions } from "./agent.js";
 
 const STDERR = 2;
-/** Without a leader the service is ready all the same: it may start before the cluster. */
+/** After this time the service reports readiness even without a leader, because it may start before the cluster. */
 const LED_WITHIN_MS = 3_000;
 
 export function startAgent(options: Omit<AgentOptions, "log" | "led">): Pick<Agent, "close" | "know"> {
@@ -17,7 +17,7 @@ export function startAgent(options: Omit<AgentOptions, "log" | "led">): Pick<Age
     warn: (text: string, mark?: string) => logger.warn({ mark }, text),
   };
   let isReady = false;
-  // Before, a PgBouncer that is new knows no database, and what systemd starts after this service would not find its own.
+  // Until the route is loaded, a new PgBouncer has no databases, and units ordered after this one could not connect.
   const ready = () => {
     if (isReady) return;
     isReady = true;
@@ -25,7 +25,7 @@ export function startAgent(options: Omit<AgentOptions, "log" | "led">): Pick<Age
   };
   const agent = new Agent({ ...options, log, led: ready });
   const manager = new ServiceManager({ env, pid, warn: (text) => log.warn(text) });
-  // All that the agent does begins in the event loop, as this answer does.
+  // All of the agent's work runs in the event loop, so a response shows that it is alive.
   const watchdog = new Watchdog(
     manager,
     () => Promise.resolve(agent.does),

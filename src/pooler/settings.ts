@@ -1,10 +1,10 @@
-/** The version and the global settings that PgBouncer needs, so that its clients see no error when the leader changes. */
+/** Checks the PgBouncer version and global settings needed for a leader change without client errors. */
 import { better, type Finding, wrong } from "./finding.js";
 
-/** Of PgBouncer's own change log. */
+/** Limitations and the versions that removed them, from PgBouncer's changelog. */
 const SINCE: readonly (readonly [string, string])[] = [
   ["1.21", "named prepared statements fail in transaction mode"],
-  ["1.24", "a client in a transaction on a frozen leader waits until TCP gives up"],
+  ["1.24", "a client in a transaction on a frozen leader hangs until TCP times out"],
 ];
 
 export function judgeVersion(version: string): readonly Finding[] {
@@ -21,7 +21,7 @@ function isBefore(version: string, since: string): boolean {
 }
 
 /**
- * @param config as SHOW CONFIG has it: times in seconds.
+ * @param config from SHOW CONFIG, with times in seconds.
  * @param pooled whether a database of the cluster sets transaction or statement mode for itself.
  */
 export function judgeConfig(config: ReadonlyMap<string, unknown>, holdMs: number, pooled = false): readonly Finding[] {
@@ -29,7 +29,8 @@ export function judgeConfig(config: ReadonlyMap<string, unknown>, holdMs: number
   const findings: Finding[] = [];
   if (config.get("pool_mode") === "session") {
     const what =
-      "pool_mode is session: a switchover ends the connections of all clients whose database or role sets no other mode";
+      "pool_mode is session: a switchover closes the connections of all clients whose database or role sets no " +
+      "other mode";
     findings.push((pooled ? better : wrong)("pool_mode", what, "pool_mode = transaction"));
   }
   if (seconds("server_login_retry") > 1) {
@@ -39,7 +40,9 @@ export function judgeConfig(config: ReadonlyMap<string, unknown>, holdMs: number
   const wait = seconds("query_wait_timeout");
   const holdS = holdMs / 1000;
   if (wait !== 0 && wait < holdS) {
-    const what = `query_wait_timeout is ${wait} s: clients get errors before the ${holdS} s of --hold are over`;
+    const what =
+      `query_wait_timeout is ${wait} s, less than --hold (${holdS} s): paused clients get errors before the pause ` +
+      "ends";
     findings.push(wrong("query_wait_timeout", what, `query_wait_timeout = ${holdS}`));
   }
   if (seconds("server_connect_timeout") > 5) {
@@ -59,8 +62,7 @@ export function judgeConfig(config: ReadonlyMap<string, unknown>, holdMs: number
  * PgBouncer tests each connection before it assigns it.
  */
 function judgeServerCheck(config: ReadonlyMap<string, unknown>): readonly Finding[] {
-  const harm =
-    "a client that begins a transaction right after the leader has died gets a dead connection, and an error";
+  const harm = "a client that begins a transaction just after the leader fails gets a dead connection and an error";
   const delayS = Number(config.get("server_check_delay"));
   const findings: Finding[] = [];
   if (delayS !== 0)

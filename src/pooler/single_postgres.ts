@@ -1,25 +1,28 @@
 /**
- * The old side of a move that is a single Postgres. No sidecar tells of it. So the cluster to which its databases move tells whether
- * clients still belong there, and when they are to be held.
+ * The source of a migration when it is a standalone PostgreSQL server. It has no sidecar, so the target cluster reports
+ * whether clients still belong on it and when to pause them.
  */
 import type { Route } from "../core/view/route.js";
 import { type Heard, leaderAmong, type Place } from "./heard.js";
 import { hostsFileText, movedLine } from "./hosts_file.js";
 
 export interface SinglePostgres extends Place {
-  /** The databases are in the cluster, as far as is known. */
+  /** Whether the last known state is that the databases have been cut over to the cluster. */
   readonly left: boolean;
 }
 
-/** As a node of its own cluster. Ids of nodes have no spaces. */
-export const SINGLE_NODE = "the single Postgres";
+/**
+ * The server is modelled as the only node of its own cluster. This ID cannot collide, because node IDs contain no
+ * spaces.
+ */
+export const SINGLE_NODE = "the standalone server";
 const FIRST_TERM = 1n;
 
 type Nodes = Readonly<Record<string, Heard>>;
 
 export function withSingle(nodes: Nodes, single: SinglePostgres): { readonly nodes: Nodes; readonly left: boolean } {
   const cluster = Object.entries(nodes).flatMap(([id, node]) => (id === SINGLE_NODE ? [] : [node]));
-  // Before the move, and after its end, the cluster tells of none. Only its leader knows at once how the move stands.
+  // The cluster reports no role before or after the migration. Only its leader's report is current.
   const left = leaderAmong(cluster)?.part?.serves ?? single.left;
   const askedMs = left ? null : (asker(nodes)?.askedMs ?? null);
   const route: Route = {
@@ -32,7 +35,7 @@ export function withSingle(nodes: Nodes, single: SinglePostgres): { readonly nod
   return { nodes: { ...nodes, [SINGLE_NODE]: heard }, left };
 }
 
-/** The node of the cluster that wants the clients of the other side to be held. */
+/** The pause request of a target node, on behalf of the standalone source. */
 export function asker(nodes: Nodes): { readonly node: string; readonly askedMs: number } | null {
   for (const [node, { route, connected }] of Object.entries(nodes))
     if (node !== SINGLE_NODE && connected && route?.state === "closed" && route.askedMs !== null)
@@ -40,7 +43,7 @@ export function asker(nodes: Nodes): { readonly node: string; readonly askedMs: 
   return null;
 }
 
-/** @param file of PgBouncer, which an earlier agent has written. */
+/** @param file the include file, as an earlier agent wrote it. */
 export function singleAt(place: Place, file: string): SinglePostgres {
   return { ...place, left: hostsFileText(file).split("\n").includes(movedLine(place)) };
 }
