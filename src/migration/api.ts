@@ -9,7 +9,7 @@ export interface Endpoint {
   readonly name: string;
   /** All hosts. */
   readonly uri: string;
-  /** Null: the role and the password of the address. */
+  /** Null: use the role and password in the URI. */
   readonly logins: Logins | null;
 }
 
@@ -38,7 +38,7 @@ export interface CheckRequest extends Overrides {
   readonly source: Endpoint;
   /** Null: there is no target yet. */
   readonly target: Endpoint | null;
-  /** Of the target's data nodes. */
+  /** Free disk space on the target's data nodes. */
   readonly freeSpace: readonly { readonly node: string; readonly freeBytes: number }[];
   readonly binDirs: readonly string[];
   readonly report: (line: string) => void;
@@ -71,7 +71,7 @@ export interface StartResult {
 }
 
 export interface CutoverRequest extends Overrides {
-  /** The cluster that serves. */
+  /** The cluster that currently accepts writes. */
   readonly from: Endpoint;
   readonly to: Endpoint;
   /** How long writes may be blocked before the cutover is cancelled. */
@@ -118,7 +118,7 @@ export interface PossibleLoss {
   readonly incomplete: readonly string[];
   /** No integer column uses them, so they may hand out values that are in use. */
   readonly untraceable_sequences: readonly string[];
-  /** How many the target has. */
+  /** Number of large objects on the target. */
   readonly large_objects: number;
   readonly unrefreshed_views: readonly string[];
 }
@@ -152,7 +152,7 @@ export interface DatabaseProgress {
   readonly name: string;
   readonly tables: number;
   readonly copied: number;
-  /** Of all rows, by the size of the tables. */
+  /** Estimated from the table sizes. */
   readonly bytes: number;
   readonly bytes_copied: number;
   /** WAL that the subscriber has not confirmed. Null: its slot is lost. */

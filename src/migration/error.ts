@@ -8,6 +8,6 @@ export class MigrationRefused extends Error {
     readonly next: string,
     readonly code = "refused",
   ) {
-    super(`${reason}; next: ${next}`);
+    super(`${reason}. Hint: ${next}`);
   }
 }

@@ -60,7 +60,11 @@ async function finishSubscriber(serving: Endpoint, subscriber: Endpoint | null):
 async function forbidCutovers(endpoint: Endpoint, { access }: MigrationState): Promise<void> {
   const { turn, attempt } = access;
   if (access.state === "follows")
-    throw new MigrationRefused(`${endpoint.name} does not serve`, "see quorate move status", "not_serving");
+    throw new MigrationRefused(
+      `${endpoint.name} is not the cluster that accepts writes`,
+      "see quorate move status",
+      "not_serving",
+    );
   await withSession(endpoint, STATE_DATABASE, async (client) => {
     if (access.state === "shut") await step(client, "takeBack", { turn, attempt: attempt ?? "" });
     // An earlier command may have died after this step.
@@ -75,7 +79,7 @@ async function release(endpoint: Endpoint, serving: Endpoint): Promise<string | 
   if (state === null) return null;
   await requireSameMigration(endpoint, state, serving);
   if (state.access.state !== "follows")
-    throw new MigrationRefused(`${endpoint.name} serves`, "see quorate move status", "already_serving");
+    throw new MigrationRefused(`${endpoint.name} accepts writes`, "see quorate move status", "already_serving");
   if (state.access.turn > 0 && !(await isSuperuser(endpoint))) {
     await recordRetired(endpoint);
     return "its databases admit only superusers, and the role of the migration is not one";

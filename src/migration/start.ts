@@ -313,7 +313,7 @@ const INVALIDATE_COPY = "update quorate_move.door set leader = null where state 
 async function dropCopy({ source: from, target: to, state, report }: Work, database: MigratedDatabase): Promise<void> {
   if ((await firstValue(state.to, INVALIDATE_COPY)) === null)
     throw new MigrationRefused(
-      `the target cluster has served, so its database ${database.name} is not dropped`,
+      `the target cluster has accepted writes, so its database ${database.name} is not dropped`,
       "quorate move end or cancel, then drop the database yourself if it is not needed, and start again",
       "target_has_served",
     );

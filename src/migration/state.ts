@@ -15,7 +15,7 @@ export interface MigratedDatabase {
   readonly id: string;
 }
 
-/** A database that was dropped since must not stop the others. */
+/** Skips databases that were dropped since, so that they do not block the others. */
 export const EXISTING = (columns: string) => `
   select ${columns} from quorate_move.databases as each where exists (select from pg_catalog.pg_database where datname = each.name)`;
 
@@ -75,7 +75,7 @@ export async function readState(endpoint: Endpoint): Promise<MigrationState | nu
   return exists === null ? null : withSession(endpoint, STATE_DATABASE, stateIn);
 }
 
-/** The first format of this table has no column `other`. */
+/** The first version of this table has no column `other`. */
 const ACCESS = `
   select state, turn::text, attempt, since::text, leader, pg_catalog.to_jsonb(door) ->> 'other' as other from quorate_move.door`;
 
@@ -198,7 +198,7 @@ async function inTransaction(client: Client, use: () => Promise<void>): Promise<
   }
 }
 
-/** Writes something, so that a commit has to wait for the quorum. */
+/** Writes WAL, so that the commit has to wait for the quorum. */
 const SEAL = "select pg_catalog.pg_logical_emit_message(true, 'quorate_move', '')";
 
 /** A commit whose session was ended can be read before a quorum has it. After this call, no failover loses what was read. */
@@ -207,8 +207,9 @@ export function awaitQuorum(client: Client): Promise<void> {
 }
 
 /**
- * A commit whose wait for the quorum was cancelled returns with a warning alone. The next one waits for all before it.
- * @param text commits.
+ * A commit whose wait for the quorum was cancelled returns with only a warning. A further commit waits for all earlier
+ * ones.
+ * @param text a statement that commits.
  */
 export async function durably(client: Client, text: string): Promise<void> {
   let warned = false;

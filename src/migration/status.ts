@@ -83,11 +83,14 @@ async function whyBroken(
   { leader, access }: MigrationState,
   databases: readonly DatabaseProgress[],
 ): Promise<string | null> {
-  if (leader === null) return `${subscriber.name} does not follow yet; next: ${howToFinish(subscriber, access)}`;
-  if (leader === NO_LEADER) return `${subscriber.name} gets no changes`;
+  if (leader === null) return `${subscriber.name} is not subscribed yet. Hint: ${howToFinish(subscriber, access)}`;
+  if (leader === NO_LEADER) return `${subscriber.name} receives no changes`;
   const lost = databases.filter(({ bytes_behind: behind }) => behind === null).map(({ name }) => name);
   if (lost.length > 0)
-    return `the WAL that ${subscriber.name} needs for ${lost.join(", ")} is gone: the serving cluster had a failover, or the subscriber was down for too long`;
+    return (
+      `the WAL that ${subscriber.name} needs for ${lost.join(", ")} has been removed: the serving cluster had a ` +
+      "failover, or the subscriber was down for too long"
+    );
   const change = await leaderChangeSince(subscriber, leader).catch(messageOf);
   return change ?? (await publisherFailover(publisher, subscriber))?.message ?? null;
 }
@@ -106,7 +109,7 @@ const SIZES = `
 const SLOT = `
   select (pg_catalog.pg_current_wal_lsn() - confirmed_flush_lsn)::text as behind, safe_wal_size::text as spare, active::text
     from pg_catalog.pg_replication_slots where slot_name = $1 and wal_status <> 'lost'`;
-/** Bytes a second, on average. */
+/** Average WAL rate, in bytes per second. */
 export const RATE = `
   select (wal_bytes / greatest(1, extract(epoch from pg_catalog.now() - stats_reset)))::text from pg_catalog.pg_stat_wal`;
 

@@ -76,7 +76,11 @@ async function resumeCutover(
       "opposite_cutover_unfinished",
     );
   if (from.leader !== null || from.access.turn === 0)
-    throw new MigrationRefused(`${request.to.name} serves already`, "see quorate move status", "already_serving");
+    throw new MigrationRefused(
+      `${request.to.name} already accepts writes`,
+      "see quorate move status",
+      "already_serving",
+    );
   request.report(`finishing an interrupted cutover to ${request.to.name}`);
   await withSession(request.from, STATE_DATABASE, awaitQuorum);
   // Clients are waiting, so the cluster opens even without the slots. The result then reports that no rollback is possible.
@@ -122,7 +126,7 @@ async function cancelAbandonedAttempt(endpoint: Endpoint, { access }: MigrationS
 async function transferWrites(prepared: PreparedCutover): Promise<number> {
   const { from, to, state, attempt, deadlineMs, report } = prepared;
   const answered = <T>(endpoint: Endpoint, work: Promise<T>) =>
-    withTimeLimit(work, deadlineMs, `${endpoint.name} did not answer`);
+    withTimeLimit(work, deadlineMs, `${endpoint.name} did not respond`);
   const guard = await connectPrimary(from, STATE_DATABASE);
   const blockedAtMs = performance.now();
   try {
@@ -140,10 +144,14 @@ async function transferWrites(prepared: PreparedCutover): Promise<number> {
   } finally {
     hangUp(guard);
   }
-  await withTimeLimit(step(state.to, "enter", attempt), OPEN_LIMIT_MS, `${to.name} has all rows but did not open`);
+  await withTimeLimit(
+    step(state.to, "enter", attempt),
+    OPEN_LIMIT_MS,
+    `${to.name} has all rows but did not start accepting writes`,
+  );
   const pausedMs = performance.now() - blockedAtMs;
   await tryCleanup(resumeClients(state.from, attempt.attempt));
-  report(`${to.name} accepts writes, after ${Math.round(pausedMs)} ms without`);
+  report(`${to.name} accepts writes (write downtime: ${Math.round(pausedMs)} ms)`);
   return pausedMs;
 }
 

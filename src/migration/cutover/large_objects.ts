@@ -1,6 +1,6 @@
 /**
- * Logical replication does not carry large objects. They are all compared and copied while applications write; during the write
- * pause, only those are that have changed since.
+ * Logical replication does not include large objects. All of them are compared and copied while applications still
+ * write. During the write pause, only those that changed since are copied.
  */
 import type { Client } from "pg";
 import { firstValue, type Row, rowsOf } from "../session.js";

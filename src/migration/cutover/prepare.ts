@@ -79,7 +79,7 @@ export async function prepareCutover(request: CutoverRequest, serving: Migration
     const pairs: Pair[] = [];
     for (const database of databases) {
       const publisher = await open(from, database.name);
-      // A migration that an earlier version has started lacks them.
+      // A migration started by an earlier version does not have them.
       await installTruncateFunctions(publisher);
       const trace = await catalogVersion(publisher);
       pairs.push({ database, from: publisher, to: await open(to, database.name), trace });

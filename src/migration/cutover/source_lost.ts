@@ -30,7 +30,7 @@ export async function cutoverWithoutSource(request: SourceLostRequest): Promise<
   if (state === null)
     throw new MigrationRefused(`${target.name} has no migration`, "check the configuration file", "no_migration");
   if (state.access.state !== "follows")
-    throw new MigrationRefused(`${target.name} serves already`, "quorate move end", "already_serving");
+    throw new MigrationRefused(`${target.name} already accepts writes`, "quorate move end", "already_serving");
   await requireSourceDown(source, target, state);
   const copies: Copy[] = [];
   try {
@@ -62,7 +62,7 @@ export async function cutoverWithoutSource(request: SourceLostRequest): Promise<
 const RECEIVING = `
   select 1 from pg_catalog.pg_stat_subscription where subname = any($1) and pid is not null and received_lsn is not null`;
 
-/** Any answer of a server counts, including an error, and that of a standby. */
+/** Any response from a server counts, including an error or a response from a standby. */
 async function requireSourceDown(source: Endpoint, target: Endpoint, { databases }: MigrationState): Promise<void> {
   const probes = addressesOf(intoDatabase(source.uri, STATE_DATABASE)).map((uri) =>
     connected({ uri, logins: source.logins }, "quorate_move", "sql").then(
@@ -76,7 +76,7 @@ async function requireSourceDown(source: Endpoint, target: Endpoint, { databases
   const answering = (await Promise.all(probes)).flat();
   if (answering.length > 0)
     throw new MigrationRefused(
-      `${source.name} still answers at ${answering.join(", ")}`,
+      `${source.name} is still reachable at ${answering.join(", ")}`,
       "use quorate move switch without --source-lost. If that server cannot serve any more, stop it first",
       "source_answers",
     );

@@ -6,7 +6,7 @@ import { MigrationRefused } from "../error.js";
 export const OPEN_LIMIT_MS = 10_000;
 const CLEANUP_LIMIT_MS = 5_000;
 
-/** @param failure the start of the message, such as "the source cluster did not answer". */
+/** @param failure the start of the message, such as "the source cluster did not respond". */
 export async function withTimeLimit<T>(work: Promise<T>, limitMs: number, failure: string): Promise<T> {
   return withTimeout(work, limitMs, () => {
     throw new MigrationRefused(`${failure} within ${limitMs / 1000} s`, "repeat the command", "no_answer");

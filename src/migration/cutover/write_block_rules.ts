@@ -52,7 +52,7 @@ export function take(access: Access, name: StepName, { turn, attempt }: Attempt)
   return { state: after, turn: turn + turns, attempt: after === "shut" ? attempt : null };
 }
 
-/** It updates one row, or none. The turn and the attempt are SQL. */
+/** Updates one row or none. `turn` and `attempt` are SQL expressions. */
 export function stepSql(name: StepName, turn: string, attempt: string): string {
   const { before, after, turns } = STEPS[name];
   return `

@@ -13,7 +13,10 @@ import { OWN_TABLES } from "../replication/publication.js";
 import { WRITE_TRIGGER } from "../schema/fingerprints.js";
 import { firstValue, rowsOf } from "../session.js";
 
-/** PostgreSQL stores the value as it is spelled. That tells the write block from a database that its owner has made read-only. */
+/**
+ * PostgreSQL stores the value as it is spelled. That distinguishes the write block from a database that its owner has
+ * made read-only.
+ */
 const BLOCKED = "oN";
 export const SET_READ_ONLY = `set default_transaction_read_only = "${BLOCKED}"`;
 

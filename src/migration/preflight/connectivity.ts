@@ -55,7 +55,7 @@ function connectionError(subscriber: Endpoint, publisher: Endpoint, database: st
         await connectOnce(client, intoDatabase(`postgresql://quorate_move@${place}/`, database));
         return null;
       } catch (error) {
-        if (hasCode(error, QUERY_CANCELED)) errors.push(`${place} does not answer`);
+        if (hasCode(error, QUERY_CANCELED)) errors.push(`${place} does not respond`);
         else if (!hasCode(error, CONNECTION_FAILURE)) throw error;
         else if (fatal.test(messageOf(error))) errors.push(messageOf(error).split("\n")[0] ?? "");
         else return null;

@@ -4,7 +4,7 @@ import type { CheckRequest, Endpoint, Finding } from "../api.js";
 import { firstValue, withSession } from "../session.js";
 import { RATE } from "../status.js";
 
-/** A third of what docs/reference/benchmarks.md has: the network may be slower, and tables may have more indexes. */
+/** A third of the rate in docs/reference/benchmarks.md: the network may be slower, and tables may have more indexes. */
 const COPIED_BYTES_PER_S = 10 * MB;
 
 const SIZE =
@@ -22,7 +22,7 @@ export async function diskSpaceFindings(
   databases: readonly string[],
   bytes: number,
 ): Promise<readonly Finding[]> {
-  // A running migration has copied a part.
+  // A running migration has already copied part of the data.
   const lacking = bytes - (target === null ? 0 : await sizeOf(target, databases));
   const found: Finding[] = freeSpace
     .filter(({ freeBytes }) => freeBytes < lacking)

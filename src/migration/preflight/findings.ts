@@ -85,7 +85,7 @@ const QUESTIONS: readonly Question[] = [
   {
     kind: "stop",
     code: "generated_identity",
-    sql: `select pg_catalog.format('rows of %s are identified by the generated column %I: Postgres 18 refuses their updates during a migration', name, attname) as what,
+    sql: `select pg_catalog.format('rows of %s are identified by the generated column %I: PostgreSQL 18 rejects their updates during a migration', name, attname) as what,
                  'give the table a primary key without that column, and replica identity default' as next
             from (${OWN_TABLES}) as t join pg_catalog.pg_attribute on attrelid = t.oid and attgenerated <> '' and not attisdropped
            where relkind = 'r' and relpersistence = 'p' and not exists (

@@ -13,7 +13,7 @@ import type { Endpoint } from "../api.js";
 import { firstValue, withSession } from "../session.js";
 import type { Problem } from "./problem.js";
 
-/** Each cluster has its own. */
+/** Roles that each cluster creates for itself. */
 const OWN_ROLE = /^quorate_(feed|move(_\w+)?|replication|sidecar)$/;
 
 const queryOf =

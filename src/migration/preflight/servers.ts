@@ -5,7 +5,7 @@ import { hasSidecar } from "../replication/leadership.js";
 import { firstValue, replicationLoginError, rowsOf, STATE_DATABASE, withSession } from "../session.js";
 import type { Problem } from "./problem.js";
 
-/** Beside one slot for each database: for the tables that are being copied. */
+/** Slots for table synchronization, in addition to one for each database. */
 const COPY_SLOTS = 2;
 const OWN_SLOT = "slot_name ~ '^(quorate_move_|pg_[0-9]+_sync_)'";
 const OTHER_SLOTS = `select count(*)::text from pg_catalog.pg_replication_slots where not ${OWN_SLOT}`;
@@ -13,7 +13,9 @@ const OTHER_SENDERS = `select count(*)::text from pg_catalog.pg_stat_replication
   select active_pid from pg_catalog.pg_replication_slots where ${OWN_SLOT} and active_pid is not null)`;
 const ROLE = `select rolsuper::text as is_superuser, (rolsuper or rolcreatedb)::text as creates_databases
   from pg_catalog.pg_roles where rolname = current_user`;
-/** A walsender without a database is physical. A standby that is down has left its slot, at best. */
+/**
+ * A walsender without a database is physical. A standby that is down can be detected only by its slot, if it has one.
+ */
 const STANDBYS = `
   select greatest((select count(*) from pg_catalog.pg_stat_activity a join pg_catalog.pg_stat_replication using (pid) where a.datid is null),
                   (select count(*) from pg_catalog.pg_replication_slots where slot_type = 'physical' and not temporary))::text`;

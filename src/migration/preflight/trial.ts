@@ -33,13 +33,13 @@ export async function trialRestore(
             next: nextFor(text),
           });
       } catch (error) {
-        const what = `could not create such a database on the target: ${messageOf(error)}`;
+        const what = `could not create a matching database on the target: ${messageOf(error)}`;
         found.push({
           kind: "stop",
           code: "database_rejected",
           database: name,
           what,
-          next: "install what is missing on all its hosts",
+          next: "install what is missing on all hosts of the target",
         });
       } finally {
         await dropTrial(client, trial);

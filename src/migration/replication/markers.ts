@@ -7,7 +7,7 @@ import type { MigratedDatabase } from "../state.js";
 import { hasMarker, writeMarker } from "./publication.js";
 import { WorkerFailed, WorkerWatch, workerFailure } from "./worker_failure.js";
 
-/** A marker that arrives as quickly shows that every worker runs and that none lags. */
+/** A marker that arrives within this time shows that every worker is running and none is lagging. */
 const READY_MS = 300;
 const READY_WITHIN_MS = 60_000;
 const PATIENCE_MS = 15_000;
@@ -35,7 +35,7 @@ export async function awaitLowLag(pairs: readonly Pair[], { deadlineMs, report }
     if (late.length > 0 || performance.now() - startedMs > READY_WITHIN_MS)
       throw new MigrationRefused(
         `replication lag is ${late.length > 0 ? "over " : ""}${Math.round(tookMs)} ms, which is too much for a deadline of ${deadlineMs / 1000} s`,
-        "try again when less is written, or allow more by --deadline",
+        "retry when the write load is lower, or increase --deadline",
         "replication_lag",
       );
     if (performance.now() - reportedMs < REPORT_EVERY_MS) continue;

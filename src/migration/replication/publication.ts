@@ -15,7 +15,7 @@ export const PUBLICATION = "quorate_move";
 const MARKERS = "quorate_move.mark";
 /** See schema/ddl_capture.ts. */
 export const SHAPES = "quorate_move.shapes";
-/** The event triggers that write there. */
+/** The event triggers that write to that table. */
 export const EVENT_TRIGGERS = { ddl_command_end: "quorate_move_changes", sql_drop: "quorate_move_drops" } as const;
 
 /** Extensions fill their own tables. Quorate's tables belong to their cluster. */
@@ -29,7 +29,10 @@ export const OWN_TABLES = `
 /** An unlogged table is never replicated, and is empty after a crash anyway. */
 const PUBLISHED = `select name from (${OWN_TABLES}) as t where relkind = 'r' and relpersistence = 'p' order by name`;
 
-/** Without a key an update or a delete has no row to name, and fails once its table is published. A chosen index may be gone. */
+/**
+ * Without a replica identity, UPDATE and DELETE fail once the table is published. A replica identity index may have
+ * been dropped.
+ */
 export const WITHOUT_KEY = `
   select name, relreplident::text as before, oid
     from (${OWN_TABLES}) as t
@@ -38,9 +41,9 @@ export const WITHOUT_KEY = `
         and (relreplident = 'd' and indisprimary or relreplident = 'i' and indisreplident))`;
 
 /**
- * All databases but the templates, and `postgres` only if a user has created something in it. A provider of managed Postgres keeps
- * databases of its own, which no role of a customer may enter.
- * @param except names that are left out.
+ * All databases except templates, and `postgres` only if a user has created objects in it. Managed PostgreSQL services
+ * have internal databases that customer roles cannot connect to.
+ * @param except names to exclude.
  */
 export async function databasesToMigrate(
   endpoint: Endpoint,
@@ -79,7 +82,7 @@ export async function publishedTables(client: Client): Promise<readonly string[]
   return (await rowsOf(client, PUBLISHED)).map(({ name }) => name ?? "");
 }
 
-/** Tables in a schema that has the name of Quorate's own, and is a user's. They would silently not be migrated. */
+/** A user's tables in a schema named `quorate`. They would be silently omitted from the migration. */
 export const NAMESAKES = `
   select c.oid::pg_catalog.regclass::text as name
     from pg_catalog.pg_class c join pg_catalog.pg_namespace n on n.oid = c.relnamespace
@@ -87,8 +90,8 @@ export const NAMESAKES = `
    order by 1`;
 
 /**
- * The nightly pg_dump of an application has to read the tables of the migration. A superuser runs what they hold, so neither default
- * privileges nor `pg_write_all_data` may let others write.
+ * An application's pg_dump must be able to read the migration's tables. A superuser executes their content, so neither
+ * default privileges nor `pg_write_all_data` may allow other roles to write.
  */
 export const OTHERS_ONLY_READ = `
   do $body$
@@ -110,7 +113,7 @@ export const OTHERS_ONLY_READ = `
     grant select on all tables in schema quorate_move to public;
   end $body$`;
 
-/** The owner of a schema could put its own code into the place of what a superuser runs. */
+/** The owner of the schema could substitute its own code for what a superuser runs. */
 export async function createOwnSchema(client: Client): Promise<void> {
   await client.query("create schema if not exists quorate_move");
   const otherOwner = await firstValue(
@@ -159,7 +162,7 @@ export async function changedReplicaIdentities(
 }
 
 export async function publish(state: Client, client: Client, database: MigratedDatabase): Promise<void> {
-  // A table that is made in between has no replica identity yet.
+  // List the tables first: one created in between would have no replica identity yet.
   const tables = await publishedTables(client);
   await setReplicaIdentities(state, client, database);
   await setPublished(client, tables);
@@ -182,7 +185,7 @@ export async function unpublished(client: Client): Promise<readonly string[]> {
   return (await rowsOf(client, sql, [PUBLICATION])).map(({ name }) => name ?? "");
 }
 
-/** Puts a database back as it was before the migration. */
+/** Restores a database to its state before the migration. */
 export async function unpublish(state: Client, client: Client, database: MigratedDatabase): Promise<void> {
   for (const name of Object.values(EVENT_TRIGGERS)) await client.query(`drop event trigger if exists ${name}`);
   await client.query(`drop publication if exists ${PUBLICATION}`);

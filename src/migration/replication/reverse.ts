@@ -25,7 +25,7 @@ export async function startReverseReplication(
     return await reverse(request, databases, turn);
   } catch (error) {
     const reason = error instanceof MigrationRefused ? error.reason : messageOf(error);
-    return `${reason}; next, once that is fixed: ${howToFinish(request.from, { turn })}`;
+    return `${reason}. Hint: fix the cause, then run ${howToFinish(request.from, { turn })}`;
   }
 }
 

@@ -21,7 +21,7 @@ export const slotOf = ({ id }: MigratedDatabase): string => `quorate_move_${id}`
 
 /** The result of `preparePublisher`. */
 export interface Publisher {
-  /** By which the subscriber's servers connect. It holds no password. */
+  /** The URI that the subscriber's servers connect to. It contains no password. */
   readonly uri: string;
   readonly major: number;
   /** The databases whose rows are applied as a superuser. */
@@ -185,7 +185,7 @@ async function dropNamed(client: Client, name: string): Promise<void> {
     if (pid !== "0") await client.query("select pg_catalog.pg_terminate_backend($1::int)", [pid]);
     const drop = client.query("select pg_catalog.pg_drop_replication_slot($1)", [name]);
     await drop.catch((error: unknown) => {
-      // Its walsender is just ending.
+      // Retry while its walsender is exiting.
       if (deadline.hasPassed()) throw error;
     });
     await sleep(50);

@@ -1,6 +1,6 @@
 /**
- * Tells a failing subscription worker from replication lag. PostgreSQL restarts a failed worker for ever and counts some of its errors
- * in `pg_stat_subscription_stats`; their text is only in the server log.
+ * Distinguishes a failing subscription worker from replication lag. PostgreSQL restarts a failed worker indefinitely
+ * and counts some of its errors in `pg_stat_subscription_stats`. Their text is only in the server log.
  */
 import type { Client } from "pg";
 import { failureText, type WorkerFailure } from "../api.js";
@@ -136,8 +136,9 @@ const CAUSES: readonly (readonly [WorkerFailure["cause"], RegExp, string, string
   ],
 ];
 const OTHER = [
-  `fix the cause, and PostgreSQL retries by itself. After a schema change or a failover of the source: ${REPAIR}. Otherwise ${RECOPY}`,
-  "fix the cause, and PostgreSQL retries by itself. To give up the rollback instead: quorate move end",
+  "fix the cause, and PostgreSQL retries automatically. After a schema change or a failover of the source: " +
+    `${REPAIR}. Otherwise ${RECOPY}`,
+  "fix the cause, and PostgreSQL retries automatically. To abandon the rollback instead: quorate move end",
 ] as const;
 
 const MAX_ERROR_LENGTH = 1_000;
@@ -205,7 +206,7 @@ export class WorkerFailed extends MigrationRefused {
     database: MigratedDatabase,
     readonly failure: WorkerFailure,
   ) {
-    super(`changes do not arrive: ${failureText(database.name, failure)}`, failure.next, "worker_failed");
+    super(`replication is failing: ${failureText(database.name, failure)}`, failure.next, "worker_failed");
   }
 }
 
@@ -263,7 +264,7 @@ export class WorkerWatch {
     const next =
       "see the server log of the cluster that does not serve; max_logical_replication_workers or max_worker_processes may be too low there";
     throw new MigrationRefused(
-      `changes do not arrive: no worker has started for database ${database.name} in ${NO_WORKER_MS / 1000} s`,
+      `replication is not running: no worker has started for database ${database.name} in ${NO_WORKER_MS / 1000} s`,
       next,
       "worker_missing",
     );

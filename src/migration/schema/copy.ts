@@ -65,7 +65,7 @@ export async function dumpSchema(
   return dumpOf(archive.filter((entry) => !isOwn(entry)));
 }
 
-/** Quorate creates these roles in each cluster, with passwords of its own. A user's role may begin with the same letters. */
+/** Quorate creates these roles in each cluster, with their own passwords. A user's role may have the same prefix. */
 const OWN_ROLE = "quorate_(?:feed|move|move_apply|replication|sidecar)";
 const ABOUT_OWN_ROLE = new RegExp(
   `^(?:(?:CREATE|ALTER|COMMENT ON) ROLE|GRANT|(?:GRANT|REVOKE) .* (?:TO|FROM)) ${OWN_ROLE}[\\s;]`,
@@ -144,7 +144,8 @@ export async function restoreTrial(copy: SchemaCopy, name: string, trial: string
       return revokes.length === 0 ? [] : { ...entry, owner, sql: revokes.join("\n") };
     });
     const errors = (await restoreEntries(client, entries)).filter(({ text }) => !NO_SUCH_ROLE.test(text));
-    // The role gets no grants, since it would have those of all owners. So a denied object, and what depends on it, is not judged.
+    // The role gets no grants, since it would have those of all owners. So a denied object, and what depends on it, is
+    // not checked.
     const ignored = errors.some(({ code }) => code === DENIED) ? [DENIED, ...ALREADY_GONE] : [];
     return errors.filter(({ code }) => !ignored.includes(code));
   });

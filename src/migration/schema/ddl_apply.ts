@@ -21,7 +21,7 @@ const namesOf = (table: string) =>
   `array(select attname::text from pg_attribute where attrelid = ${table} and attnum > 0 and not attisdropped)`;
 const BOTH = `${columnsIn("was", "a")} full join ${columnsIn("now", "b")} using (n)`;
 
-/** By this column a stand-in differs from the table, whatever types that has. */
+/** The name of the column that identifies a stand-in, regardless of the table's column types. */
 const STAND_IN = "quorate_move: stands in until the next start";
 
 const routine = (head: string, variables: string, body: string) =>
@@ -51,8 +51,8 @@ const AS_OWNER = routine(
 );
 
 /**
- * PostgreSQL drops no table that waits for its initial copy, and the one command that takes a table out of a subscription cannot run in
- * a transaction. The slot of that copy stays until `dropCopySlots`.
+ * PostgreSQL cannot drop a table that is waiting for its initial copy, and the only command that removes a table from a
+ * subscription cannot run in a transaction. The slot of that copy remains until `dropCopySlots`.
  */
 const REMOVE = routine(
   "remove(copy regclass) returns void",
@@ -74,7 +74,7 @@ const REMOVE = routine(
    execute format('drop %s %s cascade', (pg_identify_object('pg_class'::regclass, copy, 0)).type, copy);`,
 );
 
-/** PostgreSQL asks for the columns of a row before it sees that the table is none of the subscription. */
+/** PostgreSQL looks up the columns of a row before it checks whether the table is part of the subscription. */
 const CREATE_STAND_IN = routine(
   "stand_in(shape jsonb, names text[]) returns void",
   `copy regclass := to_regclass(${nameIn("shape")});`,
@@ -85,8 +85,9 @@ const CREATE_STAND_IN = routine(
 );
 
 /**
- * Whether the rows stay right. Out of order, rows of both shapes must fit the same table. Without each step, two columns or tables
- * may have exchanged their names and back, so one column at most may have been touched.
+ * Whether the existing rows remain valid. If a shape arrives out of order, rows of both shapes must fit the same table.
+ * If intermediate shapes are missing, two columns or tables may have swapped names and swapped back, so at most one
+ * column may have been modified.
  */
 const KEEPS_ROWS = routine(
   "keeps_rows(was jsonb, now jsonb, stepwise boolean, in_order boolean) returns boolean",
@@ -113,8 +114,8 @@ const RENAME = routine(
 );
 
 /**
- * Only what rows need: a new constraint or index waits for the next start. So does the default of a new column, since rows that are older
- * than the column may still arrive. A parent has changed the columns of its children.
+ * Applies only what rows need: a new constraint or index waits for the next start. So does the default of a new column,
+ * because rows that predate the column may still arrive. Inherited columns are changed through the parent.
  */
 const RESHAPE = routine(
   "reshape(copy regclass, was jsonb, now jsonb) returns void",
@@ -144,7 +145,9 @@ const RESHAPE = routine(
    then raise 'its columns differ from those on the source cluster'; end if;`,
 );
 
-/** A table that catches up after its initial copy gets its rows from another worker, in an order of their own. */
+/**
+ * A table that is catching up after its initial copy receives rows from another worker, not ordered with the shapes.
+ */
 const FOLLOW_TABLE = routine(
   "follow_table(was jsonb, now jsonb, stepwise boolean, in_order boolean) returns void",
   `copy regclass := to_regclass(${nameIn("was")}); names text[] := ${namesIn("was")} || ${namesIn("now")};`,
@@ -192,7 +195,7 @@ const FOLLOW_ENUM = routine(
    exception when others then raise warning 'quorate move start will recreate %: %', ${nameIn("coalesce(now, was)")}, sqlerrm;`,
 );
 
-/** No rows arrive for a table that is not held yet. */
+/** No rows arrive for a table that is not in `quorate_move.held` yet. */
 const FOLLOW = routine(
   `follow(told ${SHAPES}) returns void`,
   "was quorate_move.held; stepwise boolean; in_order boolean;",
@@ -265,8 +268,9 @@ export async function removeUnproven(client: Client, shapes: string, unpublished
 }
 
 /**
- * A worker that catches up after a initial copy reads the changes of all tables, and needs the names that they had then. So it fails
- * for ever once the other worker has dropped or renamed one. @returns whether there was such a copy.
+ * A table synchronization worker reads the changes of all tables while it catches up, and needs the names that they had
+ * at the time. It therefore fails permanently once the apply worker has dropped or renamed one. @returns whether any
+ * synchronization was abandoned.
  */
 export async function abandonTableSyncs(client: Client): Promise<boolean> {
   const { rowCount } = await client.query(`

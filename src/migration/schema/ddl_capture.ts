@@ -19,7 +19,7 @@ export const PLAIN_SESSION = `
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' set datestyle = 'ISO' set intervalstyle = 'postgres'
   set extra_float_digits = 3 set bytea_output = 'hex' set quote_all_identifiers = off set client_min_messages = warning`;
 
-/** What rows have in a column that is younger than they are, as text. */
+/** The value, as text, that a column has in rows that predate it (attmissingval). */
 export const olderValue = (column: string): string => `(${column}.attmissingval::text::text[])[1]`;
 
 /** The stamp changes with each command that touches the column, also within one transaction. */
@@ -47,7 +47,10 @@ const RULES = `
      where i.indrelid = t.oid and not x.relispartition and not ${KEY}
        and not exists (select from pg_constraint c where c.conrelid = t.oid and c.conindid = x.oid and c.contype <> 'f')) as each(id, rule)`;
 
-/** Types and functions that decide which values the table has and takes. They change without a command that names the table. */
+/**
+ * Types and functions that determine which values the table stores and accepts. They can change without a command that
+ * names the table.
+ */
 const USES = `
   with recursive types(id) as (
     select atttypid from pg_attribute where attrelid = t.oid and atttypid >= 16384

@@ -47,8 +47,8 @@ const PART_OF: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Mostly the whole row. VACUUM and TRUNCATE write into pg_class. A column that is given its own type again, or a table its own
- * name, looks as before, and its rows may not.
+ * Other catalogs use the whole row. VACUUM and TRUNCATE modify pg_class. A column that is changed back to its original
+ * type, or a table to its original name, has the same definition as before, but its rows may differ.
  */
 const CONTENT: ReadonlyMap<string, string> = new Map([
   [

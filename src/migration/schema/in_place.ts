@@ -1,4 +1,4 @@
-/** Properties of tables and domains that can change while the rows stay. Any other change makes the table be copied again. */
+/** Properties of tables and domains that can be changed in place. Any other change requires copying the table again. */
 import type { Client } from "pg";
 import { OWN_TABLES } from "../replication/publication.js";
 import { rowsOf } from "../session.js";

@@ -1,6 +1,7 @@
 /**
- * Gives a target database the schema of its source. It is done when pg_dump finds no difference between it and a scratch database
- * into which the source's schema was just restored. So no list of ours decides what counts, and an interrupted run can be repeated.
+ * Synchronizes the schema of a target database with its source. It is complete when pg_dump finds no difference from a
+ * scratch database into which the source's schema was just restored. No list of object types has to be maintained, and
+ * an interrupted run can be repeated.
  */
 import type { Client } from "pg";
 import { MigrationRefused } from "../error.js";

@@ -22,7 +22,7 @@ import { connectPrimary, firstValue, type Protocol, rowsOf } from "../session.js
 import type { MigratedDatabase } from "../state.js";
 import { VERIFY_LOCK_HOLDER } from "../waits.js";
 
-/** The code of a refusal that says nothing about the rows: a wait or a resource limit prevents the snapshots. */
+/** The code for a verification that could not run, because a wait or a resource limit prevented the snapshots. */
 export const UNAVAILABLE = "verify_unavailable";
 
 const MARKERS = "quorate_move.mark";

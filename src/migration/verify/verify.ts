@@ -35,7 +35,7 @@ const CUTOVER_WAIT_MS = 10_000;
 /** The migration does not copy the rows of these, so they do not keep a verification from passing. */
 const NEVER_REPLICATED: ReadonlySet<SkippedTable["code"]> = new Set(["unlogged", "extension"]);
 
-/** Finds out which cluster is the publisher. */
+/** Determines which cluster is the publisher, and verifies all databases. */
 export async function verify(source: Endpoint, target: Endpoint, options: VerifyOptions): Promise<VerifyResult> {
   const [from, to] = (await readState(target))?.access.state === "open" ? [target, source] : [source, target];
   const databases = await replicatingDatabases(from, to);
@@ -159,7 +159,7 @@ async function compareDatabases(
       database: name,
       table: null,
       code: "not_replicated",
-      reason: "it is not part of the migration",
+      reason: "the database is not part of the migration",
     });
   return { outcome: outcomeOf(found), publisher: from.kind, bytes: Math.round(bytes), ...found };
 }
