@@ -9,12 +9,15 @@ import { part } from "./cli/parts.js";
 import type { NodeConfig } from "./config/cluster_config.js";
 import { forgetClientSettings } from "./platform/program_environment.js";
 
-/** How long the process may take to end by itself once its command is done. */
+/** How long the process may take to exit on its own after the command has finished. */
 const EXIT_GRACE_MS = 5000;
 const DIALS_LOOKED_AT_MS = 20;
-/** Node's names for a connection: under way (the second is a later Node's), and made, as far as TLS to a frozen machine gets. */
+/**
+ * Node.js resource names of a connection attempt: connecting (the second name is that of newer versions), or connected
+ * but stuck in the TLS handshake with a frozen host.
+ */
 const DIALS = ["ConnectWrap", "TCPConnectWrap", "TCPSocketWrap", "TLSWrap"] as const;
-/** With what a process that has nothing left to do may still hold. */
+/** The resources that an otherwise idle process may hold during a connection attempt. */
 const OF_A_DIAL: ReadonlySet<string> = new Set([...DIALS, "Timeout", "PipeWrap", "TTYWrap"]);
 
 function onlyDials(): boolean {
@@ -22,7 +25,7 @@ function onlyDials(): boolean {
   return DIALS.some((name) => active.includes(name)) && active.every((name) => OF_A_DIAL.has(name));
 }
 
-/** Works from src and from dist: package.json lies beside both. */
+/** Works from both src and dist, because package.json is in their parent directory. */
 async function ownVersion(): Promise<string> {
   const manifest = JSON.parse(await readFile(new URL("../package.json", import.meta.url), "utf8")) as {
     version: string;
@@ -36,7 +39,9 @@ function ownHosts(): readonly string[] {
   return [name, name.split(".")[0] ?? name, ...addresses];
 }
 
-/** Both at once: after the first, a command of root is Postgres' user, who may not be able to read the other. */
+/**
+ * Loads both functions at once: the first switches from root to the PostgreSQL user, who may be unable to read modules.
+ */
 async function trials() {
   const [{ tryNode }, { whyStartsAnew }] = await Promise.all([
     import("./sidecar/reload/dry_run.js"),
@@ -49,12 +54,12 @@ async function leaveRoot(node: NodeConfig): Promise<void> {
   await (await import("./sidecar/privileges/command.js")).leaveRootFor(node);
 }
 
-// A reader that has seen enough (`quorate status | head -1`) is no error of ours.
+// A reader that closes the pipe early (`quorate status | head -1`) is not an error.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   if (error.code !== "EPIPE") throw error;
 });
 
-// Whoever keeps a password file would read what the library `pg` will drop one day.
+// Suppress the deprecation warning that `pg` would print for every user of a password file.
 Object.assign(process, { noDeprecation: true });
 
 const asStarted = { ...process.env };
@@ -72,7 +77,7 @@ process.exitCode = await runCli(
     nodeVersion: process.versions.node,
     readOfNode: async (node, path) => (await import("./sidecar/privileges/command.js")).readOfNode(node, path),
     planAdoption: async (target) => {
-      // The library reads the password from there, if the connection names none.
+      // `pg` reads the password from these variables if the connection string has none.
       const { PGPASSWORD, PGPASSFILE } = asStarted;
       if (PGPASSWORD !== undefined) process.env.PGPASSWORD = PGPASSWORD;
       if (PGPASSFILE !== undefined) process.env.PGPASSFILE = PGPASSFILE;
@@ -171,14 +176,16 @@ process.exitCode = await runCli(
 
 if (readerLeft) process.exit();
 
-// A dial to a machine that is off, or frozen, lasts for minutes, and the gRPC library cannot give it up: nobody is to wait for that.
+// A connection attempt to a host that is down or frozen lasts minutes, and gRPC cannot cancel it. Exit without waiting.
 setInterval(() => {
   if (onlyDials() && process.stdout.writableLength + process.stderr.writableLength === 0) process.exit();
 }, DIALS_LOOKED_AT_MS).unref();
 
-// Does not keep the process alive; only fires when something else does, which is a mistake worth hearing about.
+// This timer is unreferenced, so it fires only if a leaked resource keeps the process alive.
 setTimeout(() => {
   const active = process.getActiveResourcesInfo().join(", ");
-  process.stderr.write(`quorate did not end by itself within ${EXIT_GRACE_MS} ms (${active}); please report this\n`);
+  process.stderr.write(
+    `quorate did not exit within ${EXIT_GRACE_MS} ms (active resources: ${active}); please report this as a bug\n`,
+  );
   process.exit();
 }, EXIT_GRACE_MS).unref();

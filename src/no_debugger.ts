@@ -1,15 +1,16 @@
 /**
- * SIGUSR1 opens Node's debugger, which runs code for every user of the machine. People send it to whole services, when they rotate
- * logs. Every program of ours that is Node imports this file first, and the larger ones alone: their modules take a while to load.
+ * Prevents SIGUSR1 from opening the Node.js debugger, which lets any local user run code. Log rotation often sends this
+ * signal to a whole service. Every Node.js entry point imports this file first; large ones import it separately,
+ * because their other modules take a while to load.
  */
 import { writeSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 
 const STDERR = 2;
-const TEXT = "SIGUSR1 changes nothing here: Quorate opens no debugger, and keeps no log file open";
-/** Options that ask for the debugger. `--inspect-port` alone chooses its port. */
+const TEXT = "ignoring SIGUSR1: Quorate does not open a debugger, and has no log file to reopen";
+/** Matches the options that enable the debugger. `--inspect-port` only selects its port. */
 const ASKS = /--inspect(?!-port)/;
-/** Node opens the debugger from another thread, so it may be open a little after the signal. */
+/** Node.js opens the debugger from another thread, so it may open shortly after the signal. */
 const LOOK_AGAIN_MS = 100;
 
 let tell = (text: string): void => void writeSync(STDERR, `${text}\n`);
@@ -18,16 +19,16 @@ process.on("SIGUSR1", () => {
   try {
     tell(TEXT);
   } catch {
-    // The reader of standard error has gone.
+    // Standard error is closed.
   }
 });
 
-/** For a process that has a log. */
+/** Reports the signal through the logger of the process. */
 export function tellSignalBy(log: (text: string) => void): void {
   tell = log;
 }
 
-/** For a child that writes into the log of its sidecar, which is JSON. */
+/** Reports the signal as JSON, for a child process that writes to its sidecar's log. */
 export function tellSignalAsJson(): void {
   tell = (msg) => {
     const time = new Date().toISOString();
@@ -35,7 +36,7 @@ export function tellSignalAsJson(): void {
   };
 }
 
-/** A signal that came before this file was loaded has opened the debugger, or is about to. */
+/** Closes a debugger opened by a signal that arrived before this file was loaded. */
 async function shutDebugger(): Promise<void> {
   const inspector = await import("node:inspector");
   for (const waitMs of [0, LOOK_AGAIN_MS]) {
@@ -45,5 +46,5 @@ async function shutDebugger(): Promise<void> {
 }
 
 const isAskedFor = [...process.execArgv, process.env.NODE_OPTIONS ?? ""].some((option) => ASKS.test(option));
-// A Node that was built without a debugger has no such module.
+// The module does not exist if Node.js was built without the inspector.
 if (!isAskedFor) void shutDebugger().catch(() => undefined);

@@ -2,20 +2,20 @@ import type { Command } from "commander";
 import type { AdminContext, Output } from "../admin/context.js";
 import type { ExitCode } from "../admin/errors.js";
 
-/** All that a command uses of its process. A test hands in its own. */
+/** The process resources that a command may use. Tests inject their own. */
 export interface CliContext extends AdminContext {
   readonly stdout: Output;
-  /** The same without `printable`, for a command that draws on a terminal. */
+  /** Standard output without the escaping of `printable`, for commands that draw on a terminal. */
   readonly screen: Output;
   readonly nodeVersion: string;
   /**
-   * Writes a configuration for a Postgres that runs: its data directory, or how to connect to it. A command of root is the
-   * owner of that directory afterwards, for good.
+   * Generates a configuration for a running PostgreSQL server, given its data directory or a connection string. Given a
+   * directory, a root process permanently switches to the directory's owner.
    */
   readonly planAdoption?: (target: string) => Promise<string>;
-  /** What the process will exit with; the last call wins. Without a call it is 0. */
+  /** Sets the exit code, which defaults to 0. The last call wins. */
   exitWith(code: ExitCode): void;
 }
 
-/** Each file of `commands/` exports one; main.ts hands in those that need adapters. */
+/** Exported by each file in `commands/`. main.ts injects the commands that need adapters. */
 export type RegisterCommand = (program: Command, context: CliContext) => void;

@@ -11,21 +11,21 @@ import { addParts, type Part, part, partsFor } from "./parts.js";
 
 const EXAMPLES = `
 Examples:
-  quorate config check quorate.yaml             is the configuration right?
+  quorate config check quorate.yaml             validate the configuration
   quorate run -c quorate.yaml --node n1         run the sidecar of n1
-  quorate status -c quorate.yaml -o json        who leads, and what is wrong?
-  quorate watch -c quorate.yaml                 the same, live
-  quorate explain -c quorate.yaml               why do writes wait? which nodes may fail next?
-  quorate history -c quorate.yaml               who led when and why?
-  quorate report -c quorate.yaml                one archive for the person who helps, without secrets
-  quorate tls init -c quorate.yaml              certificates, for hosts that talk over a network
-  quorate switchover -c quorate.yaml --to n2    let n2 lead, without losing a write
-  quorate restart n2 --pending -c quorate.yaml  restart the Postgres of n2, if a setting needs it
-  quorate policy set zones:2 -c quorate.yaml    copies in two zones from now on, while writes go on
-  quorate pause -c quorate.yaml                 stop automatic elections, until resume
+  quorate status -c quorate.yaml -o json        show the leader, replication lag and problems
+  quorate watch -c quorate.yaml                 show the status continuously
+  quorate explain -c quorate.yaml               show why writes are blocked, or which failures are tolerated
+  quorate history -c quorate.yaml               list failovers and switchovers
+  quorate report -c quorate.yaml                create a support bundle, without secrets
+  quorate tls init -c quorate.yaml              create TLS certificates for a cluster on several hosts
+  quorate switchover -c quorate.yaml --to n2    make n2 the leader, with no data loss
+  quorate restart n2 --pending -c quorate.yaml  restart PostgreSQL on n2 if a parameter requires it
+  quorate policy set zones:2 -c quorate.yaml    require each commit in two zones, without downtime
+  quorate pause -c quorate.yaml                 pause automatic failover until quorate resume
 
-Exit codes: 0 done, 1 failed, 3 no sidecar answered, 4 refused because it would not be safe now,
-64 usage, 78 configuration refused, 130 interrupted. Of status: 0 healthy, 1 degraded, 2 no leader.`;
+Exit codes: 0 success, 1 failure, 3 no sidecar responded, 4 refused as currently unsafe, 64 usage error,
+78 invalid configuration, 130 interrupted. For status: 0 healthy, 1 degraded, 2 no leader.`;
 
 /** Commands that need no adapters. */
 const OWN: readonly Part[] = [
@@ -38,12 +38,12 @@ const OWN: readonly Part[] = [
   part(["version"], async () => (await import("./commands/version.js")).registerVersion),
 ];
 
-/** What main.ts hands in; `runCli` collects the exit code. */
+/** The context that main.ts injects; `runCli` adds the rest. */
 export type CliDependencies = Omit<CliContext, "exitWith" | "screen">;
 
 /**
- * Runs one command and resolves to the exit code; never ends the process itself.
- * Commands that need adapters (`run`, `status`, `demo`) are registered by the caller through `more`.
+ * Runs one command and resolves to its exit code. Never exits the process. The caller passes the commands that need
+ * adapters (`run`, `status`, `demo`) in `more`.
  */
 export async function runCli(
   argv: readonly string[],
@@ -75,7 +75,7 @@ export async function runCli(
   }
 }
 
-/** Below a message about a wrong command line: the right one, ready to be typed. */
+/** Prints a corrected command line after a usage error, if there is one. */
 async function sayMeant(argv: readonly string[], program: Command, context: CliContext): Promise<void> {
   const [{ meantBy }, { loadConfig }] = await Promise.all([
     import("./arguments/suggestions.js"),
@@ -83,22 +83,20 @@ async function sayMeant(argv: readonly string[], program: Command, context: CliC
   ]);
   const at = argv.findIndex((word) => word === "-c" || word === "--config");
   const named = at === -1 ? undefined : argv[at + 1];
-  // Behind `psql`, it may be a statement.
+  // After `psql`, the value of -c may be a SQL statement.
   const file = named !== undefined && existsSync(named) ? named : findConfig(context.env)?.file;
   const read = file === undefined ? null : await loadConfig({ file, env: context.env, secrets: "skip" });
   const config = read?.kind === "loaded" ? read.config : null;
   const names = { cluster: config?.cluster ?? null, nodes: config?.nodes.map(({ id }) => id) ?? [] };
   const meant = meantBy(argv, names, program);
   if (meant === null || meant === ["quorate", ...argv].join(" ")) return;
-  context.stderr.write(`type: ${redactText(meant)}\n`);
+  context.stderr.write(`did you mean: ${redactText(meant)}\n`);
 }
 
 function newProgram(context: CliContext): Command {
   const program = new Command("quorate")
-    .description(
-      "A sidecar beside each Postgres: a durability quorum before a commit is acknowledged, and automatic failover.",
-    )
-    .version(context.version, "-V, --version", "print the version alone")
+    .description("High availability for PostgreSQL: quorum-based synchronous replication and automatic failover.")
+    .version(context.version, "-V, --version", "print the version number")
     .addHelpText("after", EXAMPLES)
     .exitOverride()
     .configureOutput({
@@ -111,7 +109,10 @@ function newProgram(context: CliContext): Command {
   return program;
 }
 
-/** commander copies settings only to subcommands that it creates. Without them a subcommand would end the process itself. */
+/**
+ * Applies the parent's settings to all subcommands. commander does so only for those that it creates, and the others
+ * would exit the process themselves.
+ */
 function inheritBehaviour(command: Command): void {
   for (const child of command.commands) {
     child.copyInheritedSettings(command);
@@ -125,14 +126,16 @@ function pathOf(command: Command): string {
 }
 
 function report(error: unknown, context: CliContext): number {
-  // commander has printed its message already; --help and --version end with 0.
+  // commander has already printed its message. --help and --version exit with 0.
   if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.done : EXIT.usage;
   if (error instanceof CommandFailed) {
-    // It may repeat what was typed.
+    // The message may quote an argument that contains a password.
     context.stderr.write(`${redactText(error.message)}\nerror code: ${error.code}\n`);
     return error.exitCode;
   }
   const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
-  context.stderr.write(`an unexpected error; please report this: ${redactText(detail)}\nerror code: internal_error\n`);
+  context.stderr.write(
+    `internal error, please report it as a bug: ${redactText(detail)}\nerror code: internal_error\n`,
+  );
   return EXIT.failed;
 }

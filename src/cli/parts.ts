@@ -1,16 +1,14 @@
-/**
- * The commands in parts, of which each process loads only what it needs: to load all takes half a second of processor time.
- */
+/** A lazily loaded group of commands. Loading all of them would take half a second of CPU time. */
 
 import type { Command } from "commander";
 import { assert } from "../core/assert.js";
 import type { CliContext, RegisterCommand } from "./context.js";
 
 export interface Part {
-  /** Of the commands that it registers, aliases too. */
+  /** The names and aliases of the commands that it registers. */
   readonly names: readonly string[];
   readonly load: () => Promise<RegisterCommand>;
-  /** It describes all other commands as well. */
+  /** True if it needs all other commands to be loaded, as `man` does. */
   readonly describesAll?: boolean;
 }
 
@@ -18,7 +16,7 @@ export function part(names: Part["names"], load: Part["load"], more: Pick<Part, 
   return { names, load, ...more };
 }
 
-/** Whatever does not begin with a command may need all: help, a word that is no command, and options in front of one. */
+/** Selects the modules to load. Help, an unknown command and leading options may need all of them. */
 export function partsFor([first = ""]: readonly string[], parts: readonly Part[]): readonly Part[] {
   if (first === "--version" || first === "-V") return [];
   const own = parts.find(({ names }) => names.includes(first));
@@ -31,11 +29,14 @@ export async function addParts(program: Command, context: CliContext, parts: rea
     const before = program.commands.length;
     register(program, context);
     const added = namesOf(program, before);
-    assert(added.join() === names.join(), `the part of ${names.join(", ")} has the commands ${added.join(", ")}`);
+    assert(
+      added.join() === names.join(),
+      `the module for ${names.join(", ")} registered the commands ${added.join(", ")}`,
+    );
   }
 }
 
-/** Of the commands from this one on, with their aliases. */
+/** Returns the names and aliases of the commands from index `from` on. */
 export function namesOf({ commands }: Command, from = 0): string[] {
   return commands.slice(from).flatMap((command) => [command.name(), ...command.aliases()]);
 }

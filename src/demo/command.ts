@@ -16,40 +16,40 @@ const NODES_MAX = 7;
 
 const EXAMPLES = `
 Examples:
-  quorate demo                          three nodes lose their leader, elect another one, and take the old one back
-  quorate demo --fault node             the whole node dies, not only its Postgres
+  quorate demo                          kill the leader of three nodes, fail over, and rejoin the old leader
+  quorate demo --fault node             kill the whole node, not only PostgreSQL
   quorate demo --nodes 5 --policy at_least:3
-  quorate demo --policy zones:2         three zones lose one of them, with the leader in it
-  quorate demo --witness --fault node   two copies of the data and a witness: one node may die all the same
-  quorate demo --keep --dir ./mydemo    leaves it running, to try things by hand
-  quorate demo stop --dir ./mydemo      ends a kept one, and removes its directory
-  quorate demo -o json                  one object at the end; progress goes to standard error
+  quorate demo --policy zones:2         kill the leader's zone, one of three
+  quorate demo --witness --fault node   use two data nodes and a witness, which also tolerate one node failure
+  quorate demo --keep --dir ./mydemo    leave the cluster running for experiments
+  quorate demo stop --dir ./mydemo      stop that cluster and remove its directory
+  quorate demo -o json                  print one JSON object at the end, and progress to standard error
 
-Everything runs on loopback, in one directory. Ctrl-C ends all of it and leaves nothing behind.
-Exit codes: 0 nothing was lost and nothing is left behind, 1 otherwise, 130 interrupted.`;
+The demo uses only the loopback interface and one directory. Ctrl-C stops all processes and removes the directory.
+Exit codes: 0 no data loss and complete cleanup, 1 otherwise, 130 interrupted.`;
 
 /** `quorate demo` and `quorate demo stop`. */
 export function registerDemo(program: Command, context: CliContext): void {
   const demo = program
     .command("demo")
-    .description("kill the leader of a local cluster under load, and count lost writes")
+    .description("demonstrate a failover under load on a local cluster, and check for data loss")
     .addHelpText("after", EXAMPLES)
-    .option("--nodes <number>", `how many nodes, ${NODES_MIN} to ${NODES_MAX}`, readNodes, NODES_MIN)
+    .option("--nodes <number>", `number of nodes, ${NODES_MIN} to ${NODES_MAX}`, readNodes, NODES_MIN)
     .option(
       "--policy <policy>",
-      "majority, at_least:N copies, or zones:2 for copies in two of three zones",
+      "durability policy: majority, at_least:N, or zones:2 (two of three zones)",
       readPolicy,
       "majority" as Policy,
     )
     .addOption(
-      new Option("--fault <fault>", "what is killed: the leader's postmaster, or its whole node")
+      new Option("--fault <fault>", "what to kill: the leader's postmaster, or its whole node")
         .choices([...FAULTS])
         .default("postmaster"),
     )
-    .option("--witness", "the last node keeps the end of the log and no data", false)
+    .option("--witness", "make the last node a witness, which stores only recent WAL", false)
     .option("--keep", "leave the cluster running at the end", false);
-  addPlaceAndOutput(demo, "the directory for everything, empty or new (default: a temporary one)");
-  // This argument exists only to be refused: commander would say "too many arguments" and not what to type.
+  addPlaceAndOutput(demo, "empty or new directory for the cluster (default: a temporary directory)");
+  // Accept an argument only to reject it with a hint. commander would just report "too many arguments".
   demo
     .usage("[options] [command]")
     .argument("[nothing]")
@@ -60,9 +60,9 @@ export function registerDemo(program: Command, context: CliContext): void {
       return runDemo(zone ? { ...options, fault: "zone" } : options, context);
     });
 
-  const stop = demo.command("stop").description("end a kept demo, and remove its directory");
-  addPlaceAndOutput(stop, "the directory of the kept demo").action((_: unknown, self: Command) =>
-    // `demo` has both options too, and commander gives it those that come after `stop`.
+  const stop = demo.command("stop").description("stop a demo started with --keep, and remove its directory");
+  addPlaceAndOutput(stop, "directory of the demo").action((_: unknown, self: Command) =>
+    // `demo` has the same two options, and commander assigns them to it even after `stop`.
     stopDemo(self.optsWithGlobals<{ readonly dir?: string; readonly output: "text" | "json" }>(), context),
   );
 }
@@ -70,15 +70,14 @@ export function registerDemo(program: Command, context: CliContext): void {
 function addPlaceAndOutput(command: Command, dir: string): Command {
   return command
     .option("--dir <directory>", dir)
-    .addOption(
-      new Option("-o, --output <format>", "text for people, json for programs")
-        .choices(["text", "json"])
-        .default("text"),
-    );
+    .addOption(new Option("-o, --output <format>", "output format").choices(["text", "json"]).default("text"));
 }
 
 function strayWord(word: string): string {
-  return `quorate demo ${word}: there is no such command; run the demo with \`quorate demo\`, or end a kept one with \`quorate demo stop --dir DIRECTORY\` (quorate demo --help shows the options)`;
+  return (
+    `unknown command "quorate demo ${word}". Hint: start the demo with \`quorate demo\`, or stop one with ` +
+    `\`quorate demo stop --dir DIRECTORY\` (quorate demo --help shows the options).`
+  );
 }
 
 async function stopDemo(
@@ -89,7 +88,7 @@ async function stopDemo(
     throw new CommandFailed(
       EXIT.usage,
       "missing_argument",
-      "no demo is named; name the directory that `quorate demo --keep` printed with --dir",
+      "missing --dir. Hint: specify the directory that `quorate demo --keep` printed.",
     );
   const home = await findHome(options.dir).catch((error: unknown) => {
     throw error instanceof DemoFailed ? new CommandFailed(EXIT.failed, error.code, error.message) : error;
@@ -97,19 +96,19 @@ async function stopDemo(
   const left = await endDemo(home);
   if (options.output === "json")
     writeJson(context.stdout, { schema: "quorate.demo-stop/1", dir: home.dir, left_behind: left });
-  else if (left.length === 0) writeLines(context.stdout, `the demo in ${home.dir} is stopped and removed`);
+  else if (left.length === 0) writeLines(context.stdout, `stopped the demo and removed ${home.dir}`);
   if (left.length > 0)
     throw new CommandFailed(
       EXIT.failed,
       "processes_left",
-      `left behind: ${left.join("; ")}; end these by hand and stop the demo again`,
+      `could not clean up: ${left.join("; ")}. Hint: stop these processes manually, then repeat the command.`,
     );
 }
 
 function readNodes(text: string): number {
   const nodes = Number(text);
   if (Number.isInteger(nodes) && nodes >= NODES_MIN && nodes <= NODES_MAX) return nodes;
-  throw new InvalidArgumentError(`Write a number: the demo takes ${NODES_MIN} to ${NODES_MAX} nodes.`);
+  throw new InvalidArgumentError(`Expected ${NODES_MIN} to ${NODES_MAX} nodes.`);
 }
 
 function readPolicy(text: string): Policy {
@@ -117,7 +116,7 @@ function readPolicy(text: string): Policy {
   if (policy !== null) return policy;
   throw new InvalidArgumentError(
     text.includes("zones")
-      ? "the demo has three zones, and loses one: write zones:2."
-      : "Write majority, at_least:2 or zones:2.",
+      ? "The demo loses one of three zones, so the only supported zone policy is zones:2."
+      : "Expected majority, at_least:2 or zones:2.",
   );
 }

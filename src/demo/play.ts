@@ -27,7 +27,7 @@ const FORM_MS = 90_000;
 const WRITE_BEFORE_MS = 2_000;
 const WRITE_AFTER_MS = 1_500;
 
-/** An empty report. `play` fills it step by step, so that it shows how far a failed demo got. */
+/** Returns an empty report. `play` fills it in step by step, so that it shows how far a failed demo got. */
 export function blankReport({ home, plan }: Pick<Stage, "home" | "plan">): DemoReport {
   return {
     schema: "quorate.demo/1",
@@ -54,7 +54,10 @@ export function blankReport({ home, plan }: Pick<Stage, "home" | "plan">): DemoR
   };
 }
 
-/** Plays the demo: forms a cluster, writes, kills the leader, waits for its return, verifies. The caller ends the cluster. */
+/**
+ * Runs the scenario: bootstrap, write load, kill the leader, wait for it to rejoin, verify. The caller stops the
+ * cluster.
+ */
 export async function play(stage: Stage, report: DemoReport): Promise<void> {
   const cluster = new LocalCluster(stage.home, stage.plan, stage.signal);
   await cluster.writeConfig();
@@ -63,8 +66,8 @@ export async function play(stage: Stage, report: DemoReport): Promise<void> {
     const ledger = await underLoad(stage, report, (writer) => breakAndHeal(stage, cluster, writer, report));
     await verify(stage, cluster, ledger, report);
   } catch (error) {
-    // Print the ends of the logs now: they are removed with the directory.
-    if (!stage.signal.aborted) stage.progress.line(`\nThe last lines of the logs:\n${await cluster.logTails()}\n`);
+    // Print the log tails now, because the logs are removed with the directory.
+    if (!stage.signal.aborted) stage.progress.line(`\nLast lines of the logs:\n${await cluster.logTails()}\n`);
     throw error;
   }
 }
@@ -72,16 +75,21 @@ export async function play(stage: Stage, report: DemoReport): Promise<void> {
 async function form({ progress, plan, home }: Stage, cluster: LocalCluster, report: DemoReport): Promise<void> {
   progress.step(startingText(plan.nodes));
   cluster.startAll();
-  const status = await progress.during(cluster.untilHealthy("the cluster to form", FORM_MS), () => cluster.trouble);
+  const status = await progress.during(
+    cluster.untilHealthy("the cluster to bootstrap", FORM_MS),
+    () => cluster.trouble,
+  );
   const first = plan.nodes[0];
   const postgres = first === undefined ? null : await postgresFound(home, first.id);
   report.postgres = postgres === null ? null : { ...postgres };
   remember(report, status);
   const zones = plan.nodes.flatMap(({ id, zone }) => (zone === undefined ? [] : [`${id} in zone ${zone}`]));
-  progress.step(`${describe(status)}${postgres === null ? "" : `; Postgres ${postgres.version} (${postgres.source})`}`);
-  if (zones.length > 0) progress.detail(`${zones.join(", ")}; a write is acknowledged once two zones have it`);
+  progress.step(
+    `${describe(status)}${postgres === null ? "" : `; PostgreSQL ${postgres.version} (${postgres.source})`}`,
+  );
+  if (zones.length > 0) progress.detail(`${zones.join(", ")}; a commit is acknowledged once two zones have flushed it`);
   const leader = plan.nodes.find(({ id }) => id === status.leader);
-  if (leader === undefined) throw new DemoFailed(`${status.leader} leads, which is no node of this demo`);
+  if (leader === undefined) throw new DemoFailed(`leader ${status.leader} is not a node of this demo`);
   await createTable(leader);
 }
 
@@ -94,7 +102,7 @@ async function underLoad(
   const ledger = new Ledger(home.ledger);
   const places = withData(plan.nodes).map(({ pgPort }) => ({ host: HOST, port: pgPort }));
   const writer = new Writer({ places, ledger, clients: CLIENTS });
-  progress.step(`${CLIENTS} clients insert into public.demo_ledger, and write each answer into a ledger`);
+  progress.step(`${CLIENTS} clients insert into public.demo_ledger and record each result in a ledger`);
   writer.start();
   try {
     await pause(WRITE_BEFORE_MS, signal);
@@ -122,18 +130,19 @@ async function breakAndHeal(stage: Stage, cluster: LocalCluster, writer: Writer,
   });
   report.failover = { ...failover, phases: { ...failover.phases } };
   progress.step(
-    `${progress.good(`${failover.new_leader} leads now`)} (term ${failover.term}); writes were out for ${progress.strong(shortMs(failover.outage_ms))}`,
+    `${progress.good(`${failover.new_leader} is the new leader`)} (term ${failover.term}); write downtime ` +
+      `${progress.strong(shortMs(failover.outage_ms))}`,
   );
   progress.detail(phaseLine(failover));
   if (fault === "zone") progress.detail(whyWritesGoOn(stage.plan, failover));
   await pause(WRITE_AFTER_MS, signal);
-  if (fault !== "postmaster") progress.step(`starting the sidecar of ${failover.struck.join(" and ")} again`);
+  if (fault !== "postmaster") progress.step(`restarting the sidecar of ${failover.struck.join(" and ")}`);
   const rejoin = await progress.during(healAfter(cluster, failover), () => cluster.trouble);
   report.rejoin = { ...rejoin };
   progress.step(
     rejoin.led_again
-      ? `${rejoin.node} itself was elected again, and the others stream from it`
-      : `${rejoin.node} is back and streams (${rejoin.method}, ${shortMs(rejoin.ms)})`,
+      ? `${rejoin.node} was re-elected, and the other nodes are streaming from it`
+      : `${rejoin.node} rejoined and is streaming (${rejoin.method}, ${shortMs(rejoin.ms)})`,
   );
 }
 
@@ -142,7 +151,7 @@ async function verify(stage: Stage, cluster: LocalCluster, ledger: Ledger, repor
   const healthy = cluster.untilHealthy("a healthy cluster to verify", FORM_MS);
   const status = await progress.during(healthy, () => cluster.trouble);
   remember(report, status);
-  progress.step("comparing the ledger with every node, by SQL");
+  progress.step("comparing the ledger with the rows on every node");
   const verdict = judge(ledger, await readAllNodes(withData(plan.nodes), leaderOf(status).id, signal));
   report.verify = { ...verdict, nodes: verdict.nodes.map((node) => ({ ...node })) };
   report.ok = isClean(verdict);
@@ -152,26 +161,32 @@ function announce(fault: AnyFault, nodes: readonly DemoStatusNode[], killed: rea
   const ids = nodes.map((node) => node.id);
   const [id] = ids;
   if (fault === "zone")
-    return `kill -9 of all of zone ${nodes[0]?.labels.zone}, where the leader runs: ${ids.join(" and ")}`;
+    return `kill -9 of all nodes in the leader's zone ${nodes[0]?.labels.zone}: ${ids.join(" and ")}`;
   return fault === "postmaster"
-    ? `kill -9 ${killed.join(" ")}: the postmaster of ${id}, the leader`
-    : `kill -9 of all of ${id}, the leader: its sidecar, its postmaster and ${killed.length - 2} children`;
+    ? `kill -9 ${killed.join(" ")}: the postmaster of leader ${id}`
+    : `kill -9 of leader ${id}: its sidecar, its postmaster and ${killed.length - 2} child processes`;
 }
 
-/** The policy in words, for the zones that are left. */
+/** Explains why the remaining zones satisfy the policy. */
 function whyWritesGoOn({ nodes }: ClusterPlan, { struck }: Failover): string {
   const left = [...new Set(nodes.flatMap(({ id, zone }) => (struck.includes(id) ? [] : (zone ?? []))))].sort();
-  return `why writes go on: each one has copies in two zones. Zones ${left.join(" and ")} are left, and one of them has whatever was acknowledged`;
+  return (
+    "writes continue because every commit is stored in two zones: at least one of the remaining zones " +
+    `${left.join(" and ")} has each acknowledged commit`
+  );
 }
 
 function phaseLine({ phases }: Failover): string {
   const { detect_ms, recruit_ms, promote_ms, establish_ms } = phases;
-  return `noticed ${shortMs(detect_ms)}, recruited ${shortMs(recruit_ms)}, promoted ${shortMs(promote_ms)}, established and first write ${shortMs(establish_ms)}`;
+  return (
+    `detection ${shortMs(detect_ms)}, recruitment ${shortMs(recruit_ms)}, promotion ${shortMs(promote_ms)}, quorum ` +
+    `and first write ${shortMs(establish_ms)}`
+  );
 }
 
 function describe(status: DemoStatus): string {
   const followers = status.nodes.flatMap(({ id }) => (id === status.leader ? [] : [id]));
-  return `${status.leader} leads (term ${status.term}), ${followers.join(" and ")} stream`;
+  return `${status.leader} is the leader (term ${status.term}), ${followers.join(" and ")} are streaming`;
 }
 
 function remember(report: DemoReport, status: DemoStatus): void {

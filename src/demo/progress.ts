@@ -5,7 +5,7 @@ import { formatSeconds } from "../platform/format.js";
 const FIRST_MS = 2_000;
 const AGAIN_MS = 5_000;
 
-/** Prints the progress of the demo, with the time since its start. */
+/** Prints the progress of the demo, with the elapsed time. */
 export class Progress {
   readonly #output: Output;
   readonly #paint: ReturnType<typeof picocolors.createColors>;
@@ -17,13 +17,13 @@ export class Progress {
     this.#paint = picocolors.createColors(colours);
   }
 
-  /** A new step, with its time. */
+  /** Prints a step with the elapsed time. */
   step(text: string): void {
     const seconds = ((performance.now() - this.#startedAt) / 1000).toFixed(1).padStart(6);
     this.line(`${this.#paint.dim(`${seconds} s`)}  ${text}`);
   }
 
-  /** Says what a long wait is for: a silent one looks like a hang. */
+  /** Periodically reports what a long wait is for, so that it does not look like a hang. */
   async during<T>(wait: Promise<T>, waitsFor: () => string): Promise<T> {
     const say = (): void => {
       this.step(`still waiting: ${waitsFor()}`);
@@ -37,7 +37,7 @@ export class Progress {
     }
   }
 
-  /** More about the last step. */
+  /** Prints a detail of the last step. */
   detail(text: string): void {
     this.line(`          ${this.#paint.dim(text)}`);
   }
@@ -58,7 +58,7 @@ export class Progress {
     return this.#paint.bold(text);
   }
 
-  /** After the terminal is closed, every line would be an error. */
+  /** Suppresses all output, which would fail once the terminal is closed. */
   mute(): void {
     this.#muted = true;
   }
@@ -68,7 +68,7 @@ export function count(n: number): string {
   return n.toLocaleString("en-US");
 }
 
-/** Milliseconds without fractions, from ten seconds on in seconds. */
+/** Formats whole milliseconds, or seconds from 10 s on. */
 export function shortMs(ms: number): string {
   return ms < 10_000 ? `${count(Math.round(ms))} ms` : formatSeconds(ms);
 }

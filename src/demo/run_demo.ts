@@ -32,15 +32,15 @@ export interface DemoOptions {
   readonly output: "text" | "json";
 }
 
-/** Runs one demo, prints the verdict, and removes everything unless the demo is to be kept. */
+/** Runs the demo, prints the result, and cleans up unless --keep is given. */
 export async function runDemo(options: DemoOptions, context: CliContext): Promise<void> {
   const json = options.output === "json";
   const tty = json ? process.stderr.isTTY : process.stdout.isTTY;
   const progress = new Progress(json ? context.stderr : context.stdout, tty === true);
-  // Before the first directory or process exists: from here on a signal leads to the cleanup.
+  // Install the handlers before any directory or process exists, so that a signal always leads to cleanup.
   const interruption = catchInterruption((name, first) => {
     if (name === "SIGHUP") progress.mute();
-    progress.line(first ? `\n${name}: ending all processes of the demo` : "still ending them; nothing will be left");
+    progress.line(first ? `\n${name}: stopping all demo processes` : "cleanup is still in progress");
   });
   try {
     const home = await makeHome(options.dir);
@@ -68,12 +68,12 @@ async function runIn(home: DemoHome, run: Run): Promise<void> {
   try {
     const stage: Stage = { home, plan: await plan(home, options), fault: options.fault, progress, signal };
     report = blankReport(stage);
-    progress.line(`Quorate demo: ${options.nodes} nodes on this machine, in ${home.dir}\n`);
+    progress.line(`Quorate demo: ${options.nodes} local nodes in ${home.dir}\n`);
     await play(stage, report);
   } catch (error) {
     failure = error;
   }
-  // With --keep a failed demo stays too, so that a person can look at it. A refused configuration has started nothing.
+  // With --keep, a failed demo is also kept for inspection. With an invalid configuration, nothing was started.
   const kept = options.keep && !signal.aborted && !(failure instanceof ConfigRefused);
   const left = kept ? [] : await ended(home, progress);
   if (signal.aborted) return interrupted(context, left);
@@ -94,66 +94,74 @@ async function plan(home: DemoHome, options: DemoOptions): Promise<ClusterPlan> 
   const planned = planNodes(home, options.nodes, await freePorts(portsNeeded(options.nodes)), options.policy);
   const nodes = options.witness ? lastIsWitness(planned) : planned;
   const password = randomBytes(18).toString("base64url");
-  // The clients of this process log in by it, as those of libpq would.
+  // The clients in this process read the password from the environment, as libpq does.
   process.env.PGPASSWORD = password;
   return { cluster: "demo", declaredNew: true, nodes, policy: options.policy, settings: SMALL, binDir: null, password };
 }
 
 async function ended(home: DemoHome, progress: Progress): Promise<readonly string[]> {
-  progress.step("ending all processes and removing the directory");
+  progress.step("stopping all processes and removing the directory");
   return endDemo(home);
 }
 
 function interrupted(context: CliContext, left: readonly string[]): void {
   context.exitWith(EXIT.interrupted);
-  if (left.length > 0) context.stderr.write(`left behind: ${left.join("; ")}\n`);
+  if (left.length > 0) context.stderr.write(`could not clean up: ${left.join("; ")}\n`);
 }
 
 function conclude({ ok, writer, failover, verify }: DemoReport, progress: Progress): void {
   if (verify === null || failover === null) return;
   const { lost, duplicated, phantom } = verify;
   const more = duplicated + phantom === 0 ? "" : `, ${count(duplicated)} duplicated, ${count(phantom)} phantom`;
-  const verdict = `${count(writer.acked)} rows acknowledged, ${count(lost)} lost${more}, writes were out for ${shortMs(failover.outage_ms)}.`;
+  const verdict =
+    `${count(writer.acked)} rows acknowledged, ${count(lost)} lost${more}, write downtime ` +
+    `${shortMs(failover.outage_ms)}.`;
   progress.line();
   progress.line(progress.strong(ok ? progress.good(verdict) : progress.bad(verdict)));
   const rows = verify.nodes.map((node) => `${node.id} ${count(node.rows)}`).join(", ");
-  progress.line(`Rows found: ${rows}. Refused ${count(writer.refused)}, outcome unknown ${count(writer.unknown)}.`);
+  progress.line(
+    `Rows found: ${rows}. Writes rejected: ${count(writer.refused)}, outcome unknown: ${count(writer.unknown)}.`,
+  );
 }
 
 function explainKept({ uri, config, ledger, dir, nodes }: DemoReport, progress: Progress): void {
   progress.line(`
-The cluster is left running:
+The cluster is still running:
   connect    PGPASSWORD=$(cat ${join(dir, PASSWORD_FILE)}) psql '${uri ?? "(no uri yet)"}'
   status     ${ownCommand()} status -c ${config}
-  ledger     ${ledger}, beside the table public.demo_ledger
+  ledger     ${ledger}, to compare with the table public.demo_ledger
 
-Things to try, with a look at the status meanwhile:
-  kill -9 the leader's postmaster (\`status -o json\` names its pid)
-  kill -9 a sidecar and its Postgres, then: ${ownCommand()} run -c ${config} --node ${nodes[0]?.id ?? "n1"}
+Things to try while you watch the status:
+  kill -9 the leader's postmaster (\`status -o json\` shows its PID)
+  kill -9 a sidecar and its PostgreSQL server, then: ${ownCommand()} run -c ${config} --node ${nodes[0]?.id ?? "n1"}
 
-To end it:
+To stop the cluster:
   ${ownCommand()} demo stop --dir ${dir}`);
 }
 
 function reasonOf(report: DemoReport, failure: unknown, kept: boolean): string {
-  const hint = kept ? `; it is kept in ${report.dir}` : "";
+  const hint = kept ? `; the cluster is kept in ${report.dir}` : "";
   if (failure !== null) return `the demo failed: ${explain(failure)}${hint}`;
-  if (report.left_behind.length > 0) return `left behind: ${report.left_behind.join("; ")}; end these by hand`;
-  return `the rows of the nodes contradict the ledger; please report this, with the ledger and the logs of a demo with --keep${hint}`;
+  if (report.left_behind.length > 0)
+    return `could not clean up: ${report.left_behind.join("; ")}. Hint: stop these processes manually.`;
+  return (
+    "the rows on the nodes do not match the ledger; please report this as a bug, with the ledger and logs of a " +
+    `demo run with --keep${hint}`
+  );
 }
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 export interface Interruption {
-  /** Aborts at the first signal, and with it every wait of the demo. */
+  /** Aborted by the first signal, which cancels every wait of the demo. */
   readonly signal: AbortSignal;
-  /** Restores the default: a signal ends the process at once. */
+  /** Restores the default signal handling, which terminates the process immediately. */
   release(): void;
 }
 
 /**
- * Turns Ctrl-C, SIGTERM and a closed terminal into an abort, so that the demo can end the processes that it started. More
- * signals change nothing: the cleanup is under way, and has deadlines.
+ * Converts Ctrl-C, SIGTERM and a closed terminal into an abort, so that the demo can stop its processes. Further
+ * signals have no effect, because the cleanup is already running and has timeouts.
  */
 export function catchInterruption(announce: (name: string, first: boolean) => void): Interruption {
   const controller = new AbortController();
@@ -162,7 +170,7 @@ export function catchInterruption(announce: (name: string, first: boolean) => vo
     controller.abort(new Error(`interrupted by ${name}`));
     announce(name, first);
   };
-  // After the terminal is closed every write fails. That must not stop the cleanup.
+  // Every write fails once the terminal is closed, which must not interrupt the cleanup.
   const ignore = () => undefined;
   for (const name of SIGNALS) process.on(name, heard);
   process.stderr.on("error", ignore);

@@ -1,21 +1,21 @@
-/** Prepares the options that nearly all commands have, before a command is loaded or runs. */
+/** Preprocesses the common options before a command is loaded or run. */
 import { Command } from "commander";
 import { findConfig, NAMES } from "../../admin/configuration/lookup.js";
 import type { CliContext } from "../context.js";
 
-/** The options that nearly all commands have. Each takes a value. */
+/** The options that nearly all commands accept. Each takes a value. */
 const COMMON = /^(?:(-[co]|--config|--node|--output)|(?:-[co].+|--(?:config|node|output)=.*))$/;
 
 /**
- * People write `quorate -c FILE status`, or have an alias with `-c FILE` in it. Moves such options behind the command. Those
- * that it does not have are left out: `version` needs no configuration.
+ * Moves leading common options after the command name, so that `quorate -c FILE status` and shell aliases with `-c
+ * FILE` work. Options that the command does not accept are dropped: `version` needs no configuration.
  */
 export function commonFirst(argv: readonly string[], program: Command): string[] {
   const first: string[][] = [];
   let rest = [...argv];
   for (let match = COMMON.exec(rest[0] ?? ""); match !== null; match = COMMON.exec(rest[0] ?? "")) {
     const words = match[1] === undefined ? 1 : 2;
-    // A value is missing: commander says so.
+    // Let commander report the missing value.
     if (rest.length < words) return [...argv];
     first.push(rest.slice(0, words));
     rest = rest.slice(words);
@@ -34,13 +34,13 @@ export function commonFirst(argv: readonly string[], program: Command): string[]
   return [...rest.slice(0, depth), ...known.flat(), ...rest.slice(depth)];
 }
 
-/** Before a command acts: gives it the configuration that it was not told. */
+/** Sets `--config` to the default configuration file if the option was not given. */
 export function setConfig(command: Command, { env, stderr }: CliContext): void {
   const takes = command.options.some(({ long }) => long === "--config");
   if (!takes || command.getOptionValue("config") !== undefined) return;
   const found = findConfig(env);
-  // Such a file is missing, and the message of `noConfig` says so.
+  // If no file was found, `noConfig` reports it later.
   command.setOptionValueWithSource("config", found?.file ?? NAMES[0], found?.source ?? "default");
   if (found?.ignored == null || command.args.length > 0) return;
-  stderr.write(`${found.ignored} is not read, since ${found.file} is there too; remove one of them (warning)\n`);
+  stderr.write(`ignoring ${found.ignored} because ${found.file} also exists; remove one of them (warning)\n`);
 }

@@ -1,4 +1,4 @@
-/** A question to the person at the terminal, before something is removed. */
+/** Confirmation prompts for destructive commands. */
 
 import { createInterface } from "node:readline/promises";
 import type { Person, TypedAnswerer } from "../../admin/context.js";
@@ -6,7 +6,7 @@ import type { Person, TypedAnswerer } from "../../admin/context.js";
 export function terminalAnswerer(): TypedAnswerer {
   const { stdin, stderr } = process;
   const said = async (question: string) => {
-    // stdout carries JSON alone with `-o json`.
+    // Prompt on stderr, because stdout must contain only JSON with `-o json`.
     const lines = createInterface({ input: stdin, output: stderr });
     const given = new Promise<string>((resolve) => {
       lines.once("close", () => resolve(""));

@@ -20,17 +20,13 @@ export interface CommonOptions {
 
 export function addOutputOption(command: Command): Command {
   return command
-    .addOption(
-      new Option("-o, --output <format>", "text for people, json for programs")
-        .choices(["text", "json"])
-        .default("text"),
-    )
-    .addOption(new Option("--json", "the same as -o json").implies({ output: "json" }));
+    .addOption(new Option("-o, --output <format>", "output format").choices(["text", "json"]).default("text"))
+    .addOption(new Option("--json", "same as -o json").implies({ output: "json" }));
 }
 
-const WHICH_NODE = "the node (default: QUORATE_NODE, else the one with an address of this host)";
+const WHICH_NODE = "node name (default: QUORATE_NODE, or the node with an address of this host)";
 
-/** `--config`, `--node` and `-o`, the same for every command that needs a cluster. */
+/** Adds `--config`, `--node` and `-o`, which every cluster command accepts. */
 export function addCommonOptions(command: Command, node: string = WHICH_NODE): Command {
   command.option("-c, --config <file>", WHICH_CONFIG);
   command.option("--node <id>", node);
@@ -38,24 +34,28 @@ export function addCommonOptions(command: Command, node: string = WHICH_NODE): C
 }
 
 /**
- * Why root must not take the file of the working directory unasked: it names programs to run, and somebody else wrote it.
- * @param uid the user of this process.
+ * Returns the reason why root must not implicitly use `file` from the working directory, or null. The configuration
+ * names binaries to run, so a file of another user would let that user run code as root.
+ * @param uid the effective user ID of this process.
  */
 export function foreignFile(file: string, uid = process.geteuid?.()): string | null {
   if (uid !== 0 || !existsSync(file)) return null;
   const owner = statSync(file).uid;
   if (owner === 0 || statSync(resolve(file, "..")).uid === 0) return null;
-  return `${resolve(file)} belongs to user id ${owner}, and so does not decide what root runs; if you trust it, name it: -c ${file}`;
+  return (
+    `refusing to use ${resolve(file)} as root: the file is owned by user ID ${owner}. Hint: if you trust the file, ` +
+    `specify it with -c ${file}`
+  );
 }
 
-/** Loads the configuration for a command, or says where it was looked for. */
+/** Loads the configuration. If the file is missing, the problem lists the locations that were searched. */
 export async function loadNamed(context: CliContext, options: LoadOptions): Promise<LoadResult> {
   const message = noConfig(options.file, context);
   if (message === null) return loadConfig(options);
   return { kind: "refused", problems: [{ file: options.file, line: 1, column: 1, path: "", message }] };
 }
 
-/** Loads the configuration. If it is refused, the command ends with all problems on stderr and exit code 78. */
+/** Loads the configuration. If it is invalid, fails with exit code 78 and lists all problems. */
 export async function requireConfig(
   context: CliContext,
   options: { readonly config: string; readonly secrets: "read" | "skip"; readonly node?: string | undefined },
@@ -73,51 +73,55 @@ export async function requireConfig(
   return result.config;
 }
 
-/** The node that the command line names, as an argument or by --node; undefined if neither. */
+/** Returns the node given as an argument or with --node, if any. Fails if the two differ. */
 export function namedOnce(argument: string | undefined, flag: string | undefined): string | undefined {
   if (argument !== undefined && flag !== undefined && argument !== flag)
     throw new CommandFailed(
       EXIT.usage,
       "conflicting_arguments",
-      `two nodes are named, ${argument} and ${flag}; name one`,
+      `conflicting nodes ${argument} and ${flag}. Hint: specify only one node.`,
     );
   return argument ?? flag;
 }
 
-/** Of a command about one node, which asks another one: the leader. */
-export const NODE_OR_CERTIFICATE = "the same as the argument; beside one, the node whose certificate to use";
+/** The help of `--node` for a command that concerns one node but is sent to the leader. */
+export const NODE_OR_CERTIFICATE = "same as the argument; with an argument, the node whose certificate to use";
 
 export function requireNamed(argument: string | undefined, flag: string | undefined): string {
   const id = argument ?? flag;
   if (id === undefined)
-    throw new CommandFailed(EXIT.usage, "missing_argument", "which node? Write its name behind the command");
+    throw new CommandFailed(
+      EXIT.usage,
+      "missing_argument",
+      "missing node name. Hint: specify the node after the command.",
+    );
   return id;
 }
 
-/** A line of a password file, for help and warnings. */
+/** The format of a password file entry, for help and warnings. */
 export const PASSFILE_LINE = "HOST:PORT:*:USER:PASSWORD";
 
 /**
- * Says so if an option holds a password. It is taken, as scripts rely on that.
- * @param instead where the password belongs.
+ * Warns if an option value contains a password. The value is still accepted, because scripts rely on it.
+ * @param instead advice on where to put the password.
  */
 export function warnOfPassword({ stderr }: CliContext, option: string, value: string, instead: string): void {
   if (redactText(value) === value) return;
   writeLines(
     stderr,
-    `warning: every user of this host can read the password in ${option}, in the list of processes; next time ${instead}`,
+    `warning: the password in ${option} is visible to all local users in the process list. Hint: ${instead}.`,
   );
 }
 
 export const CODES = `
 
-Exit codes: 0 done, 1 the change was undone, or its outcome is unknown (the message says which), 3 no sidecar answered,
-4 refused, nothing was changed, 130 interrupted: the message says whether the order goes on.`;
+Exit codes: 0 success, 1 change rolled back or outcome unknown (see the message), 3 no sidecar responded,
+4 refused with no changes, 130 interrupted (the message states whether the request continues).`;
 
-/** `-U` and `-d` as with psql. */
+/** Adds the connection options; `-U` and `-d` work as in psql. */
 export function addClientOptions(command: Command): Command {
   return command
-    .option("-U, --user <name>", "the role that logs in (default: the superuser)")
-    .option("-d, --database <name>", "the database", "postgres")
-    .option("--prefer-standby", "a follower if there is one, for reads; needs libpq 14", false);
+    .option("-U, --user <name>", "database user name (default: the superuser)")
+    .option("-d, --database <name>", "database name", "postgres")
+    .option("--prefer-standby", "connect to a standby if one is available; requires libpq 14 or later", false);
 }

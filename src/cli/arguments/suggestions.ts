@@ -1,19 +1,22 @@
-/** The whole command that a person meant who typed one of another system, or put its words in another order. */
+/** Suggests a complete command line for a mistyped command, or for a command of another tool such as patronictl. */
 
 import type { Command } from "commander";
 import { nearestWord } from "../../core/nearest_word.js";
 import { shellWord } from "../../platform/shell_word.js";
 
-/** What this knows of the cluster; without a configuration, nothing. */
+/** The cluster and node names from the configuration; null and empty without one. */
 export interface KnownNames {
   readonly cluster: string | null;
   readonly nodes: readonly string[];
 }
 
-/** The options of a command without their dashes, each with whether it takes a value; null: there is no such command. */
+/** Maps a command's option names, without dashes, to whether each takes a value. Null for an unknown command. */
 type KnownOptions = (command: string) => ReadonlyMap<string, boolean> | null;
 
-/** Words of Patroni, repmgr, pg_auto_failover, Kubernetes, systemd and psql. NODE is the node that was named, if any. */
+/**
+ * Commands of Patroni, repmgr, pg_auto_failover, Kubernetes, systemd and psql, with their equivalents. NODE is a
+ * placeholder for the node name.
+ */
 const PHRASES: readonly (readonly [string, string])[] = [
   [
     "node status|node list|node check|cluster show|cluster status|cluster matrix|show state|show standby-names",
@@ -42,34 +45,39 @@ const PHRASES: readonly (readonly [string, string])[] = [
   ["move stat|move progress|move show", "move status"],
   ["v", "version"],
 ];
-/** How others name the node that is to lead, and the one that leads now. */
+/** Options of other tools that name the new leader (`TO`) and the current leader (`FROM`). */
 const TO = new Set(["candidate", "target", "new-leader", "new-primary", "master-candidate"]);
 const FROM = new Set(["master", "leader", "primary", "from", "current-leader"]);
-/** Options of others, as they are called here. */
+/** Options of other tools, with their equivalents. */
 const RENAMED = new Map([
   ["format", "output"],
   ["f", "output"],
   ["scheduled", "at"],
   ["config-file", "config"],
 ]);
-/** With patronictl, --force asks no question: here it ends transactions. Each command here waits. */
+/**
+ * Options to drop. In patronictl, --force skips the prompt, but here it terminates transactions. Commands always wait.
+ */
 const LEFT_OUT = new Set(["force", "wait"]);
 const TAKES_NODE = new Set(["restart", "reload", "reinit", "remove", "join", "maintenance", "leave", "give-up"]);
 const NODE_BY_OPTION = new Set(["run", "password", "history"]);
 const HANDS_OVER = new Set(["switchover", "failover"]);
-/** Only these change nothing, so only these are named without a word that is not understood: that may be `--dryrun`. */
+/**
+ * Read-only commands. Only these are suggested despite an unrecognized argument, which could be a misspelled
+ * `--dry-run`.
+ */
 const ONLY_LOOKS = new Set([
   ...["status", "watch", "history", "explain", "uri", "version"],
   ...["config check", "config check --details", "config diff"],
 ]);
-/** Options that people write as words. */
+/** Options that are often typed without dashes. */
 const WORD_FOR = new Map([
   ["all", "all"],
   ["pending", "pending"],
   ...["end", "off", "stop", "disable"].map((word) => [word, "end"] as const),
 ]);
 
-/** Null if nothing better is known than what was typed. */
+/** Returns the corrected command line, or null if there is no suggestion. */
 export function meantBy(argv: readonly string[], names: KnownNames, program: Command): string | null {
   const optionsOf = optionsIn(program);
   const words = argv[0] === "quorate" ? argv.slice(1) : [...argv];
@@ -89,7 +97,7 @@ export function meantBy(argv: readonly string[], names: KnownNames, program: Com
   return lines?.map((line) => ["quorate", line, ...options].join(" ")).join(" && ") ?? null;
 }
 
-/** The commands with their nodes, without options; null if a node that was named would have no place in them. */
+/** Returns the commands with their nodes but without options, or null if a given node cannot be passed to them. */
 function linesOf(command: string, { nodes, to, options, ofCluster }: Typed, hasAll: boolean): readonly string[] | null {
   const named = nodes.map(shellWord);
   const last = named.at(-1);
@@ -100,27 +108,27 @@ function linesOf(command: string, { nodes, to, options, ofCluster }: Typed, hasA
   }
   if (last === undefined) {
     if (!TAKES_NODE.has(command)) return [command];
-    // Without a node, the command would mean the one of this host. patronictl means all of them.
+    // Without a node, the command applies to the local node, whereas patronictl applies it to all nodes.
     if (ofCluster && !options.includes("--all")) return hasAll ? [`${command} --all`] : null;
-    // Its --node names a certificate.
+    // For `remove`, --node selects a certificate and not the node to remove.
     return command === "remove" ? null : [command];
   }
   if (hasAll && TAKES_NODE.has(command)) return named.map((node) => `${command} ${node}`);
   if (command === "give-up") return [[command, ...named].join(" ")];
-  // What takes a node or its data away is named for one node alone.
+  // Suggest a destructive command for one node only.
   if (TAKES_NODE.has(command)) return [`${command} ${last}`];
   if (NODE_BY_OPTION.has(command)) return [`${command} --node ${last}`];
   return ONLY_LOOKS.has(command) ? [command] : null;
 }
 
-/** `adopt DIRECTORY` and `adopt plan DIRECTORY`: only --plan takes one. */
+/** Rewrites `adopt DIRECTORY` and `adopt plan DIRECTORY`, because only --plan takes a directory. */
 function withPlan(rest: readonly string[]): readonly string[] {
   const [first = "", ...more] = rest;
   if (first === "plan") return ["--plan", ...more];
   return first.startsWith("/") ? ["--plan", ...rest] : rest;
 }
 
-/** The line with its second word mended. `move end` is never guessed: the way back would be gone. */
+/** Corrects a misspelled subcommand. `move end` is never suggested, because it makes rollback impossible. */
 function meantBelow(
   command: string,
   [word = "", ...more]: readonly string[],
@@ -131,11 +139,11 @@ function meantBelow(
   return near === undefined || near === "end" ? null : ["quorate", command, near, ...more.map(shellWord)].join(" ");
 }
 
-/** With psql, -c begins a statement; here it names the configuration, as long as it stands before `--`. */
+/** In psql, -c introduces a statement. Before `--`, quorate reads it as the configuration file. */
 function meantOfPsql(words: readonly string[], names: KnownNames): string | null {
   const at = words.findIndex((word) => word === "-c" || word === "--command");
   const statement = at === -1 ? "" : (words[at + 1] ?? "");
-  // Without its node, a statement that was meant for a follower would run on the leader.
+  // If the node were dropped, a statement intended for a standby would run on the primary.
   const node = words.map((word) => nodeOf(word.replace(/^--node=/, ""), names)).find((id) => names.nodes.includes(id));
   if (node === undefined && words.some((word) => word.startsWith("--node"))) return null;
   const where = node === undefined ? "" : ` --node ${node}`;
@@ -154,16 +162,16 @@ function commandIn(words: readonly string[], optionsOf: KnownOptions) {
   return optionsOf(first) === null ? null : { command: first, rest: words.slice(1) };
 }
 
-/** The words behind a command. */
+/** The parsed arguments after the command name. */
 interface Typed {
-  /** As they are called here, with their values. */
+  /** Translated to Quorate's option names, with their values. */
   readonly options: string[];
   readonly nodes: string[];
   to: string | null;
   watches: boolean;
-  /** The name of the cluster is among them. */
+  /** The cluster name was given as an argument. */
   ofCluster: boolean;
-  /** One of them is not understood. */
+  /** An argument was not recognized. */
   strange: boolean;
 }
 
@@ -217,7 +225,7 @@ function nodeOf(word: string, { nodes }: KnownNames): string {
 
 const visible = (command: Command | undefined) => command?.createHelp().visibleCommands(command) ?? [];
 
-/** The options as the program itself has them. */
+/** Looks up options in the registered commands. */
 function optionsIn(program: Command): KnownOptions {
   return (path) => {
     let command: Command | undefined = program;

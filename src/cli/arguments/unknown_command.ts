@@ -1,4 +1,4 @@
-/** What to type instead of a command that does not exist. */
+/** Advice for unknown commands. */
 
 import type { Command } from "commander";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
@@ -6,27 +6,28 @@ import { nearestWord } from "../../core/nearest_word.js";
 import type { CliContext } from "../context.js";
 
 const SWITCHOVER =
-  "quorate switchover --to NODE lets another node lead; quorate failover replaces a leader that is broken";
-const STATUS = "quorate status shows the leader and each node";
-const WATCH = "quorate watch shows the status live";
-const HISTORY = "quorate history tells who led when and why; the log of a sidecar is in journalctl -u quorate";
+  "quorate switchover --to NODE performs a planned switchover; quorate failover replaces a failed leader";
+const STATUS = "quorate status shows the leader and the state of each node";
+const WATCH = "quorate watch shows the status continuously";
+const HISTORY = "quorate history lists leader changes and their causes; journalctl -u quorate shows the sidecar log";
 const RELOAD =
-  "quorate reload --all puts the changed file of each host in force, and leaves Postgres running; then quorate restart --all --pending, if a setting needs it";
-const JOIN = "quorate join NODE makes a node a member";
+  "quorate reload --all applies each host's configuration file without restarting PostgreSQL; quorate restart " +
+  "--all --pending then applies parameters that require a restart";
+const JOIN = "quorate join NODE adds a node to the cluster";
 const START =
-  "systemctl start quorate starts the sidecar of this host, and with it Postgres; quorate run does so in this terminal";
-const STOP =
-  "quorate has no command for that: docs/operations/nodes.md#reinitialize-a-node says how to stop a sidecar or a node";
-const CONFIG = "the configuration is one file: edit it, then quorate config check";
-const PSQL = "quorate psql opens psql on the leader; quorate uri prints the address for clients";
-const CANCEL = "quorate cancel takes back an order that waits";
+  "systemctl start quorate starts the sidecar and PostgreSQL on this host; quorate run starts them in the " +
+  "foreground";
+const STOP = "a node is stopped through systemd: see docs/operations/maintenance.md#stop-a-node";
+const CONFIG = "edit the configuration file, then validate it with quorate config check";
+const PSQL = "quorate psql opens psql on the primary; quorate uri prints the connection string";
+const CANCEL = "quorate cancel cancels a pending request";
 
-/** The words of other systems and of habit, by what they mean here. None leads to a command that takes a node away. */
+/** Advice by keyword, for commands known from other tools. No entry suggests a destructive command. */
 const MEANT: readonly (readonly [string, string])[] = [
   ["promote lead leader elect takeover move transfer failback", SWITCHOVER],
   [
     "reinitialize rebuild resync",
-    "docs/operations/nodes.md#reinitialize-a-node says how to rebuild a node, and what that removes",
+    "to reinitialize a node, which deletes its data, see docs/operations/nodes.md#reinitialize-a-node",
   ],
   ["list ls show topology members nodes node cluster info ps state health", STATUS],
   ["monitor top follow tail", WATCH],
@@ -38,19 +39,22 @@ const MEANT: readonly (readonly [string, string])[] = [
   ["edit edit-config show-config set get settings validate check lint", CONFIG],
   ["dsn query sql connect url", PSQL],
   ["flush abort undo", CANCEL],
-  ["freeze disable", "quorate pause stops automatic elections, quorate resume allows them again"],
-  ["unpause continue unfreeze enable", "quorate resume allows automatic elections again"],
-  ["why diagnose doctor reason", "quorate explain says why writes wait, and who may fail next"],
-  ["support bundle sos sosreport diagnostics", "quorate report writes one archive for the person who helps"],
-  ["bounce reboot", "quorate restart NODE restarts the Postgres of one node"],
-  ["cert certs certificate certificates", "quorate tls init makes certificates"],
-  ["backup restore dump", "Postgres' own tools make backups of any node: docs/operations/backup.md"],
+  ["freeze disable", "quorate pause disables automatic failover; quorate resume enables it again"],
+  ["unpause continue unfreeze enable", "quorate resume enables automatic failover again"],
+  [
+    "why diagnose doctor reason",
+    "quorate explain shows why writes are blocked, and which failures the cluster tolerates",
+  ],
+  ["support bundle sos sosreport diagnostics", "quorate report creates a support bundle"],
+  ["bounce reboot", "quorate restart NODE restarts PostgreSQL on one node"],
+  ["cert certs certificate certificates", "quorate tls init creates TLS certificates"],
+  ["backup restore dump", "use the PostgreSQL backup tools on any node: see docs/operations/backup.md"],
 ];
 
-/** Never suggested, however close the word is: a node, or its data, is gone before the person notices. */
+/** Never suggested, however similar the input is, because they remove a node or its data. */
 const UNSAID = new Set(["remove", "reinit", "leave"]);
 
-/** Commands are looked up by commander, which asks here for those that it does not find. */
+/** Handles the event that commander emits for an unknown command. */
 export function explainUnknownCommands(program: Command): void {
   program.on("command:*", ([typed = ""]: readonly string[]) => {
     const advice = adviceFor(
@@ -85,9 +89,9 @@ export function adviceFor(typed: string, commands: readonly string[]): string | 
   );
 }
 
-/** Commands that a later version will have, each with what to do until then: better advice than "unknown command". */
+/** Planned commands, each with a workaround, which is more helpful than "unknown command". */
 const LATER: Readonly<Record<string, string>> = {
-  init: "`quorate run` on every node founds the cluster once all of them run",
+  init: "the cluster bootstraps automatically once `quorate run` is running on every node",
 };
 
 export function registerNotYet(program: Command, _context: CliContext): void {
@@ -101,7 +105,7 @@ export function registerNotYet(program: Command, _context: CliContext): void {
         throw new CommandFailed(
           EXIT.usage,
           "not_implemented",
-          `quorate ${verb} is not in this version yet; ${instead}`,
+          `quorate ${verb} is not implemented in this version; ${instead}`,
         );
       });
   }

@@ -7,28 +7,28 @@ import { manPage } from "../output/man_page.js";
 
 const EXAMPLES = `
 Examples:
-  source <(quorate completion bash)              for this shell
+  source <(quorate completion bash)              enable completion in the current shell
   quorate completion bash | sudo tee /etc/bash_completion.d/quorate >/dev/null
   echo 'source <(quorate completion zsh)' >>~/.zshrc`;
 
 export function registerCompletion(program: Command, context: CliContext): void {
   program
     .command("completion")
-    .description("print a script that completes commands and options in your shell")
-    .addArgument(new Argument("<shell>", "your shell").choices(SHELLS))
+    .description("print a shell completion script")
+    .addArgument(new Argument("<shell>", "shell type").choices(SHELLS))
     .addHelpText("after", EXAMPLES)
     .action((shell: Shell) => writeLines(context.stdout, completionScript(shell, commandTree(program))));
 }
 
 const MAN_EXAMPLES = `
 Examples:
-  man quorate                                    where npm has installed the command globally
-  quorate man | man -l -                         elsewhere`;
+  man quorate                                    after a global installation with npm
+  quorate man | man -l -                         with any other installation`;
 
 export function registerMan(program: Command, context: CliContext): void {
   program
     .command("man")
-    .description("print the manual of all commands, for man")
+    .description("print the man page")
     .addOption(new Option("--tree", "print the command tree as JSON, for npm run generate:reference").hideHelp())
     .addHelpText("after", MAN_EXAMPLES)
     .action((options: { readonly tree?: true }) => {

@@ -18,11 +18,11 @@ import { addConfigDiff } from "./config_diff.js";
 
 const EXAMPLES = `
 Examples:
-  quorate config check                          quorate.yaml of this folder
+  quorate config check                          validate the default configuration file
   quorate config check /etc/quorate.yaml -o json
-  quorate config check --details                also every time that follows from \`detect\`
-  quorate config check --node n1                on n1: its Postgres tries the settings and hba lines, in a folder of its own;
-                                                reads the password files of n1 only`;
+  quorate config check --details                also show all timeouts derived from timings.detect
+  quorate config check --node n1                on n1: also test parameters and pg_hba.conf entries with PostgreSQL, in
+                                                a separate directory; reads only the password files of n1`;
 
 interface CheckOptions extends CommonOptions {
   readonly details?: boolean;
@@ -31,12 +31,12 @@ interface CheckOptions extends CommonOptions {
 export function registerConfigCheck(program: Command, context: CliContext): void {
   const config = program
     .command("config")
-    .description("check a configuration without starting anything, or compare it with those in force");
+    .description("validate the configuration, or compare it with the running configuration");
   const check = config
     .command("check")
-    .argument("[file]", "the configuration; the same as --config")
-    .description("print all problems of a configuration, or what it means");
-  check.option("--details", "also the times that follow from `detect`, and what a returning node costs");
+    .argument("[file]", "configuration file; same as --config")
+    .description("validate a configuration file, and show its problems or a summary");
+  check.option("--details", "also show the timeouts derived from timings.detect, and the clone and WAL limits");
   addCommonOptions(check)
     .addHelpText("after", EXAMPLES)
     .action((file: string | undefined, options: CheckOptions) => checkConfig(context, file, options));
@@ -59,7 +59,7 @@ async function checkConfig(context: CliContext, file: string | undefined, option
     return;
   }
   const { config, warnings } = result;
-  // Postgres' user, whom the trial of a node leaves, may not be able to read the certificate.
+  // Read the certificate now: validating the node switches to the PostgreSQL user, who may not have access to it.
   const askHere = json ? null : await differencesHere(context, config);
   if (options.node !== undefined) {
     const selection = selectNode(config, { flag: options.node, hosts: context.hosts });
@@ -77,7 +77,9 @@ async function checkConfig(context: CliContext, file: string | undefined, option
   for (const text of (await askHere?.()) ?? []) writeLines(context.stdout, `warning: ${text}`);
 }
 
-/** Prints what this machine's Postgres refuses of the node's configuration. */
+/**
+ * Validates the node's configuration with the local PostgreSQL. Prints any problems and returns true if there are some.
+ */
 async function isRefused(
   context: CliContext,
   config: ClusterConfig,
@@ -112,22 +114,21 @@ function describeConfig(config: ClusterConfig, warnings: readonly Problem[]): ob
 }
 
 function security({ insecure, nodes }: ClusterConfig): string {
-  if (nodes.some(({ tls }) => tls !== null)) return "mTLS: both ends show a certificate";
+  if (nodes.some(({ tls }) => tls !== null)) return "mutual TLS";
   return insecure ? "no TLS (insecure: true)" : "loopback only, no TLS";
 }
 
-/** Which nodes may found the cluster. Wiped nodes cannot know that it exists: the file has to say so. */
+/**
+ * Describes which nodes may bootstrap. Wiped nodes cannot detect that the cluster exists, so the file must state it.
+ */
 function foundingFields({ founded, nodes }: ClusterConfig): [string, string][] {
-  if (founded)
-    return [
-      ["founding", "never, the cluster exists (`founded: true`): a node without data waits for one that has data"],
-    ];
+  if (founded) return [["bootstrap", "disabled (`founded: true`): an empty node waits for a node that has data"]];
   const ids = membersOf(nodes)
     .map(({ id }) => id)
     .join(", ");
   return [
-    ["founding", `by ${ids}, when all of them run and are empty`],
-    ["", "then write `founded: true` at the top of the file: it keeps wiped nodes from founding a second cluster"],
+    ["bootstrap", `by ${ids}, once all of them are running and empty`],
+    ["", "afterwards, set `founded: true` so that wiped nodes cannot bootstrap a second cluster"],
   ];
 }
 
@@ -135,27 +136,34 @@ function leaseFields({ timings, nodes }: ClusterConfig): [string, string][] {
   const members = membersOf(nodes).length;
   const bounds = boundsOf(timings.detect_ms, members);
   const { suspected_ms, last_coordinator_ms, old_lease_over_ms } = bounds;
-  const stalled = `a leader whose Postgres hangs or whose commits get no quorum leaves office after ${bounds.stalled_leader_yields_ms} ms, if another node could lead`;
-  const failover = `the first node elects ${suspected_ms} ms after the leader fell silent, the last of ${members} after ${last_coordinator_ms} ms`;
+  const stalled =
+    "a leader whose PostgreSQL hangs or whose commits reach no quorum steps down after " +
+    `${bounds.stalled_leader_yields_ms} ms, if another node can take over`;
+  const failover =
+    `the first node starts an election ${suspected_ms} ms after losing contact with the leader, the last of ` +
+    `${members} after ${last_coordinator_ms} ms`;
   if (bounds.clock_ratio_max === null)
     return [
       ["failover", failover],
       ["", stalled],
     ];
   return [
-    ["failover", `${failover}; the old lease is over after ${old_lease_over_ms} ms, so no election waits for it`],
+    ["failover", `${failover}; the old lease expires after ${old_lease_over_ms} ms, so it delays no election`],
     ["", stalled],
     [
       "lease",
-      `${timings.lease_ms} ms, renewed every ${timings.lease_renew_ms} ms; a leader that cannot renew it ends its Postgres after ${bounds.isolated_leader_fenced_ms} ms`,
+      `${timings.lease_ms} ms, renewed every ${timings.lease_renew_ms} ms; a leader that cannot renew it fences ` +
+        `PostgreSQL after ${bounds.isolated_leader_fenced_ms} ms`,
     ],
     [
       "stale reads",
-      `${bounds.stale_reads_ms} ms after the next leader is established, if no clock runs more than ${percent(bounds.clock_ratio_max)} % faster than another`,
+      `up to ${bounds.stale_reads_ms} ms after the new leader is established, if clock rates differ by at most ` +
+        `${percent(bounds.clock_ratio_max)} %`,
     ],
     [
       "",
-      `${bounds.stale_reads_after_thaw_ms} ms if the old leader's processes were frozen, ${bounds.stale_reads_after_suspension_ms} ms if its machine was suspended`,
+      `${bounds.stale_reads_after_thaw_ms} ms if the old leader's processes were frozen, ` +
+        `${bounds.stale_reads_after_suspension_ms} ms if its host was suspended`,
     ],
   ];
 }
@@ -169,24 +177,28 @@ function rejoinFields({ nodes }: ClusterConfig): [string, string][] {
 }
 
 function rejoinText({ max_rate_kb_per_s: rate, at_once, keep_wal_kb }: RejoinConfig): string {
-  const pace = rate === null ? "at any rate" : `at most ${kilobytesText(rate)}/s`;
-  return `a clone copies ${pace}, ${at_once} at a time from one node; at most ${kilobytesText(keep_wal_kb)} of WAL are kept for a node that is away`;
+  const pace = rate === null ? "unlimited" : `at most ${kilobytesText(rate)}/s`;
+  return (
+    `clone rate ${pace}, ${at_once} at a time per source node; at most ${kilobytesText(keep_wal_kb)} of WAL ` +
+    "retained for a node that is down"
+  );
 }
 
-/** Times and rates that matter when one of them is to be changed. */
+/** The derived timeouts and limits that `--details` shows. */
 function detailFields(config: ClusterConfig): [string, string][] {
   const t = config.timings;
   return [
-    ["detect", `a node is suspected after ${t.detect_ms} ms of silence`],
+    ["detect", `a node is suspected after ${t.detect_ms} ms without a heartbeat`],
     ...leaseFields(config),
     ["heartbeat", `${t.heartbeat_ms} ms`],
     [
       "restart",
-      `the others wait ${t.away_ms} ms for a sidecar that restarts on purpose; if it died, its Postgres ends after ${t.fuse_ms} ms at the latest`,
+      `other nodes wait ${t.away_ms} ms for a planned sidecar restart; after a sidecar crash, PostgreSQL is ` +
+        `fenced within ${t.fuse_ms} ms`,
     ],
     [
       "deadlines",
-      `call ${t.rpc_deadline_ms} ms, disk ${t.persist_deadline_ms} ms, recruit ${t.recruit_deadline_ms} ms`,
+      `RPC ${t.rpc_deadline_ms} ms, disk ${t.persist_deadline_ms} ms, recruitment ${t.recruit_deadline_ms} ms`,
     ],
     ...rejoinFields(config),
   ];
@@ -194,22 +206,27 @@ function detailFields(config: ClusterConfig): [string, string][] {
 
 function witnessFields({ nodes }: ClusterConfig): [string, string][] {
   const ids = nodes.filter(({ witness }) => witness).map(({ id }) => id);
-  return ids.length === 0 ? [] : [["without a Postgres", `${ids.join(", ")}: keeps the end of the WAL, and votes`]];
+  return ids.length === 0
+    ? []
+    : [["witnesses", `${ids.join(", ")} (voting, with recent WAL only and no PostgreSQL server)`]];
 }
 
 function renderConfig(config: ClusterConfig, warnings: readonly Problem[], details: boolean): string {
   const rules = foundingRules(config.policy, config.nodes);
   const { copies } = survivalOf(rules);
   const members = rules.cohort.length;
-  const begins = `begins ${config.timings.detect_ms} ms after the leader fell silent (all times: --details)`;
+  const begins = `starts ${config.timings.detect_ms} ms after contact with the leader is lost (all timeouts: --details)`;
   const failover: [string, string] = ["failover", begins];
   const fields: [string, string][] = [
     ["cluster", config.cluster],
-    ["policy", `${policyWritten(config.policy)}: ${copies} copies on ${members} nodes before a commit is acknowledged`],
+    [
+      "policy",
+      `${policyWritten(config.policy)}: a commit is acknowledged once ${copies} of ${members} nodes have flushed it`,
+    ],
     ...lossLines(lossesOf(rules), members),
     ...witnessFields(config),
     ...foundingFields(config),
-    ["between sidecars", security(config)],
+    ["sidecar traffic", security(config)],
     ...(details ? detailFields(config) : [failover]),
   ];
   const rows = config.nodes.map((node) => [
@@ -223,7 +240,7 @@ function renderConfig(config: ClusterConfig, warnings: readonly Problem[], detai
       .join(","),
   ]);
   return [
-    `${config.file} is fine`,
+    `${config.file} is valid`,
     "",
     renderFields(fields),
     "",

@@ -14,25 +14,25 @@ import { writeJson } from "../output/render.js";
 
 const EXAMPLES = `
 Examples:
-  quorate config diff                            which sidecars run with other values than this host's file?
+  quorate config diff                            list the sidecars whose configuration differs from the local file
   quorate config diff --json
 
-Compares the file with what each sidecar has read when it started. Passwords are not compared. It prints the commands that copy
-the file and put it in force, and changes nothing.
+Compares the local file with the configuration that each sidecar loaded at startup, except for passwords. Prints the
+commands to copy and apply the file, but makes no changes.
 
-Exit codes: 0 all run with this file, 1 one differs or does not answer, 3 no sidecar answered, 78 the file is refused.`;
+Exit codes: 0 no differences, 1 a node differs or did not respond, 3 no sidecar responded, 78 invalid configuration.`;
 
 export function addConfigDiff(config: Command, context: CliContext): void {
   const command = config
     .command("diff")
-    .description("compare this host's file with the configuration in force on every node")
+    .description("compare the local file with the running configuration of every node")
     .addHelpText("after", EXAMPLES);
-  addCommonOptions(command, "the node whose certificate to use; all nodes are asked").action(
+  addCommonOptions(command, "node whose certificate to use; all nodes are queried").action(
     async (_: unknown, self: Command) => {
       const options = self.opts<CommonOptions>();
       const file = await requireConfig(context, { config: options.config, secrets: "skip" });
       const tls = await requireMaterialOf(context, file, options.node);
-      // `config check` loads this file too, and asks no sidecar for its configuration.
+      // Imported lazily, because `config check` also loads this module and does not need it.
       const { compareFile } = await import("../../admin/configuration/running_config.js");
       const nodes = await Promise.all(file.nodes.map((node) => compareFile(context, file, node, tls)));
       const next = nodes.flatMap((node) => stepFor(context, file, node) ?? []);
@@ -46,33 +46,38 @@ export function addConfigDiff(config: Command, context: CliContext): void {
   );
 }
 
-/** No sidecar writes its own configuration: a person does, and sees what it changes. */
+/**
+ * Returns the shell command that copies and applies the file. Sidecars never write their own configuration, so that an
+ * operator reviews each change.
+ */
 function stepFor({ hosts }: CliContext, { file, nodes }: ClusterConfig, { node, file: theirs, differs }: Compared) {
   const host = nodes.find(({ id }) => id === node)?.host;
   if (differs.length === 0 || host === undefined || theirs === null) return null;
   const [own, other] = [shellWord(resolve(file)), shellWord(theirs)];
   const reload = `sudo quorate reload -c ${other} --node ${node}`;
   if (isOnThisHost(host, hosts)) return own === other ? reload : `sudo cp ${own} ${other} && ${reload}`;
-  // Who needs sudo cannot write there by scp. `cp` keeps the owner and the mode of the file that is there.
+  // A user who needs sudo cannot scp to the destination directly. `cp` preserves the owner and mode of the existing
+  // file.
   const put = `sudo cp ${UNDER_WAY} ${other} && rm ${UNDER_WAY} && ${reload}`;
   return `scp ${own} ${host.includes(":") ? shellWord(`[${host}]`) : host}:${UNDER_WAY} && ssh -t ${host} ${shellWord(put)}`;
 }
 
-/** In the home folder. Under its own name, commands that are typed there would read it. */
+/** Uploaded to the home directory, where a file named quorate.yaml would become the default configuration. */
 const UNDER_WAY = "quorate.yaml.new";
 
 function textOf({ ok, file, nodes, next }: ConfigDiffJson): string {
-  if (ok) return `${nodes.map(({ node }) => node).join(", ")} run with ${file}`;
+  if (ok) return `the running configuration of ${nodes.map(({ node }) => node).join(", ")} matches ${file}`;
   const lines = nodes.flatMap(({ node, reason, differs, changed_since, file: theirs }) => {
     if (reason !== null) return [`${node}: ${reason}`];
-    if (differs.length === 0) return [`${node} runs with this file`];
-    const since = changed_since === true ? ` (${theirs} has changed there since its sidecar read it)` : "";
+    if (differs.length === 0) return [`${node} matches the local file`];
+    const since = changed_since === true ? ` (${theirs} on that host was modified after the sidecar loaded it)` : "";
     const told = differs.map(
-      (one) => `  ${one.path}: ${one.in_force ?? "not there"}, and ${one.file ?? "not"} in the file`,
+      (one) => `  ${one.path}: running ${one.in_force ?? "(not set)"}, local file ${one.file ?? "(not set)"}`,
     );
-    return [`${node} runs with other values${since}:`, ...told];
+    return [`${node} differs from the local file${since}:`, ...told];
   });
-  return [...lines, ...(next.length === 0 ? [] : ["if this file is right:", ...next.map((step) => `  ${step}`)])].join(
-    "\n",
-  );
+  return [
+    ...lines,
+    ...(next.length === 0 ? [] : ["to apply the local file:", ...next.map((step) => `  ${step}`)]),
+  ].join("\n");
 }

@@ -19,20 +19,24 @@ import { EVERY_NODE } from "./status.js";
 
 const EXAMPLES = `
 Examples:
-  quorate explain -c quorate.yaml               why do writes wait, or which nodes may fail next?
-  quorate explain --without n2 --without-zone b  what if these were lost: do writes go on, and who could lead?
-  quorate explain --without rack=r2             the same for another label
+  quorate explain -c quorate.yaml                show why writes are blocked, or which failures are tolerated
+  quorate explain --without n2 --without-zone b  simulate losing these nodes: do writes continue, and which can lead?
+  quorate explain --without rack=r2              simulate losing all nodes with this label
   quorate explain -c quorate.yaml -o json
 
-Asks every node, for three seconds at most, and changes nothing.
-Exit codes: 0 explained, whatever the state is, 3 no sidecar answered.`;
+Queries every node, with a timeout of 3 s, and makes no changes.
+Exit codes: 0 success, regardless of the cluster state, 3 no sidecar responded.`;
 
 export function registerExplain(program: Command, context: CliContext): void {
   const command = program
     .command("explain")
-    .description("say why writes wait and which nodes are missing, or which nodes may fail next")
-    .option("--without <node|label=value>", "say what would happen without this node, or these; repeatable", oneMore)
-    .option("--without-zone <zone>", "the same for all nodes of a zone; repeatable", oneMore)
+    .description("diagnose the quorum: why writes are blocked, or which failures are tolerated")
+    .option(
+      "--without <node|label=value>",
+      "simulate the loss of this node, or of the nodes with this label; repeatable",
+      oneMore,
+    )
+    .option("--without-zone <zone>", "simulate the loss of all nodes in this zone; repeatable", oneMore)
     .addHelpText("after", EXAMPLES);
   addCommonOptions(command, EVERY_NODE).action(async (_: unknown, self: Command) => {
     const options = self.opts<ExplainOptions>();
@@ -75,7 +79,11 @@ function lostBy({ without = [], withoutZone = [] }: ExplainOptions): Lost[] {
 
 function answerTo(status: StatusJson | null, lost: readonly Lost[]): WhatIfJson {
   if (status === null)
-    throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", "no sidecar answered: the rules are not known");
+    throw new CommandFailed(
+      EXIT.nobodyAnswered,
+      "no_sidecar_answered",
+      "could not read the ruleset: no sidecar responded",
+    );
   const found = whatIf(status, lost);
   if (!found.ok) throw new CommandFailed(EXIT.usage, "invalid_argument", found.reason);
   return found.answer;

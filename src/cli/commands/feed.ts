@@ -16,15 +16,17 @@ import type { StopReason, Terminal } from "../output/terminal.js";
 
 const EXAMPLES = `
 Examples:
-  quorate feed shop --snapshot > shop.jsonl       the rows of all tables, then every change
-  quorate feed shop >> shop.jsonl                 goes on where it stopped
-  quorate feed shop --ack stdin                   a program reads, and answers with the lsn of what it has handled
+  quorate feed shop --snapshot > shop.jsonl       print all existing rows, then every change
+  quorate feed shop >> shop.jsonl                 resume from the last acknowledged transaction
+  quorate feed shop --ack stdin                   the consumer writes the LSN of each processed transaction to stdin
   quorate feed shop --uri postgresql://cdc@10.0.0.1,10.0.0.2,10.0.0.3/shop
-                                                  without a configuration; the password in PGPASSWORD or ~/.pgpass
+                                                  without a configuration; uses PGPASSWORD or ~/.pgpass
 
-First: create publication shop for table orders, customers;   and wal_level: logical in postgres.settings
-Exit codes: 0 ended by SIGTERM or by its reader, 1 failed, 3 no sidecar answered, 5 it cannot go on without a gap and has to
-begin anew (--snapshot), 130 by Ctrl-C.`;
+Requires wal_level: logical in postgres.settings, and a publication:
+  create publication shop for table orders, customers;
+
+Exit codes: 0 stopped by SIGTERM or by the consumer, 1 failure, 3 no sidecar responded, 5 cannot resume without a gap
+(restart with --snapshot), 130 interrupted.`;
 
 interface FeedCommandOptions {
   readonly config: string;
@@ -39,18 +41,18 @@ interface FeedCommandOptions {
   readonly metrics?: string;
 }
 
-/** What a feed uses of its process beside the context. */
+/** The process resources that `quorate feed` needs in addition to the context. */
 export interface FeedProcess {
   readonly stdin: Readable;
   readonly stdout: FeedStdout;
   readonly terminal: Terminal;
-  /** Where progress is drawn, if it is a terminal and the lines go elsewhere. */
+  /** Shows progress, if it is a terminal and stdout is not. */
   readonly stderr: Writable & { readonly isTTY?: boolean };
-  /** Ends the process with its command, although a reader that hangs has not taken all lines. */
+  /** Makes the process exit when the command ends, even if a stalled consumer has not read all output. */
   readonly leaveReader: () => void;
-  /** The user's own variables: PGPASSWORD and the like. */
+  /** The original environment, including PGPASSWORD and the other libpq variables. */
   readonly environment: NodeJS.ProcessEnv;
-  /** The role that the leader makes for feeds. */
+  /** Returns the login of the role that the leader creates for CDC streams. */
   readonly roleOf: (credentials: { readonly replicationPassword: string }) => Login;
 }
 
@@ -58,30 +60,32 @@ export function registerFeed(own: FeedProcess): RegisterCommand {
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("feed")
-      .description("print every durable change of a publication as a line of JSON, across failovers")
-      .argument("<publication...>", "what to follow")
+      .description("stream a publication as JSON lines across failovers (change data capture, CDC)")
+      .argument("<publication...>", "publications to stream")
       .option("-c, --config <file>", WHICH_CONFIG)
-      .option("-U, --user <name>", "the role that logs in, with the attribute REPLICATION (default: quorate_feed)")
-      .option("-d, --database <name>", "the database", "postgres")
+      .option("-U, --user <name>", "database user name; needs the REPLICATION attribute (default: quorate_feed)")
+      .option("-d, --database <name>", "database name", "postgres")
       .addOption(
-        new Option("--uri <address>", "all nodes, as quorate uri prints them; then no configuration is read").conflicts(
-          ["user", "database"],
-        ),
+        new Option(
+          "--uri <address>",
+          "connect with this URI, as printed by quorate uri, instead of reading the configuration",
+        ).conflicts(["user", "database"]),
       )
-      .option(
-        "--slot <name>",
-        "the name of this consumer: Postgres keeps its place under it (default: the publication)",
-      )
-      .addOption(new Option("--snapshot", "begin anew, with the rows of all tables").conflicts(["now", "after"]))
-      .addOption(new Option("--now", "begin anew, with what is committed from now on").conflicts("after"))
-      .option("--after <lsn>", "leave out all up to this transaction")
+      .option("--slot <name>", "consumer name, under which PostgreSQL stores the position (default: the publication)")
       .addOption(
-        new Option("--ack <how>", "what never has to come again: what is written, or what stdin names").choices([
-          "written",
-          "stdin",
-        ]),
+        new Option("--snapshot", "restart the stream with a snapshot of all tables").conflicts(["now", "after"]),
       )
-      .option("--metrics <port>", "answer Prometheus on /metrics of this port: how far this consumer is behind")
+      .addOption(
+        new Option("--now", "restart the stream at the current position, without a snapshot").conflicts("after"),
+      )
+      .option("--after <lsn>", "skip all transactions up to and including this LSN")
+      .addOption(
+        new Option(
+          "--ack <mode>",
+          "acknowledge transactions once they are written, or when their LSN arrives on stdin",
+        ).choices(["written", "stdin"]),
+      )
+      .option("--metrics <port>", "serve Prometheus metrics, including consumer lag, at /metrics on this port")
       .addHelpText("after", EXAMPLES);
     command.action(async (publication: readonly string[], _: unknown, self: Command) => {
       const options = self.opts<FeedCommandOptions>();
@@ -100,15 +104,15 @@ export function registerFeed(own: FeedProcess): RegisterCommand {
 
 interface Way {
   readonly uri: string;
-  /** Null: the user has named the role, or has its password. */
+  /** Null if the user specified the role or its password. */
   readonly logins: Logins | null;
 }
 
-/** The library `pg` reads the password and the rest from the environment, which `main.ts` has cleaned. */
+/** Restores the PG* variables that `main.ts` removed, because `pg` reads the password and other settings from them. */
 async function addressFor(context: CliContext, own: FeedProcess, options: FeedCommandOptions): Promise<Way> {
   for (const [name, value] of Object.entries(own.environment)) if (name.startsWith("PG")) process.env[name] = value;
   if (options.uri !== undefined) {
-    warnOfPassword(context, "--uri", options.uri, "set PGPASSWORD, or write it into ~/.pgpass (mode 600)");
+    warnOfPassword(context, "--uri", options.uri, "set PGPASSWORD, or use ~/.pgpass (mode 600)");
     return { uri: options.uri, logins: null };
   }
   const config = await requireConfig(context, { config: options.config, secrets: "skip" });
@@ -119,7 +123,7 @@ async function addressFor(context: CliContext, own: FeedProcess, options: FeedCo
   return { uri, logins: ownLogin ? () => loginsHere(context, config, own) : null };
 }
 
-/** The superuser stands in for a role that an older leader has not made, or that the lines of `postgres.hba` keep out. */
+/** Falls back to the superuser if an older leader has not created the CDC role, or `postgres.hba` rejects it. */
 async function loginsHere(
   context: CliContext,
   config: ClusterConfig,
@@ -130,14 +134,16 @@ async function loginsHere(
   return replicationPassword === null ? [superuser] : [roleOf({ replicationPassword }), superuser];
 }
 
-/** What a program has read and not handled is lost with it, so the user has to say whether that matters. */
+/** A consumer that crashes loses the output that it has read but not processed, so a pipe requires an explicit mode. */
 function ackOf({ stdout }: FeedProcess, { ack }: FeedCommandOptions): "written" | "stdin" {
   if (ack !== undefined) return ack;
   if (kindOfOutput(stdout) !== "program") return "written";
   throw new CommandFailed(
     EXIT.usage,
     "ack_mode_required",
-    "a program reads this feed: say --ack stdin if it answers with the lsn of each transaction that it has handled, or --ack written if it may lose what it has read and not handled when it ends",
+    "--ack is required when the output goes to another process. Hint: use --ack stdin if the consumer replies " +
+      "with the LSN of each processed transaction, or --ack written if it may lose unprocessed changes when it " +
+      "exits.",
   );
 }
 
@@ -172,7 +178,7 @@ async function print(
   const output = new FeedOutput({ stdout, written, failed, signal });
   const end = (why: StopReason | "read") => {
     reason ??= why;
-    // What is written is acknowledged first, so that it does not come again.
+    // Acknowledge the written output first, so that it is not delivered again.
     void output.end().finally(() => stop.abort());
   };
   const report = new FeedReport(source, options.slot);
@@ -182,7 +188,7 @@ async function print(
   const stopDrawing = draws ? report.draw((text) => void stderr.write(text)) : null;
   try {
     await copy({ source, output, report, signal, ends: () => reason !== null }).catch((error: unknown) => {
-      // A transaction that is being read when the feed ends is cut off, and comes again.
+      // Stopping interrupts the current transaction, which is delivered again later.
       if (!signal.aborted) throw error;
     });
     if (failure !== null) throw failure;
@@ -202,7 +208,7 @@ interface Copy {
   readonly output: FeedOutput;
   readonly report: FeedReport;
   readonly signal: AbortSignal;
-  /** Whether to end behind the present transaction. */
+  /** Whether to stop after the current transaction. */
   readonly ends: () => boolean;
 }
 
@@ -215,7 +221,7 @@ async function copy({ source, output, report, signal, ends }: Copy): Promise<voi
       full = output.write(lines.of(change));
       report.changes += 1;
       if (full !== null) await full;
-      // The rest of this transaction comes again, with its beginning.
+      // This transaction is delivered again from its beginning.
       if (signal.aborted) return;
     }
     full = output.commit(commitLine(transaction), transaction.lsn);
@@ -227,7 +233,7 @@ async function copy({ source, output, report, signal, ends }: Copy): Promise<voi
   }
 }
 
-/** Each line is the `lsn` of a transaction that the reader has handled, with all before it. */
+/** Reads acknowledgements from stdin. Each line is an LSN, and covers that transaction and all earlier ones. */
 function acknowledge(source: Feed, stdin: Readable, ended: () => void, failed: (error: unknown) => void) {
   const lines = createInterface({ input: stdin });
   lines.on("line", (line) => {
@@ -238,7 +244,7 @@ function acknowledge(source: Feed, stdin: Readable, ended: () => void, failed: (
         new CommandFailed(
           EXIT.failed,
           "invalid_ack",
-          `the reader acknowledged ${JSON.stringify(line)}, which is no lsn`,
+          `invalid acknowledgement ${JSON.stringify(line)} on stdin: expected an LSN`,
         ),
       );
     }

@@ -11,16 +11,18 @@ import { writeJson } from "../output/render.js";
 
 const EXAMPLES = `
 Examples:
-  quorate history -c quorate.yaml               who led when and why, and how long each change of leader took
-  quorate history -c quorate.yaml -n 5          the last five
+  quorate history -c quorate.yaml               list all leader changes, with their causes and durations
+  quorate history -c quorate.yaml -n 5          list the last five
   quorate history -c quorate.yaml -o json
 
-The sidecars read it from the tables quorate.ruleset_history and quorate.leadership_history; the newest log is shown.
-LSN: where the timeline of the term begins. The next columns are the phases of the election: from the suspicion to the first
-step, recruiting, promoting, and until a quorum had the leader's first record. "-": the leader died before it wrote them down.
-Exit codes: 0 done, 1 no sidecar could read the history, 3 no sidecar answered.`;
+The history comes from the tables quorate.ruleset_history and quorate.leadership_history on the most up-to-date node.
+LSN is the start of the term's timeline. The next columns are the durations of the election phases: from suspicion to
+the start of the election, recruitment, promotion, and until a quorum flushed the leader's first record. "-" means that
+the leader failed before recording them.
 
-const ONE_NODE = "ask this node alone (default: all nodes; the newest log is shown)";
+Exit codes: 0 success, 1 no sidecar could read the history, 3 no sidecar responded.`;
+
+const ONE_NODE = "query only this node (default: query all, and show the most recent history)";
 
 interface HistoryOptions extends CommonOptions {
   readonly last?: string;
@@ -29,8 +31,8 @@ interface HistoryOptions extends CommonOptions {
 export function registerHistory(program: Command, context: CliContext): void {
   const command = program
     .command("history")
-    .description("who led when and why, with the phases of each change of leader")
-    .option("-n, --last <count>", "show only so many terms, the last ones")
+    .description("show the history of failovers, switchovers and timelines, with causes and durations")
+    .option("-n, --last <count>", "show only this number of most recent terms")
     .addHelpText("after", EXAMPLES);
   addCommonOptions(command, ONE_NODE).action(async (_: unknown, self: Command) => {
     const options = self.opts<HistoryOptions>();
@@ -48,6 +50,6 @@ export function registerHistory(program: Command, context: CliContext): void {
 function countOf(text: string | undefined): number {
   if (text === undefined) return Number.MAX_SAFE_INTEGER;
   if (!/^[1-9]\d{0,8}$/.test(text))
-    throw new CommandFailed(EXIT.usage, "invalid_argument", `--last ${text}: a count, such as 5`);
+    throw new CommandFailed(EXIT.usage, "invalid_argument", `invalid --last ${text}: expected a positive integer`);
   return Number(text);
 }

@@ -18,25 +18,24 @@ import { writeJson } from "../output/render.js";
 
 const EXAMPLES = `
 Examples:
-  sudo quorate leave --dry-run                what it would do, and what stands in the way; the node stays as it is
-  quorate pause                               first: no other node becomes the leader meanwhile
-  sudo quorate leave                          on the host of the leader, once its sidecar is stopped: a plain primary
+  sudo quorate leave --dry-run                show the plan and any blockers, without converting the node
+  quorate pause                               run this first, so that no other node becomes the leader
+  sudo quorate leave                          on the leader's host, with its sidecar stopped: convert to a plain primary
   sudo quorate leave --standby 'host=10.0.0.1 user=standby passfile=/var/lib/postgresql/standby.pgpass'
-                                              on each other host: a plain standby of it. The file belongs to Postgres'
-                                              user, has mode 600, and holds a line ${PASSFILE_LINE}
+                                              on every other host: convert to a plain standby. The password file must
+                                              belong to the PostgreSQL user, have mode 600 and contain a line
+                                              ${PASSFILE_LINE}
 
-The data stays where it is. The configuration that Postgres reads gets the settings and the lines for clients that were in
-force, and a copy of each changed file is kept. What the sidecars made in the database goes.
+The data is converted in place. The effective parameters and client authentication entries are written to the
+PostgreSQL configuration files, with a backup of each modified file. Quorate's database objects are dropped.
 
-The primary must have every commit that was acknowledged. So the sidecars of the others answer meanwhile, or as many of
-them as it takes to be sure.
+The primary must have every acknowledged commit. To verify this, enough of the other sidecars must still be running.
 
-With --dry-run a stopped primary is started once behind a shut door, as its sidecar does, and stopped again: only that shows where
-its log ends.
+With --dry-run, a stopped primary is briefly started, rejecting client connections, to determine the end of its WAL.
 
-Exit codes: 0 done, 1 failed (the message says what to do), 4 refused, the node is as it was.`;
+Exit codes: 0 success, 1 failure (see the message), 4 refused with no changes.`;
 
-const PASSFILE = `write passfile=FILE instead, with a line ${PASSFILE_LINE} in that file, which Postgres' user owns (mode 600)`;
+const PASSFILE = `use passfile=FILE, where FILE is owned by the PostgreSQL user, has mode 600 and contains ${PASSFILE_LINE}`;
 
 type LeaveOptions = CommonOptions & LeaveSettings;
 
@@ -44,13 +43,13 @@ export function registerLeave(leave: LeaveCluster, answerer: Answerer = terminal
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("leave")
-      .argument("[node]", "the node (default: the one of this host)")
-      .description("make a plain Postgres of the data of the node of this host, without Quorate")
-      .option("--standby [conninfo]", "a standby of the plain primary, which it finds by these words of libpq")
-      .option("--dry-run", "say what would happen, and leave the node as it is")
-      .option("-y, --yes", "do not ask; needed without a terminal")
+      .argument("[node]", "node name (default: the local node)")
+      .description("convert the local node to plain PostgreSQL, to uninstall Quorate")
+      .option("--standby [conninfo]", "configure a standby, using this connection string as primary_conninfo")
+      .option("--dry-run", "show the plan without converting the node")
+      .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
       .option("-c, --config <file>", WHICH_CONFIG)
-      .option("--node <id>", "the same as the argument")
+      .option("--node <id>", "same as the argument")
       .addHelpText("after", EXAMPLES);
     addOutputOption(command).action(async (named: string | undefined, _: unknown, self: Command) => {
       const options = self.opts<LeaveOptions>();
@@ -63,13 +62,14 @@ export function registerLeave(leave: LeaveCluster, answerer: Answerer = terminal
   };
 }
 
-/** `--standby n2` would take the node's name for the connection. */
+/** Rejects `--standby n2`, where the node name would be parsed as the connection string. */
 function requireConninfo({ standby }: LeaveOptions): void {
   if (standby === undefined || standby === true || /^\s*(\w+\s*=|postgres(ql)?:\/\/)/.test(standby)) return;
   throw new CommandFailed(
     EXIT.usage,
     "invalid_argument",
-    `--standby ${standby}: write it as libpq reads it, such as 'host=10.0.0.1 user=standby'; to name the node, write it first`,
+    `invalid --standby ${standby}: expected a connection string such as 'host=10.0.0.1 user=standby'. Hint: put ` +
+      "a node name before --standby.",
   );
 }
 
@@ -79,14 +79,16 @@ function report(context: CliContext, { output }: LeaveOptions, json: LeaveJson):
   if (output === "json") writeJson(context.stdout, json);
   const said =
     refusal !== null
-      ? `refused, ${node} is as it was: ${refusal.reason}; next: ${refusal.next_step}`
+      ? `refused, ${node} is unchanged: ${refusal.reason}; next: ${refusal.next_step}`
       : plan !== null
-        ? [`${node} can become a plain ${as}. quorate leave would`, ...numbered(plan), "nothing was done"].join("\n")
+        ? [
+            `${node} can be converted to a plain ${as}. quorate leave would:`,
+            ...numbered(plan),
+            "dry run: nothing was changed",
+          ].join("\n")
         : [
-            `${node} is a plain ${as}, on timeline ${timeline}`,
-            ...(kept.length === 0
-              ? []
-              : ["what stood in the files that were changed:", ...kept.map((path) => `  ${path}`)]),
+            `${node} is now a plain ${as} on timeline ${timeline}`,
+            ...(kept.length === 0 ? [] : ["backups of the modified files:", ...kept.map((path) => `  ${path}`)]),
             "next:",
             ...numbered(next_steps),
           ].join("\n");

@@ -20,28 +20,28 @@ import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
 
 const JOIN = {
-  description: "make a node a member: its copy counts, it votes, and it may lead",
+  description: "add a node (replica) to the cluster as a voting member",
   text: `
 Examples:
-  quorate run -c quorate.yaml --node n4       on the new host, before or after the order: n4 waits for it, and has no data yet
-  quorate join n4 -c quorate.yaml             lets n4 clone, and makes it a member as soon as it has caught up
-  quorate join n4 -c quorate.yaml --wait 30m  waits up to 30 minutes for that; if the time is over, n4 goes on cloning:
+  quorate run -c quorate.yaml --node n4       on the new host, before or after the join: n4 starts empty and waits
+  quorate join n4 -c quorate.yaml             clone n4, and add it as a member once it has caught up
+  quorate join n4 -c quorate.yaml --wait 30m  wait up to 30 minutes; after a timeout the clone continues, and you can
                                               repeat the command
 
-The configuration file of the new host names all nodes; the other files need not name the new node yet. At the end the
-command prints what to write into all files. A member that was wiped becomes one again by itself. While the order waits,
-Ctrl-C or quorate cancel takes it back. A name that is in no file, and that no node has heard of, is refused at once.`,
+The configuration file on the new host must list all nodes; the other files need not list the new node yet. The command
+finally prints what to add to all files. A wiped member rejoins automatically. Ctrl-C or quorate cancel cancels a
+pending request. A name that is in no configuration file and unknown to all nodes is refused immediately.`,
   wait: "5m",
 };
 
 const REMOVE = {
-  description: "remove a member: its copy no longer counts, and no commit waits for it",
+  description: "remove a member from the cluster and its quorum",
   text: `
 Examples:
-  quorate remove n3 -c quorate.yaml           whether n3 runs or not; its data is left alone
-  quorate remove n3 --yes -c quorate.yaml     without the question that is asked on a terminal
+  quorate remove n3 -c quorate.yaml           remove n3, whether or not it is running; its data is not deleted
+  quorate remove n3 --yes -c quorate.yaml     skip the confirmation prompt
 
-A removed node gets no more data: stop its sidecar. A leader that is removed leaves office, and another member is elected.`,
+A removed node no longer receives WAL; stop its sidecar. A removed leader steps down, and another member is elected.`,
   wait: "10s",
 };
 
@@ -62,22 +62,30 @@ export function registerRemove(program: Command, context: CliContext, person = P
 function register(program: Command, context: CliContext, verb: Verb, help: typeof JOIN, person: Person): void {
   const command = program
     .command(verb)
-    .argument(verb === "join" ? "[node]" : "<node>", "the node")
+    .argument(verb === "join" ? "[node]" : "<node>", "node name")
     .description(help.description)
-    .option("--wait <duration>", "how long to wait for the nodes that the change needs", help.wait)
-    .option("--reason <text>", "the reason, for the history", NO_REASON)
+    .option("--wait <duration>", "time to wait for the nodes that the change requires", help.wait)
+    .option("--reason <text>", "reason to record in the history", NO_REASON)
     .addHelpText("after", `${help.text}${CODES}`);
-  if (verb === "remove") command.option("-y, --yes", "do not ask; without a terminal nothing is asked anyway");
-  // An empty variable before `--node n1` must not remove n1.
-  const flag = verb === "join" ? NODE_OR_CERTIFICATE : "the node whose certificate to use; the leader is asked";
+  if (verb === "remove") command.option("-y, --yes", "skip the confirmation prompt, which appears only on a terminal");
+  // For `remove`, --node never names the node to remove: `quorate remove $EMPTY --node n1` must not remove n1.
+  const flag = verb === "join" ? NODE_OR_CERTIFICATE : "node whose certificate to use; the request goes to the leader";
   addCommonOptions(command, flag).action(async (argument: string | undefined, _: unknown, self: Command) => {
     const options = self.opts<CohortOptions>();
     const node = requireNamed(argument, options.node);
     const waitMs = parseDuration(options.wait);
     if (waitMs === undefined)
-      throw new CommandFailed(EXIT.usage, "invalid_argument", `--wait ${options.wait}: write 30s, 5m or 0s`);
+      throw new CommandFailed(
+        EXIT.usage,
+        "invalid_argument",
+        `invalid --wait ${options.wait}: expected a duration such as 30s, 5m or 0s`,
+      );
     if (!isNodeName(node))
-      throw new CommandFailed(EXIT.usage, "invalid_node_id", `${node} is not a node id, such as n4; ${NAME_RULE}`);
+      throw new CommandFailed(
+        EXIT.usage,
+        "invalid_node_id",
+        `invalid node name ${node}: expected a name such as n4; ${NAME_RULE}`,
+      );
     const config = await requireConfig(context, { config: options.config, secrets: "skip" });
     const tls = await requireMaterialOf(context, config, options.node === node ? undefined : options.node);
     const cause = `${verb} ${node}: ${causeOf(context, options.reason)}`;
@@ -92,7 +100,7 @@ function report(context: CliContext, { output }: CohortOptions, { verb, node }: 
   const { ok, took_ms, next_step } = outcome;
   context.exitWith(outcome.refusal?.code === "member_unknown" ? EXIT.usage : exitCodeOf(outcome));
   if (output === "json") writeJson(context.stdout, { schema: `quorate.${verb}/1`, node, ...outcome });
-  const done = verb === "join" ? `${node} is a member` : `${node} is no longer a member`;
-  const said = ok ? `${done}, after ${took_ms} ms\nnext: ${next_step}` : whyNotDone(outcome);
+  const done = verb === "join" ? `${node} is now a member` : `${node} is no longer a member`;
+  const said = ok ? `${done} (took ${took_ms} ms)\nnext: ${next_step}` : whyNotDone(outcome);
   writeLines(output === "json" || !ok ? context.stderr : context.stdout, said);
 }

@@ -26,17 +26,22 @@ export function registerMove(parts: MoveParts): RegisterCommand {
   return (program, context) => {
     const move = program
       .command("move")
-      .description("migrate all databases online to another cluster or major version")
+      .description("migrate all databases online to another cluster (major version upgrade)")
       .addHelpText("after", EXAMPLES);
     const add = (name: string, text: string, action: Action): Command => {
       const command = move.command(name).description(text);
-      command.argument("[source]", "the address of the source (default: the one given to move start)");
-      return addCommonOptions(command, "the node whose certificate to use").action(
+      command.argument("[source]", "connection string of the source (default: the one given to move start)");
+      return addCommonOptions(command, "node whose certificate to use").action(
         async (address: string | undefined, _: unknown, self: Command) => {
           for (const [name_, value] of Object.entries(parts.environment))
             if (name_.startsWith("PG")) process.env[name_] = value;
           if (address !== undefined)
-            warnOfPassword(context, "the address", address, "set PGPASSWORD, or write it into ~/.pgpass (mode 600)");
+            warnOfPassword(
+              context,
+              "the source connection string",
+              address,
+              "set PGPASSWORD, or use ~/.pgpass (mode 600)",
+            );
           const invocation = { context, parts, options: self.opts<MoveOptions>(), address };
           await reportingWaits(`quorate move ${name}`, invocation, action).catch((error: unknown) =>
             fail(parts, error),
@@ -44,8 +49,8 @@ export function registerMove(parts: MoveParts): RegisterCommand {
         },
       );
     };
-    add("check", "report what would stop the migration, and what would not be migrated", runCheck);
-    add("start", "copy roles, schemas and rows, and keep replicating", runStart)
+    add("check", "run preflight checks: report blockers and objects that would not be migrated", runCheck);
+    add("start", "copy roles, schemas and rows, and start logical replication", runStart)
       .option("--resync", "drop the copy on the target and copy everything again")
       .addOption(new Option("--anew").implies({ resync: true }).hideHelp())
       .option("--convert", "convert the databases to the encoding and locale of the target");
@@ -67,13 +72,13 @@ export function registerMove(parts: MoveParts): RegisterCommand {
       )
         .option(
           "--source-lost",
-          "open the target although the source is lost for good; with --force, even an incomplete copy",
+          "cut over although the source is permanently lost; with --force, even if the copy is incomplete",
         )
         .option("-y, --yes", "confirm --source-lost without a prompt"),
       add("back", "roll back to the source, with everything written since the cutover", runCutover("back"))
         .option(
           "--discard-schema-changes",
-          "roll back despite schema changes on the target, which the source does not get",
+          "roll back despite schema changes on the target, which are not applied to the source",
         )
         .addOption(new Option("--leave-definitions").implies({ discardSchemaChanges: true }).hideHelp()),
     ];
@@ -85,7 +90,7 @@ export function registerMove(parts: MoveParts): RegisterCommand {
     for (const command of move.commands.filter((each) => ["check", "start", "switch"].includes(each.name())))
       command.option(
         "--accept <finding>",
-        "proceed despite a finding that offers this, given as CODE or CODE:OBJECT; repeatable",
+        "proceed despite an overridable finding, given as CODE or CODE:OBJECT; repeatable",
         (value: string, before: readonly string[] = []) => [...before, value],
       );
     add("end", "end the migration after the cutover; no rollback is possible afterwards", runFinish("end"));

@@ -11,11 +11,10 @@ import { writeJson } from "../output/render.js";
 const EXAMPLES = `
 Examples:
   export PGPASSWORD=$(sudo quorate password)     for psql "$(quorate uri)"; sudo quorate psql needs neither
-
   sudo quorate password --restore                on the leader's host, after SQL or a dump has changed the password
 
-It reads a file of this host that only root and the sidecar's user may read, and asks no other machine.
-Exit codes: 0 printed, 1 there is none here, or you may not read it; 4 --restore on the host of a follower.`;
+Reads a local file that only root and the sidecar's user can access, and contacts no other host.
+Exit codes: 0 success, 1 password file missing or unreadable, 4 --restore on a follower's host.`;
 
 interface PasswordOptions extends CommonOptions {
   readonly restore: boolean;
@@ -25,8 +24,8 @@ export function registerPassword(login: SuperuserLogin): RegisterCommand {
   return (program, context) => {
     const command = program
       .command("password")
-      .description("print the password of the superuser, on a host of the cluster")
-      .option("--restore", "first make it the superuser's again, if it was changed by SQL", false)
+      .description("print the superuser password; run on a cluster host")
+      .option("--restore", "first reset the superuser's password to the stored one, if it was changed with SQL", false)
       .addHelpText("after", EXAMPLES);
     addCommonOptions(command).action(async (_: unknown, self: Command) => {
       const options = self.opts<PasswordOptions>();
@@ -42,7 +41,9 @@ export function registerPassword(login: SuperuserLogin): RegisterCommand {
   };
 }
 
-/** All nodes keep the same password. So without a name any one of this host does, unless Postgres is to be changed. */
+/**
+ * All nodes store the same password, so any local node will do, except for --restore, which modifies a specific server.
+ */
 function nodeFor(context: CliContext, config: ClusterConfig, { node, restore }: PasswordOptions): NodeConfig {
   const here = config.nodes.filter(({ host }) => isOnThisHost(host, context.hosts));
   const [first, another] = here;

@@ -14,14 +14,15 @@ import { writeJson } from "../output/render.js";
 
 const EXAMPLES = `
 Examples:
-  quorate pooler --check                      names what PgBouncer's configuration lacks
-  quorate pooler                              beside a PgBouncer of Debian, as its user
-  quorate pooler --databases cluster.ini      these database lines follow the leader, with their options
-  quorate pooler --reads shop_ro=shop         the database shop_ro leads to shop on the followers
-  quorate pooler --target-config new.yaml           goes along when quorate move brings the databases there
+  quorate pooler --check                      check the PgBouncer configuration
+  quorate pooler                              run with the defaults for Debian's PgBouncer
+  quorate pooler --databases cluster.ini      point these database entries at the leader, keeping their options
+  quorate pooler --reads shop_ro=shop         route database shop_ro to database shop on the standbys
+  quorate pooler --target-config new.yaml     follow a quorate move cutover to this cluster
 
-It runs beside each PgBouncer, as the same user. Before the leader changes, it lets running transactions end and holds all
-clients; then it leads them to the next leader. It needs these lines in pgbouncer.ini, below the headings that are there:
+Run one agent next to each PgBouncer, as the same user. Before a leader change, the agent lets open transactions finish
+and pauses all clients; it then resumes them on the new leader. Add these lines to the existing sections of
+pgbouncer.ini:
 
   [databases]
   %include /etc/pgbouncer/quorate.ini
@@ -31,12 +32,13 @@ clients; then it leads them to the next leader. It needs these lines in pgbounce
   server_login_retry = 0.1
   query_wait_timeout = 60
 
-With TLS the configuration names the certificate of \`quorate tls init --pooler\`, which gives no order.
-SIGTERM and Ctrl-C let the clients go on, and end it.`;
+With TLS, configure the certificate from \`quorate tls init --pooler\`, which cannot send administrative requests.
+On SIGTERM or Ctrl-C, the agent resumes the clients and exits.`;
 
-/** How often the configuration and the certificates are read again. */
+/** The interval at which the configuration and certificates are reloaded. */
 const READ_EVERY_MS = 60_000;
-const CERTIFICATE = "This command needs the certificate that `quorate tls init --pooler` makes, readable by its user.";
+const CERTIFICATE =
+  "This command needs the certificate from `quorate tls init --pooler`, readable by the current user.";
 
 export interface PoolerAsked {
   readonly console: { readonly folder: string; readonly port: number };
@@ -61,7 +63,7 @@ export interface Checked {
   readonly fixed: readonly { readonly name: string; readonly host: string; readonly port: number }[];
 }
 
-/** What main.ts hands in. */
+/** The adapters that main.ts injects. */
 export interface PoolerParts {
   readonly check: (asked: PoolerAsked & { readonly clusters: readonly ClusterConfig[] }) => Promise<Checked>;
   readonly start: (
@@ -74,7 +76,7 @@ export interface PoolerParts {
     },
   ) => {
     close(): Promise<void>;
-    /** The configurations have changed. */
+    /** Replaces the cluster configurations after a reload. */
     know(config: ClusterConfig, also?: ClusterConfig): void;
   };
 }
@@ -99,7 +101,7 @@ interface Found {
 }
 
 interface AllFound extends Found {
-  /** Undefined: databases move nowhere. */
+  /** The target cluster of a migration, if any. */
   readonly also: Found | undefined;
 }
 
@@ -107,26 +109,28 @@ export function registerPooler({ check, start }: PoolerParts) {
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("pooler")
-      .description("hold the clients of a PgBouncer while the leader changes, so that they see no error")
+      .description("run the PgBouncer agent, which pauses clients during a switchover or failover")
       .option("--check", "check PgBouncer's settings, databases and roles, and exit")
-      .option("--console <folder>", "the folder of PgBouncer's Unix socket", "/var/run/postgresql")
-      .option("--port <port>", "the port of PgBouncer", "6432")
+      .option("--console <directory>", "directory of PgBouncer's Unix socket", "/var/run/postgresql")
+      .option("--port <port>", "PgBouncer port", "6432")
       .option(
         "--file <file>",
-        "tells PgBouncer where the leader is; its configuration includes it",
+        "write the leader's address to this file, which pgbouncer.ini must include",
         "/etc/pgbouncer/quorate.ini",
       )
-      .option("--hold <duration>", "how long clients wait for a leader before they get errors", "60s")
-      .option("--databases <file>", "read database lines from this file, and point them at the leader")
-      .option("--pinned <name...>", "do not report these databases, which point at one node on purpose")
-      .option("--reads <name=database...>", "databases that lead to the followers")
-      .option("--target-config <file>", "the configuration of the cluster to which quorate move brings the databases")
+      .option("--hold <duration>", "time that clients wait for a leader before they receive errors", "60s")
+      .option("--databases <file>", "read database entries from this file, and point them at the leader")
+      .option("--pinned <name...>", "do not report these databases, which intentionally point at one node")
+      .option("--reads <name=database...>", "route these databases to the standbys")
+      .option("--target-config <file>", "configuration of the target cluster of quorate move")
       .addOption(new Option("--also <file>").hideHelp())
-      .option("--from <host:port>", "the single Postgres whose databases quorate move brings to the cluster")
-      .addOption(new Option("--name <name>", "how status calls this pooler").default(hostname(), "the host name"))
+      .option("--from <host:port>", "address of the standalone PostgreSQL server that is the source of quorate move")
+      .addOption(
+        new Option("--name <name>", "name of this pooler in quorate status").default(hostname(), "the host name"),
+      )
       .addHelpText("after", EXAMPLES);
     command.on("option:also", (file: string) => command.setOptionValue("targetConfig", file));
-    addCommonOptions(command, "the node whose certificate to use").action(async (_: unknown, self: Command) => {
+    addCommonOptions(command, "node whose certificate to use").action(async (_: unknown, self: Command) => {
       const options = self.opts<PoolerOptions>();
       const asked = read(options);
       if (options.check === true) {
@@ -147,7 +151,7 @@ export function registerPooler({ check, start }: PoolerParts) {
         found = await find({ ...context, stderr: { write: () => undefined } }, options);
         agent.know(found.config, found.also?.config);
       };
-      // A file that is just being replaced is read the next time.
+      // If a file is being replaced right now, the next reload picks it up.
       const again = setInterval(() => {
         readAgain().catch((error: Error) => context.stderr.write(`${error.message}\n`));
       }, READ_EVERY_MS);
@@ -182,9 +186,17 @@ function read(options: PoolerOptions): PoolerAsked {
   const { console: folder, port, file, hold, pinned = [] } = options;
   const holdMs = parseDuration(hold);
   if (holdMs === undefined)
-    throw new CommandFailed(EXIT.usage, "invalid_argument", `--hold ${hold}: write 60s, 1500ms or 2m`);
+    throw new CommandFailed(
+      EXIT.usage,
+      "invalid_argument",
+      `invalid --hold ${hold}: expected a duration such as 60s, 1500ms or 2m`,
+    );
   if (!/^[1-9]\d{0,4}$/.test(port))
-    throw new CommandFailed(EXIT.usage, "invalid_argument", `--port ${port}: write a port, such as 6432`);
+    throw new CommandFailed(
+      EXIT.usage,
+      "invalid_argument",
+      `invalid --port ${port}: expected a port number such as 6432`,
+    );
   const databases = options.databases === undefined ? undefined : resolve(options.databases);
   if (databases === resolve(file))
     throw new CommandFailed(
@@ -202,12 +214,17 @@ function singleOf({ from, targetConfig }: PoolerOptions): { readonly host: strin
     throw new CommandFailed(
       EXIT.usage,
       "conflicting_arguments",
-      "--from and --target-config: the databases come from a single Postgres, or from a cluster",
+      "--from and --target-config cannot be used together: the source is either a standalone server or a Quorate " +
+        "cluster",
     );
-  // It goes into PgBouncer's configuration as it is.
+  // Validate strictly, because the value is written to PgBouncer's configuration unescaped.
   const [, host = "", port = "5432"] = /^([a-z0-9._-]+|\[[0-9a-f:.]+\])(?::([1-9]\d{0,4}))?$/i.exec(from) ?? [];
   if (host === "" || Number(port) > 65_535)
-    throw new CommandFailed(EXIT.usage, "invalid_argument", `--from ${from}: write HOST:PORT, such as 10.0.0.9:5432`);
+    throw new CommandFailed(
+      EXIT.usage,
+      "invalid_argument",
+      `invalid --from ${from}: expected HOST:PORT, such as 10.0.0.9:5432`,
+    );
   return { host: host.replace(/^\[|\]$/g, ""), port: Number(port) };
 }
 
@@ -218,19 +235,22 @@ function readsOf({ reads = [] }: PoolerOptions) {
       throw new CommandFailed(
         EXIT.usage,
         "invalid_argument",
-        `--reads ${text}: write NAME=DATABASE, such as shop_ro=shop`,
+        `invalid --reads ${text}: expected NAME=DATABASE, such as shop_ro=shop`,
       );
     if (/['\p{Cc}]/u.test(name) || /\p{Cc}/u.test(database))
       throw new CommandFailed(
         EXIT.usage,
         "unsupported_name",
-        `--reads ${text}: PgBouncer's configuration cannot express this name`,
+        `invalid --reads ${text}: the name cannot be represented in PgBouncer's configuration`,
       );
     return { name, database };
   });
 }
 
-/** A PgBouncer that runs elsewhere than its configuration seems to say has mostly lost its settings to a second section. */
+/**
+ * Explains a failed console connection. If PgBouncer listens on an unexpected socket, the usual cause is a second
+ * [pgbouncer] section, which resets the first.
+ */
 function unreached({ console: { folder, port } }: PoolerAsked) {
   const socket = join(folder, `.s.PGSQL.${port}`);
   return (error: NodeJS.ErrnoException): never => {
@@ -239,8 +259,11 @@ function unreached({ console: { folder, port } }: PoolerAsked) {
       EXIT.failed,
       isAbsent ? "pgbouncer_unreachable" : "pgbouncer_login_failed",
       isAbsent
-        ? `no PgBouncer listens at ${socket}; next: start it, or name its socket by --console and --port. If it runs, look for a second [pgbouncer] in its configuration, which voids the first`
-        : `PgBouncer at ${socket} does not let this user into its console: ${error.message}; next: run this command as the user of PgBouncer, such as: runuser -u postgres -- quorate pooler --check`,
+        ? `could not connect to PgBouncer at ${socket}; next: start PgBouncer, or specify its socket with ` +
+            "--console and --port. If it is running, check its configuration for a second [pgbouncer] section, which " +
+            "overrides the first"
+        : `could not log in to the PgBouncer admin console at ${socket}: ${error.message}; next: run this command ` +
+            "as PgBouncer's user, for example: runuser -u postgres -- quorate pooler --check",
     );
   };
 }
@@ -257,13 +280,13 @@ function report(context: CliContext, { output }: PoolerOptions, { version, findi
       fixed,
     });
   const lines = findings.map(
-    ({ kind, what, next }) => `${kind === "wrong" ? "wrong" : "better"}: ${what}\n  next: ${next}`,
+    ({ kind, what, next }) => `${kind === "wrong" ? "error" : "recommendation"}: ${what}\n  next: ${next}`,
   );
   const names = fixed.map(({ name, host, port }) => `${name} (${host}:${port})`);
   const others = names.length === 0 ? [] : [`databases with a fixed address: ${names.join(", ")}`];
   const verdict =
     wrong.length === 0
-      ? `PgBouncer ${version} can hold its clients while the leader changes`
-      : `PgBouncer ${version} is not set up: clients see errors when the leader changes`;
+      ? `PgBouncer ${version} is configured to pause clients during a leader change`
+      : `PgBouncer ${version} is not configured correctly: clients will receive errors during a leader change`;
   writeLines(context.stdout, [verdict, ...lines, ...others].join("\n"));
 }

@@ -10,14 +10,14 @@ import type { CliContext, RegisterCommand } from "../context.js";
 
 const EXAMPLES = `
 Examples:
-  sudo quorate psql                              the leader, as the superuser
-  sudo quorate psql shop -- -c 'select now()'    options of psql come after --
-  sudo quorate psql --node n2                    this very node, also a follower
-  quorate psql -U shop_app -d shop               psql asks for the password, or takes it from ~/.pgpass
+  sudo quorate psql                              connect to the primary as the superuser
+  sudo quorate psql shop -- -c 'select now()'    pass psql options after --
+  sudo quorate psql --node n2                    connect to n2, even if it is a standby
+  quorate psql -U shop_app -d shop               psql prompts for the password, or reads ~/.pgpass
 
-On a host of the cluster, root and the sidecar's user need no password of the superuser.
-The exit code is that of psql (0 done, 1 failed, 2 no connection, 3 an error in a script); also 1 if psql is not
-installed, and 3 if no sidecar answered.`;
+On a cluster host, root and the sidecar's user do not need to enter the superuser password.
+The exit code is that of psql (0 success, 1 failure, 2 connection failure, 3 script error). It is also 1 if psql is not
+installed, and 3 if no sidecar responded.`;
 
 interface PsqlOptions extends CommonOptions, ClientOptions {}
 
@@ -25,12 +25,12 @@ export function registerPsql(runPsql: RunPsql): RegisterCommand {
   return (program, context) => {
     const command = program
       .command("psql")
-      .usage("[options] [database] [-- options of psql]")
-      .description("open psql on the leader")
-      .argument("[words...]", "the database; after --, options of psql")
+      .usage("[options] [database] [-- psql options]")
+      .description("open psql or run a query on the primary")
+      .argument("[words...]", "database name; after --, psql options")
       .addHelpText("after", EXAMPLES);
     command.option("-c, --config <file>", WHICH_CONFIG);
-    command.option("--node <id>", "connect to this node, whatever it is (default: the leader)");
+    command.option("--node <id>", "connect to this node, regardless of its role (default: the leader)");
     addClientOptions(command).action(async (words: readonly string[], _: unknown, self: Command) => {
       const code = await openPsql(context, runPsql, self.opts<PsqlOptions>(), words);
       context.exitWith(code as ExitCode);
@@ -63,31 +63,32 @@ async function openPsql(
   throw new CommandFailed(
     EXIT.failed,
     "psql_not_installed",
-    `psql is not installed here; install postgresql-client, or use ${uri}`,
+    `could not find psql. Hint: install postgresql-client, or connect with another client to ${uri}`,
   );
 }
 
-/** With psql, `-c` is a query. */
+/** Detects a query passed with `-c`, as in psql, where quorate expects a configuration file. */
 function refuseQuery(config: string): void {
   if (!/\s/.test(config) || existsSync(config)) return;
   throw new CommandFailed(
     EXIT.usage,
     "file_not_found",
-    `-c names the configuration, and there is no file ${JSON.stringify(config)}; options of psql come after --: quorate psql -- -c '...'`,
+    `configuration file ${JSON.stringify(config)} does not exist. Hint: -c specifies the configuration; pass ` +
+      "psql options after --, as in quorate psql -- -c '...'",
   );
 }
 
-/** The words for psql, without those that name a database or a role. The address of the leader would win over these, and psql says nothing. */
+/** The psql arguments, with the database and user extracted. The leader's URI would silently override those two. */
 export interface PsqlWords {
   readonly rest: readonly string[];
   readonly database?: string;
   readonly user?: string;
 }
 
-/** Flags that take no value may stand before, as in `-Atd shop`. */
+/** Flags without a value may precede the option, as in `-Atd shop`. */
 const SHORT = /^-([aAbeEHlnqsStwWxXz01]*)([dU])(.*)$/s;
 const LONG = /^--(dbname|username)(?:=(.*))?$/s;
-/** The next word is its value, whatever that looks like. */
+/** Options whose value is the next argument, even if that looks like an option. */
 const TAKES_VALUE =
   /^(-[aAbeEHlnqsStwWxXz01]*[cfFhLoPpRTv]|--(command|file|field-separator|host|log-file|output|pset|port|record-separator|table-attr|set|variable))$/;
 

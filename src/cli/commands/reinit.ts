@@ -15,18 +15,18 @@ import { writeJson } from "../output/render.js";
 
 const EXAMPLES = `
 Examples:
-  sudo quorate reinit --dry-run                  whether it may be done; nothing is touched
-  sudo quorate reinit                            the node of this host
+  sudo quorate reinit --dry-run                  check whether the node can be reinitialized, without making changes
+  sudo quorate reinit                            reinitialize the local node
   sudo quorate reinit n2 --yes --no-wait
 
-Run it on the host of the node. It stops the sidecar and its Postgres, removes their data, and starts the sidecar again,
-which copies everything from the leader. A sidecar that systemd does not run is stopped and started by you.
+Run this on the node's host. It stops the sidecar and PostgreSQL, deletes their data, and restarts the sidecar, which
+clones the leader. If systemd does not manage the sidecar, stop and start it yourself.
 
-It refuses if the node leads, or if its copy may be needed: every other member must stream, and writes must go on
-without the node. Tablespaces and WAL on disks of their own are not removed: see "Reinitialize a node" in
+The command refuses if the node is the leader or its data may be needed: every other member must be streaming, and
+writes must be able to continue without the node. Tablespaces and WAL on separate disks are not deleted; see
 docs/operations/nodes.md#reinitialize-a-node.
 
-Exit codes: 0 done, 1 failed (the message says what to do), 3 no sidecar answered, 4 refused, the data is untouched.`;
+Exit codes: 0 success, 1 failure (see the message), 3 no sidecar responded, 4 refused with no data deleted.`;
 
 interface ReinitOptions extends CommonOptions {
   readonly dryRun?: boolean;
@@ -39,12 +39,12 @@ export function registerReinit(ports: NodeDataPorts, answerer: Answerer = termin
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("reinit")
-      .argument("[node]", "the node (default: the one of this host)")
-      .description("remove the data of the node of this host, and copy it anew from the leader")
-      .option("--dry-run", "say what would happen, and touch nothing")
-      .option("-y, --yes", "do not ask; needed without a terminal")
-      .option("--no-wait", "do not wait until the node streams again")
-      .option("--unit <name>", "the systemd unit of the sidecar", "quorate")
+      .argument("[node]", "node name (default: the local node)")
+      .description("reinitialize the local node: delete its data and clone it from the leader")
+      .option("--dry-run", "show the plan without making changes")
+      .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
+      .option("--no-wait", "do not wait until the node is streaming again")
+      .option("--unit <name>", "systemd unit of the sidecar", "quorate")
       .option("-c, --config <file>", WHICH_CONFIG)
       .addHelpText("after", EXAMPLES);
     addOutputOption(command).action(async (named: string | undefined, _: unknown, self: Command) => {
@@ -77,11 +77,12 @@ function report(
   if (options.output === "json") writeJson(context.stdout, json);
   const said =
     refusal !== null
-      ? `refused, the data of ${node.id} is untouched: ${refusal.reason}; next: ${refusal.next_step}`
+      ? `refused, the data of ${node.id} is unchanged: ${refusal.reason}; next: ${refusal.next_step}`
       : dry_run
-        ? `the data of ${node.id} in ${node.data_dir} would be removed, and copied anew from ${leader}; nothing was done`
+        ? `dry run: the data of ${node.id} in ${node.data_dir} would be deleted and cloned from ${leader}; nothing ` +
+          "was changed"
         : streams
-          ? `${node.id} streams from ${leader} again, after ${took_ms} ms`
-          : `the data of ${node.id} is removed; next: ${next_step}`;
+          ? `${node.id} is streaming from ${leader} again (took ${took_ms} ms)`
+          : `the data of ${node.id} was deleted; next: ${next_step}`;
   writeLines(options.output === "json" || !ok ? context.stderr : context.stdout, said);
 }

@@ -20,22 +20,22 @@ import { writeJson } from "../output/render.js";
 
 const EXAMPLES = `
 Examples:
-  sudo quorate reload                            after a change of /etc/quorate/quorate.yaml on this host
-  quorate reload n2                              from another machine: n2 reads its own file. It answers as --all does
-  quorate reload --all                           every node reads its own file, one after the other
+  sudo quorate reload                            apply changes to /etc/quorate/quorate.yaml on this host
+  quorate reload n2                              from another host: make n2 reload its own file; output as for --all
+  quorate reload --all                           make every node reload its own file, one at a time
 
-It checks the file, lets Postgres try its settings, and restarts the sidecar. Postgres runs on, and no connection breaks. Then
-it names the settings that wait for a restart of Postgres.
+Validates the file, tests its parameters with PostgreSQL, and restarts the sidecar. PostgreSQL keeps running, and no
+connection is lost. The command then lists the parameters that are pending a PostgreSQL restart.
 
---all works from any host, and from an administrator's machine. No node gets a file by it: quorate config diff prints the
-commands that copy one. A node that refuses its file says why, and runs on as before.
+--all works from any host, including an administrator's machine. It does not distribute the file: quorate config diff
+prints the commands for that. A node that rejects its file reports the reason and keeps its current configuration.
 
-It refuses if Postgres would have to start anew on a leader, as after a change of archive_command, host or port, or if
-another member is away while this node leads; --force does it all the same.
+Without --force, the command refuses if PostgreSQL would have to restart on the leader (for example, after a change of
+archive_command, host or port), or if this node is the leader and another member is down.
 
-Exit codes: 0 the file is in force, 1 the node is not back yet, 3 its sidecar does not answer, 4 refused, nothing was
-done, 78 the file or a setting in it is refused, nothing was done. Of --all: 0 on all nodes, 4 a node refused, 1 a node did not
-answer, 3 none did.`;
+Exit codes: 0 applied, 1 the node is not back yet, 3 its sidecar did not respond, 4 refused with no changes, 78 invalid
+file or parameter, with no changes. With --all: 0 applied on all nodes, 1 a node did not respond, 3 no node responded,
+4 a node refused.`;
 
 interface ReloadOptions extends CommonOptions {
   readonly all?: boolean;
@@ -43,44 +43,46 @@ interface ReloadOptions extends CommonOptions {
   readonly unit: string;
 }
 
-/** @param whyStartsAnew why the next sidecar would not let the Postgres that runs go on. */
+/** @param whyStartsAnew returns the reason why the new sidecar would have to restart PostgreSQL, or null. */
 export function registerReload(whyStartsAnew: (node: NodeConfig) => Promise<string | null>) {
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("reload")
-      .argument("[node]", "the node (default: the one of this host)")
-      .description("put the changed configuration of a node in force, while Postgres runs on")
-      .option("--all", "every node, each with its own file")
-      .option("--force", "even if Postgres starts anew on a leader, or another member is away")
-      .option("--unit <name>", "the systemd unit of the sidecar", "quorate")
+      .argument("[node]", "node name (default: the local node)")
+      .description("reload the configuration of a node without restarting PostgreSQL")
+      .option("--all", "reload every node, each from its own file")
+      .option("--force", "proceed even if PostgreSQL must restart on the leader, or another member is down")
+      .option("--unit <name>", "systemd unit of the sidecar", "quorate")
       .addHelpText("after", EXAMPLES);
-    addCommonOptions(command, "the same as the argument").action(
-      async (argument: string | undefined, _, self: Command) => {
-        const options = self.opts<ReloadOptions>();
-        const named = namedOnce(argument, options.node);
-        if (options.all === true && named !== undefined)
-          throw new CommandFailed(EXIT.usage, "conflicting_arguments", `--all and ${named}: name one node, or all`);
-        if (options.all === true) return reloadEach(context, options, null);
-        const loaded = await requireConfig(
-          { ...context, stderr: { write: () => undefined } },
-          { config: options.config, secrets: "skip" },
+    addCommonOptions(command, "same as the argument").action(async (argument: string | undefined, _, self: Command) => {
+      const options = self.opts<ReloadOptions>();
+      const named = namedOnce(argument, options.node);
+      if (options.all === true && named !== undefined)
+        throw new CommandFailed(
+          EXIT.usage,
+          "conflicting_arguments",
+          `--all cannot be used together with node ${named}`,
         );
-        const { id, host, data_dir: dataDir } = requireNode(context, loaded, named);
-        // Behind NAT or under an alias, only its folder shows that a node is here.
-        const isElsewhere = named !== undefined && !isOnThisHost(host, context.hosts) && !existsSync(dataDir);
-        if (isElsewhere) return reloadEach(context, options, id);
-        const config = await requireConfig(context, { config: options.config, secrets: "read", node: id });
-        const node = requireNode(context, config, id);
-        const tls = await requireMaterial(context, config, id);
-        const unit = new SidecarUnit(options.unit);
-        await mustBeTaken(context, config, node);
-        report(context, options, await reload({ options, config, node, tls, unit }, whyStartsAnew));
-      },
-    );
+      if (options.all === true) return reloadEach(context, options, null);
+      const loaded = await requireConfig(
+        { ...context, stderr: { write: () => undefined } },
+        { config: options.config, secrets: "skip" },
+      );
+      const { id, host, data_dir: dataDir } = requireNode(context, loaded, named);
+      // Behind NAT or a host alias, only the data directory shows that the node is local.
+      const isElsewhere = named !== undefined && !isOnThisHost(host, context.hosts) && !existsSync(dataDir);
+      if (isElsewhere) return reloadEach(context, options, id);
+      const config = await requireConfig(context, { config: options.config, secrets: "read", node: id });
+      const node = requireNode(context, config, id);
+      const tls = await requireMaterial(context, config, id);
+      const unit = new SidecarUnit(options.unit);
+      await mustBeTaken(context, config, node);
+      report(context, options, await reload({ options, config, node, tls, unit }, whyStartsAnew));
+    });
   };
 }
 
-/** @param only null: all nodes. */
+/** @param only the node to reload, or null for all nodes. */
 async function reloadEach(context: CliContext, options: ReloadOptions, only: string | null): Promise<void> {
   const { config: file, force, output } = options;
   const config = await requireConfig(context, { config: file, secrets: "skip" });
@@ -101,7 +103,7 @@ async function reloadEach(context: CliContext, options: ReloadOptions, only: str
   await warnOfOtherFiles(context, config, reloaded, tls);
 }
 
-/** People who come from `patronictl edit-config` change one file, and take it for that of the cluster. */
+/** Users of `patronictl edit-config` may expect that editing one file changes the whole cluster. */
 async function warnOfOtherFiles(
   context: CliContext,
   config: ClusterConfig,
@@ -113,7 +115,8 @@ async function warnOfOtherFiles(
   if (others.length === 0) return;
   writeLines(
     context.stderr,
-    `${config.file} of this machine differs from the file of ${others.join(", ")}, and no node gets a file by itself; next: quorate config diff prints the commands that copy it (warning)`,
+    `the local ${config.file} differs from the file on ${others.join(", ")}, and files are not distributed ` +
+      "automatically; next: quorate config diff prints the commands to copy it (warning)",
   );
 }
 
@@ -126,12 +129,10 @@ function report(context: CliContext, { output }: ReloadOptions, json: ReloadJson
 function sentence({ node, pending, postgres_restarted, refusal, reason }: ReloadJson): string {
   if (refusal !== null) return refusedText(refusal);
   if (reason !== null) return reason;
-  const postgres = postgres_restarted ? "its Postgres has started anew" : "its Postgres ran on";
+  const postgres = postgres_restarted ? "PostgreSQL was restarted" : "PostgreSQL kept running";
   const waits =
-    pending.length === 0
-      ? ""
-      : `\nwaits for a restart: ${pendingText(pending)}; next: quorate restart ${node} --pending`;
-  return `${node} has read its file; ${postgres}${waits}`;
+    pending.length === 0 ? "" : `\npending restart: ${pendingText(pending)}; next: quorate restart ${node} --pending`;
+  return `${node} reloaded its configuration; ${postgres}${waits}`;
 }
 
 function reloadedText({ nodes }: ReloadAllJson): string {
@@ -141,13 +142,16 @@ function reloadedText({ nodes }: ReloadAllJson): string {
 
 function linesOf({ node, changed, pending, postgres_restarted, refusal, reason }: Reloaded): string[] {
   if (refusal !== null)
-    return [`${node} refused, and runs on as before: ${refusal.reason}`, `  next: ${refusal.next_step}`];
+    return [
+      `${node} refused the reload and keeps its current configuration: ${refusal.reason}`,
+      `  next: ${refusal.next_step}`,
+    ];
   if (reason !== null) return [`${node}: ${reason}`];
-  const postgres = postgres_restarted ? ", and its Postgres has started anew" : "";
-  const known = changed.length > 0 || pending.length > 0 ? "" : "; nothing in it has changed";
+  const postgres = postgres_restarted ? " and restarted PostgreSQL" : "";
+  const known = changed.length > 0 || pending.length > 0 ? "" : "; no changes";
   return [
-    `${node} has read its file${postgres}${known}`,
-    ...changed.map(({ path, from, to }) => `  in force: ${path}: ${to ?? "not there"}, was ${from ?? "not there"}`),
-    ...(pending.length > 0 ? [`  waits for a restart: ${pendingText(pending)}`] : []),
+    `${node} reloaded its configuration${postgres}${known}`,
+    ...changed.map(({ path, from, to }) => `  applied: ${path}: ${to ?? "(not set)"}, was ${from ?? "(not set)"}`),
+    ...(pending.length > 0 ? [`  pending restart: ${pendingText(pending)}`] : []),
   ];
 }

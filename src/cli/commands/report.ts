@@ -16,16 +16,16 @@ import { filesOf } from "../output/support_bundle_files.js";
 
 const EXAMPLES = `
 Examples:
-  quorate report                                 quorate-report-CLUSTER-DATE.tar.gz, here
+  quorate report                                 write quorate-report-CLUSTER-DATE.tar.gz to the current directory
   quorate report --output /tmp/for-support.tar.gz
-  quorate report --log /var/log/quorate.log      the log of this host's sidecar, if it is no journal
+  quorate report --log /var/log/quorate.log      read the local sidecar's log from a file instead of the journal
 
-For the person who helps: unpack it, and open index.html. It has the configuration, status, explain, history, versions, the
-figures of the machines, and what the sidecars logged within the last hour. It has no passwords, no keys, no commands of the
-configuration, and nothing of Postgres' own log, which may quote rows. Look at it before you send it.
+To read the bundle, extract it and open index.html. It contains the configuration, the output of status, explain and
+history, versions, host statistics, and the last hour of sidecar logs. It omits passwords, keys, commands in the
+configuration, and the PostgreSQL log, which may contain row data. Review the bundle before you share it.
 
-It works without a leader, and while sidecars are down: the report names what is missing, and the command that gets it.
-Exit codes: 0 written, even if parts are missing, 1 the file cannot be written, 64 usage, 78 there is no configuration.`;
+The command works without a leader and while sidecars are down. The bundle lists what is missing and how to collect it.
+Exit codes: 0 written, even if incomplete, 1 could not write the file, 64 usage error, 78 no configuration.`;
 
 interface ReportOptions {
   readonly config: string;
@@ -39,26 +39,27 @@ interface ReportOptions {
 export function registerReport(program: Command, context: CliContext): void {
   program
     .command("report")
-    .description("write one archive for the person who helps: status, history, logs and machines, without secrets")
+    .description("create a support bundle with status, history, logs and host details, without secrets")
     .option("-c, --config <file>", WHICH_CONFIG)
-    .option("--node <id>", "the node whose certificate to use; all nodes are asked")
-    .option("-o, --output <file>", "the archive (default: quorate-report-CLUSTER-DATE.tar.gz, here)")
-    .option("--json", "print what was written as JSON")
-    .option("--log <file>", "a log of this host's sidecar, instead of the journal; repeatable", oneMore)
-    .option("--unit <name>", "the systemd unit of the sidecar (default: quorate, and quorate@NAME for NAME.yaml)")
+    .option("--node <id>", "node whose certificate to use; all nodes are queried")
+    .option("-o, --output <file>", "write the archive to this file (default: ./quorate-report-CLUSTER-DATE.tar.gz)")
+    .option("--json", "print the result as JSON")
+    .option("--log <file>", "read the local sidecar's log from this file instead of the journal; repeatable", oneMore)
+    .option("--unit <name>", "systemd unit of the sidecar (default: quorate, and quorate@NAME for NAME.yaml)")
     .addHelpText("after", EXAMPLES)
     .action(async (_: unknown, self: Command) => {
       const options = self.opts<ReportOptions>();
-      // The other commands take a format there.
+      // In all other commands, --output selects a format.
       if (["json", "text"].includes(options.output ?? ""))
         throw new CommandFailed(
           EXIT.usage,
           "invalid_argument",
-          `--output names the archive here; write --json for JSON, or ./${options.output} for a file of that name`,
+          "--output specifies the archive file for this command. Hint: use --json for JSON output, or " +
+            `./${options.output} for a file with that name.`,
         );
       const { config, missing } = await configOf(context, options);
       if (config !== null && options.node !== undefined) requireNode(context, config, options.node);
-      context.stderr.write("asking all sidecars, and reading the log of this host\n");
+      context.stderr.write("querying all sidecars and reading the local log\n");
       const { log: files = [], unit, node } = options;
       const gathered = await gather(context, { config, node, logged: { files, unit }, missing });
       const name = nameOf(gathered.cluster, gathered.atMs);
@@ -88,7 +89,10 @@ interface Read {
   readonly missing: readonly Missing[];
 }
 
-/** A file that is refused may be what the person needs help with. Its messages quote it, so the report has the places alone. */
+/**
+ * An invalid configuration may be the reason for the bundle, so it is not fatal. The error messages quote the file,
+ * which may contain secrets, so only their locations are included.
+ */
 async function configOf(context: CliContext, { config: file }: ReportOptions): Promise<Read> {
   const read = await loadNamed(context, { file, env: context.env, secrets: "skip" });
   if (read.kind === "loaded") return { config: read.config, missing: [] };
@@ -106,14 +110,14 @@ async function configOf(context: CliContext, { config: file }: ReportOptions): P
       read.problems.map(({ message }) => message).join("\n"),
     );
   const next = `quorate config check ${file}`;
-  const reason = `${file} is refused: ${places.join(", ")}`;
-  return { config: null, missing: [{ what: "the cluster, and all logs", reason, next }] };
+  const reason = `invalid configuration in ${file}: ${places.join(", ")}`;
+  return { config: null, missing: [{ what: "cluster state and all logs", reason, next }] };
 }
 
 function textOf({ file, bytes, missing }: ReportJson): string {
   const lacks = missing.map(({ what, reason, next }) => `  ${what}: ${reason}${next === null ? "" : `\n    ${next}`}`);
   return [
-    `${file} is written (${Math.ceil(bytes / 1024)} kB): unpack it, and open index.html`,
-    ...(lacks.length === 0 ? [] : ["missing in it:", ...lacks]),
+    `wrote ${file} (${Math.ceil(bytes / 1024)} kB); extract it and open index.html`,
+    ...(lacks.length === 0 ? [] : ["missing from the bundle:", ...lacks]),
   ].join("\n");
 }

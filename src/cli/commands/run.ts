@@ -7,7 +7,7 @@ import { explain } from "../../platform/errors.js";
 import { addCommonOptions, type CommonOptions, foreignFile, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 
-/** What `run` needs of the sidecar; main.ts hands it in. */
+/** The part of the sidecar that `run` uses; main.ts injects it. */
 export interface RunningSidecar {
   stop(postgres: "fence" | "hand_over" | "leave"): Promise<void>;
   readonly failed: Promise<string>;
@@ -21,27 +21,26 @@ const EXAMPLES = `
 Examples:
   quorate run -c quorate.yaml --node n1
   QUORATE_NODE=n1 quorate run -c quorate.yaml
-  quorate run -c quorate.yaml                 on a host whose name or address the file gives to one node
+  quorate run -c quorate.yaml                 if this host's name or address matches exactly one node
 
-SIGTERM stops the sidecar alone. Its Postgres goes on, and a sidecar that is started again soon takes it over, in the same
-term. With --stop-postgres, and as the main process of a container, SIGTERM stops Postgres too; a leader hands over first.
-So does SIGHUP, which the systemd unit sends at a reboot. SIGINT (Ctrl-C) stops both at once, and the other nodes elect a leader.
-Logs are JSON lines on standard error.
+SIGTERM stops only the sidecar. PostgreSQL keeps running, and a promptly restarted sidecar resumes in the same term.
+With --stop-postgres, or as the main process of a container, SIGTERM also stops PostgreSQL, and a leader switches over
+first. SIGHUP, which the systemd unit sends at reboot, does the same. SIGINT (Ctrl-C) stops both immediately, and the
+other nodes elect a leader. The sidecar logs JSON lines to standard error.
 
---record FILE appends each event and decision of the sidecar, to be replayed in the repository by
-\`npm run -s sim -- --replay FILE...\`. That is some 4 MB an hour on an idle node. At 256 MB the file becomes FILE.1 and
-replaces the one before. It holds no password. A kill -9 loses the last tenth of a second.`;
+--record FILE appends every event and decision of the sidecar to FILE, for replay in the repository with
+\`npm run -s sim -- --replay FILE...\`. An idle node records about 4 MB per hour. At 256 MB the file is rotated to FILE.1,
+replacing the previous one. It contains no passwords. kill -9 loses the last 100 ms.`;
 
 export interface RunOptions {
-  /** The file in which to record what the core sees and does; null for none. */
+  /** The file that records the inputs and outputs of the core, or null. */
   readonly record: string | null;
-  /** The version of Quorate. */
   readonly version: string;
 }
 
 /**
- * @param prepare does what only root can, and then leaves root for good. Returns how to start the sidecar, with all
- * modules loaded: Postgres' user may not be able to read them.
+ * @param prepare performs the steps that require root, then drops root privileges permanently. Returns a function that
+ * starts the sidecar. All modules are loaded by then, because the PostgreSQL user may be unable to read them.
  */
 export function registerRun(
   prepare: (config: ClusterConfig, node: NodeConfig, options: RunOptions) => Promise<() => Promise<RunningSidecar>>,
@@ -49,13 +48,13 @@ export function registerRun(
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("run")
-      .description("run the sidecar of one node: it starts Postgres, and takes part in elections")
-      .option("--stop-postgres", "at SIGTERM stop Postgres as well; a leader hands over first")
-      .option("--record <file>", "append what the core sees and does to this file, to be replayed and checked")
+      .description("run the sidecar (HA daemon) of a node, which manages PostgreSQL and failover")
+      .option("--stop-postgres", "also stop PostgreSQL on SIGTERM; a leader switches over first")
+      .option("--record <file>", "append the sidecar's events and decisions to this file, for replay")
       .addHelpText("after", EXAMPLES);
     addCommonOptions(command).action(async (_: unknown, self: Command) => {
       const options = self.opts<CommonOptions & { record?: string; stopPostgres?: true }>();
-      // The first load finds out which node this is, the second reads that node's password files and prints warnings.
+      // The first load determines the node. The second reads that node's password files and prints warnings.
       const silent = { ...context, stderr: { write: () => undefined } };
       const loaded = await requireConfig(silent, { config: options.config, secrets: "skip" });
       const foreign = self.getOptionValueSource("config") === "default" ? foreignFile(options.config) : null;
@@ -101,15 +100,11 @@ async function runUntilStopped(
     );
   });
   if ("reason" in end)
-    throw new CommandFailed(
-      EXIT.failed,
-      "sidecar_failed",
-      `the sidecar stopped, and fenced its Postgres: ${end.reason}`,
-    );
+    throw new CommandFailed(EXIT.failed, "sidecar_failed", `the sidecar failed and fenced PostgreSQL: ${end.reason}`);
   context.exitWith(end.signal === "SIGINT" ? EXIT.interrupted : EXIT.done);
 }
 
-/** An uncaught error must not leave Postgres without a sidecar: it ends the sidecar like a failure, which fences. */
+/** Treats an uncaught error as a sidecar failure, which fences PostgreSQL instead of leaving it unmanaged. */
 function untilUncaught(): Promise<string> {
   return new Promise((resolve) => {
     process.on("uncaughtException", (error) => resolve(error.stack ?? error.message));

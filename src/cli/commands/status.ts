@@ -12,15 +12,15 @@ import { writeJson } from "../output/render.js";
 import { render } from "../output/status_text.js";
 import { paintFor } from "../output/terminal.js";
 
-/** The help of `--node` for commands that ask all nodes. */
-export const EVERY_NODE = "the node whose certificate to use; all nodes are asked, the best-informed one is shown";
+/** The help of `--node` for commands that query all nodes. */
+export const EVERY_NODE = "node whose certificate to use; all nodes are queried, and the most current view is shown";
 
 const EXAMPLES = `
 Examples:
   quorate status -c quorate.yaml
   quorate status -c quorate.yaml -o json
 
-Exit codes: 0 healthy, 1 degraded, 2 no leader that takes writes, 3 no sidecar answered.`;
+Exit codes: 0 healthy, 1 degraded, 2 no leader that accepts writes, 3 no sidecar responded.`;
 
 const CODES = {
   healthy: STATUS_EXIT.healthy,
@@ -32,7 +32,7 @@ export function registerStatus(program: Command, context: CliContext): void {
   const command = program
     .command("status")
     .alias("list")
-    .description("show the leader, each node and what is wrong")
+    .description("list the cluster members with their roles, replication lag and problems")
     .addHelpText("after", EXAMPLES);
   addCommonOptions(command, EVERY_NODE).action(async (_: unknown, self: Command) => {
     const options = self.opts<CommonOptions>();

@@ -17,17 +17,19 @@ const DAYS_MAX = 3650;
 
 const EXAMPLES = `
 Examples:
-  quorate tls init -c quorate.yaml                  an authority, and certificates for all nodes and one administrator
-  quorate tls init -c quorate.yaml --node n4        one for a node that is added later
-  quorate tls init -c quorate.yaml --pooler         one for quorate pooler, on the hosts of applications
-  quorate tls init -c quorate.yaml --renew          new ones for all, from the same authority
+  quorate tls init -c quorate.yaml                  create a CA, and certificates for all nodes and one administrator
+  quorate tls init -c quorate.yaml --node n4        create a certificate for a new node
+  quorate tls init -c quorate.yaml --pooler         create a certificate for quorate pooler on application hosts
+  quorate tls init -c quorate.yaml --renew          renew all certificates with the same CA
   quorate tls init -c quorate.yaml --renew --node n1 --days 90
 
-It writes DIR/ca.crt and DIR/ca.key, DIR/nodes/ID and DIR/admin. Copy DIR/nodes/n1 to n1 as the folder that \`tls\` in
-quorate.yaml names (\`tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }\` is relative to the file), and DIR/admin to
-where people run \`quorate status\`. Keep DIR itself away from the nodes: with ca.key anybody can pass for any node.
-An existing authority is never overwritten, an existing certificate only with --renew. Sidecars read their files again
-within ten seconds, without a restart.`;
+Writes DIR/ca.crt, DIR/ca.key, DIR/nodes/ID and DIR/admin. Copy DIR/nodes/n1 to n1, into the directory that \`tls\` in
+quorate.yaml refers to (\`tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }\` is relative to the file). Copy
+DIR/admin to the hosts where administrators run quorate. Do not store DIR itself on a node: anyone with ca.key can
+impersonate any node.
+
+An existing CA is never overwritten, and an existing certificate only with --renew. Sidecars reload their certificates
+within 10 s, without a restart.`;
 
 interface InitOptions {
   readonly config: string;
@@ -40,16 +42,16 @@ interface InitOptions {
 }
 
 export function registerTlsInit(program: Command, context: CliContext): void {
-  const tls = program.command("tls").description("certificates for the connections between sidecars");
+  const tls = program.command("tls").description("manage the TLS certificates for connections between sidecars");
   const init = tls
     .command("init")
-    .description("make a certificate authority (CA) and certificates, if you have none")
+    .description("create a certificate authority (CA) and TLS certificates")
     .option("-c, --config <file>", WHICH_CONFIG)
-    .option("--dir <dir>", `where to write them (default: ${FOLDER} beside the configuration)`)
-    .option("--node <id...>", "only for these nodes")
-    .option("--pooler", "only one for the hosts where quorate pooler runs: it gives no order")
+    .option("--dir <dir>", `output directory (default: ${FOLDER} next to the configuration file)`)
+    .option("--node <id...>", "create certificates only for these nodes")
+    .option("--pooler", "create only a certificate for quorate pooler, without administrative privileges")
     .option("--renew", "replace existing certificates")
-    .option("--days <n>", "how long certificates are valid", parseDays, DAYS);
+    .option("--days <n>", "certificate validity in days", parseDays, DAYS);
   addOutputOption(init)
     .addHelpText("after", EXAMPLES)
     .action((options: InitOptions) => tlsInit(context, options));
@@ -58,7 +60,7 @@ export function registerTlsInit(program: Command, context: CliContext): void {
 function parseDays(text: string): number {
   const days = Number(text);
   if (!Number.isInteger(days) || days < 1 || days > DAYS_MAX)
-    throw new InvalidArgumentError(`write a whole number from 1 to ${DAYS_MAX}`);
+    throw new InvalidArgumentError(`Expected an integer from 1 to ${DAYS_MAX}.`);
   return days;
 }
 
@@ -68,20 +70,24 @@ async function tlsInit(context: CliContext, options: InitOptions): Promise<void>
   const pooler = options.pooler === true ? [{ identity: { kind: "pooler" as const }, hosts: [] }] : [];
   const nodes = options.node ?? (options.pooler === true ? [] : undefined);
   const members = [...membersOf(context, config, nodes), ...pooler];
-  // Loaded here, because it is large and no other command needs it.
+  // Imported lazily, because the module is large and no other command needs it.
   const { writeFolder } = await import("../../tls/folder.js");
   const { cluster } = config;
   const { renew = false, days } = options;
   const result = await writeFolder({ dir, cluster, members, renew, days, nowMs: Date.now() }).catch(
     (error: unknown) => {
-      throw new CommandFailed(EXIT.failed, codeOf(error, "tls_init_failed"), `tls init: ${explain(error)}`);
+      throw new CommandFailed(
+        EXIT.failed,
+        codeOf(error, "tls_init_failed"),
+        `could not create certificates: ${explain(error)}`,
+      );
     },
   );
   if (options.output === "json") writeJson(context.stdout, describe(config, dir, result));
   else writeLines(context.stdout, render(config, dir, result));
 }
 
-/** All nodes and an administrator, or the nodes of --node. Those may be missing in the file: they may be added later. */
+/** Returns all nodes and an administrator, or only the nodes given with --node, which need not be configured yet. */
 function membersOf(context: CliContext, config: ClusterConfig, named: readonly string[] | undefined) {
   const ids = named ?? config.nodes.map(({ id }) => id);
   const nodes = ids.map((id) => {
@@ -89,10 +95,11 @@ function membersOf(context: CliContext, config: ClusterConfig, named: readonly s
       throw new CommandFailed(
         EXIT.usage,
         "invalid_node_id",
-        `--node: ${JSON.stringify(id)} is not a node id; ${NAME_RULE}`,
+        `invalid node name ${JSON.stringify(id)} in --node; ${NAME_RULE}`,
       );
     const host = config.nodes.find((node) => node.id === id)?.host;
-    if (host === undefined) context.stderr.write(`${id} is not in ${config.file} yet; its certificate names no host\n`);
+    if (host === undefined)
+      context.stderr.write(`${id} is not in ${config.file} yet, so its certificate contains no host name\n`);
     return { identity: { kind: "node" as const, node: id }, hosts: host === undefined ? [] : [host] };
   });
   return named === undefined ? [...nodes, { identity: { kind: "admin" as const }, hosts: [] }] : nodes;
@@ -121,21 +128,22 @@ function render(config: ClusterConfig, dir: string, { authority, members }: Fold
     nameOf(member),
     relative(process.cwd(), member.folder) || ".",
     dayOf(member.notAfterMs),
-    member.written ? "written" : "kept (--renew makes a new one)",
+    member.written ? "written" : "kept (use --renew to replace)",
   ]);
   const named = config.nodes.every(({ tls }) => tls !== null);
   const [whose, reader] = members.every(({ identity }) => identity.kind === "pooler")
-    ? ["it to each host with a PgBouncer", "PgBouncer's user"]
-    : ["each node's folder to its host", "the sidecar's user"];
+    ? ["the directory to each PgBouncer host", "PgBouncer's user"]
+    : ["each node's directory to its host", "the sidecar's user"];
   return [
-    `the authority of cluster ${config.cluster}: ${authority.cert}, valid until ${dayOf(authority.notAfterMs)}${authority.written ? "" : " (kept)"}`,
+    `CA of cluster ${config.cluster}: ${authority.cert}, valid until ` +
+      `${dayOf(authority.notAfterMs)}${authority.written ? "" : " (kept)"}`,
     "",
-    renderTable(["for", "folder", "valid until", ""], rows),
+    renderTable(["identity", "directory", "valid until", ""], rows),
     "",
-    `next: copy ${whose}, as the folder that \`tls\` of the configuration names, readable by ${reader} alone`,
+    `next: copy ${whose}, at the path that \`tls\` in the configuration refers to, readable only by ${reader}`,
     ...(named
       ? []
       : ["      and add to the configuration: tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }"]),
-    `      keep ${join(dir, "ca.key")} away from the nodes: with it anybody can pass for any node`,
+    `      do not store ${join(dir, "ca.key")} on a node: anyone with this key can impersonate any node`,
   ].join("\n");
 }

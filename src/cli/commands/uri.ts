@@ -7,19 +7,19 @@ import { writeJson } from "../output/render.js";
 
 const EXAMPLES = `
 Examples:
-  quorate uri                                    all members; libpq finds the leader among them
+  quorate uri                                    list all members, among which libpq finds the primary
   quorate uri -U shop_app -d shop
-  pg_dump "$(quorate uri -d shop)"               with PGPASSWORD, or a ~/.pgpass
+  pg_dump "$(quorate uri -d shop)"               with PGPASSWORD or ~/.pgpass
 
-It holds no password: quorate password prints that of the superuser.
-Exit codes: 0 printed, 1 there is no cluster yet, 3 no sidecar answered.`;
+The URI contains no password; quorate password prints the superuser password.
+Exit codes: 0 success, 1 the cluster is not bootstrapped yet, 3 no sidecar responded.`;
 
 export function registerUri(program: Command, context: CliContext): void {
   const command = program
     .command("uri")
-    .description("print the address for clients, which finds the leader")
+    .description("print the multi-host connection string (DSN) for the primary")
     .addHelpText("after", EXAMPLES);
-  addCommonOptions(addClientOptions(command), "the node whose certificate to use; all nodes are asked").action(
+  addCommonOptions(addClientOptions(command), "node whose certificate to use; all nodes are queried").action(
     async (_: unknown, self: Command) => {
       const options = self.opts<CommonOptions & ClientOptions>();
       const config = await requireConfig(context, { config: options.config, secrets: "skip" });

@@ -27,17 +27,17 @@ import { EVERY_NODE } from "./status.js";
 
 const EXAMPLES = `
 Examples:
-  quorate watch -c quorate.yaml                 the status, redrawn every second, and what changed lately
+  quorate watch -c quorate.yaml                 show the status and recent changes, refreshed every second
   quorate watch -c quorate.yaml --interval 200ms
-  quorate watch -c quorate.yaml -o json         a line of JSON each time: that of status, with \`at\` and \`silent\`
-  quorate watch -c quorate.yaml | tee log       not on a terminal: a line for each change
+  quorate watch -c quorate.yaml -o json         print one JSON line per update: the status, plus \`at\` and \`silent\`
+  quorate watch -c quorate.yaml | tee log       without a terminal, print one line per change
 
-Ctrl-C ends it. A node that does not answer delays no other.
-Exit codes: 0 ended by --count or SIGTERM, 130 by Ctrl-C.`;
+Press Ctrl-C to stop. An unresponsive node does not delay updates from the others.
+Exit codes: 0 stopped by --count or SIGTERM, 130 interrupted.`;
 
 const INTERVAL_MS = { min: 100, max: 3_600_000 };
 const EVENTS_KEPT = 20;
-/** The first picture waits so long for the answers of all nodes. */
+/** How long the first frame waits for all nodes to respond. */
 const FIRST_MS = 500;
 
 interface WatchOptions extends CommonOptions {
@@ -49,9 +49,9 @@ export function registerWatch(terminal: Terminal): RegisterCommand {
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("watch")
-      .description("the status, live: who leads, who is behind, what changed")
-      .option("--interval <duration>", "how often to ask, such as 500ms, 1s or 1m", "1s")
-      .option("--count <n>", "end after so many updates")
+      .description("monitor the cluster status and replication lag continuously")
+      .option("--interval <duration>", "polling interval, such as 500ms, 1s or 1m", "1s")
+      .option("--count <n>", "exit after this number of updates")
       .addHelpText("after", EXAMPLES);
     addCommonOptions(command, EVERY_NODE).action(async (_: unknown, self: Command) => {
       const options = self.opts<WatchOptions>();
@@ -73,18 +73,18 @@ function intervalOf(text: string): number {
   throw new CommandFailed(
     EXIT.usage,
     "invalid_argument",
-    `--interval ${text}: a duration from 100ms to 60m, such as 500ms or 2s`,
+    `invalid --interval ${text}: expected a duration from 100ms to 60m, such as 500ms or 2s`,
   );
 }
 
 function countOf(text: string | undefined): number {
   if (text === undefined) return Number.POSITIVE_INFINITY;
   if (!/^[1-9]\d{0,8}$/.test(text))
-    throw new CommandFailed(EXIT.usage, "invalid_argument", `--count ${text}: a number, such as 5`);
+    throw new CommandFailed(EXIT.usage, "invalid_argument", `invalid --count ${text}: expected a positive integer`);
   return Number(text);
 }
 
-/** One form of output. `again` draws the last picture once more, on a screen that has changed its size. */
+/** An output format. `again` redraws the last frame after the terminal is resized. */
 interface View {
   begin(): void;
   show(answers: readonly Answer[]): void;
@@ -169,7 +169,7 @@ function jsonView({ context, config, tls }: ViewOptions): View {
   return { begin: NOTHING, show, again: NOTHING, end: NOTHING };
 }
 
-/** For a pipe or a file: one line for each change. */
+/** Prints one line per change, for a pipe or a file. */
 function lineView({ context }: ViewOptions): View {
   let before: StatusJson | null = null;
   let first = true;
@@ -197,7 +197,7 @@ function screenView({ context, terminal, config, tls, everyMs }: ViewOptions): V
     show: (answers) => {
       const now = best(answers);
       const at = clockTime(new Date());
-      // Before the first picture nothing has changed.
+      // The first frame has nothing to compare with.
       if (shown !== null) events = [...events, ...changesBetween(before, now).map((text) => `${at}  ${text}`)];
       events = events.slice(-EVENTS_KEPT);
       before = now;
@@ -207,7 +207,7 @@ function screenView({ context, terminal, config, tls, everyMs }: ViewOptions): V
     again: () => {
       if (shown !== null) draw(shown);
     },
-    // The last picture stays on the normal screen.
+    // Leave the last frame on the normal screen.
     end: () => context.screen.write(`${LEAVE}${shown === null ? "" : `${printable(renderPicture(shown))}\n`}`),
   };
 }

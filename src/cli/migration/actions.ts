@@ -42,9 +42,11 @@ import {
 import { withProgress } from "./verify.js";
 
 const WAIT_EVERY_MS = 1_000;
-/** PostgreSQL retries a failing worker every 5 s, for ever. */
+/** PostgreSQL retries a failing worker every 5 s indefinitely, so `--wait` stops after this many new errors. */
 const LASTING_ERRORS = 6;
-/** A worker that cannot connect, or gets no worker slot, counts no error. */
+/**
+ * A worker that cannot connect or gets no worker slot does not increment the error count, so a timeout is needed too.
+ */
 const NO_WORKER_MS = 60_000;
 
 const binDirsOf = ({ nodes }: ClusterConfig) => nodes.flatMap(({ postgres }) => postgres.bin_dir ?? []);
@@ -65,9 +67,9 @@ export const runCheck: Action = async ({ context, parts, options, address, waits
     throw new CommandFailed(
       EXIT.usage,
       "missing_argument",
-      "the address of the source is missing: quorate move check postgresql://postgres@10.0.0.1/",
+      "missing source connection string. Hint: quorate move check postgresql://postgres@10.0.0.1/",
     );
-  // The check is useful months before the target exists.
+  // The source can be checked long before the target exists.
   const target = await targetOf(context, options).catch((error: unknown) => {
     if (!(error instanceof CommandFailed)) throw error;
     context.stderr.write(`checking only the source, because the target is unreachable (${error.message})\n`);
@@ -173,7 +175,7 @@ export const runSourceLost: Action = async (invocation) => {
   });
   if (options.output === "json")
     writeJson(context.stdout, { schema: "quorate.move_source_lost/1", ok: true, databases: losses });
-  else writeLines(context.stdout, `${possibleLossText(losses)}\nthe target cluster serves; next: quorate move end`);
+  else writeLines(context.stdout, `${possibleLossText(losses)}\nthe target cluster is active; next: quorate move end`);
 };
 
 export const runCutover =
@@ -185,7 +187,7 @@ export const runCutover =
       throw new CommandFailed(
         EXIT.usage,
         "invalid_argument",
-        `--deadline ${options.deadline}: expected a duration of at least 500ms, such as 5s`,
+        `invalid --deadline ${options.deadline}: expected a duration of at least 500ms, such as 5s`,
       );
     const { config, from, to } = await endpointsOf(invocation);
     const report = (line: string) => writeLines(context.stderr, line);
@@ -204,7 +206,7 @@ export const runCutover =
         throw new Error(`could not change which nodes of the target cluster may lead: ${why}`);
       });
     const binDirs = binDirsOf(config);
-    // Null: this command only completes a cutover that was already decided.
+    // Stays null if this command only completes a cutover that was already decided.
     let verification: CutoverVerification | null = null;
     const verify = async () => {
       verification =
@@ -292,10 +294,10 @@ function linesOf(loss: PossibleLoss): readonly string[] {
 
 export function possibleLossText(losses: readonly PossibleLoss[]): string {
   return [
-    "the target cluster may lack:",
+    "the target cluster may be missing:",
     ...losses.flatMap((loss) => linesOf(loss).map((line) => `  ${loss.database}: ${line}`)),
     "  databases, tables (with their rows), other schema changes, roles and passwords since the last quorate move start",
-    "the source cluster is not fenced: if it starts again, it accepts writes. Keep it down",
+    "the source cluster is not fenced and would accept writes if it started again. Keep it stopped",
   ].join("\n");
 }
 
@@ -308,6 +310,6 @@ export async function confirmSourceLost(context: CliContext, losses: readonly Po
       "confirmation_required",
       "nothing was changed: to confirm without a terminal, add --yes",
     );
-  if (!(await answerer.yes("Open the target cluster without these changes?")))
+  if (!(await answerer.yes("Cut over to the target cluster without these changes?")))
     throw new CommandFailed(EXIT.refused, "not_confirmed", "nothing was changed");
 }

@@ -26,7 +26,7 @@ import { type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import type { VerifyParts } from "./verify.js";
 
-/** What main.ts hands in. */
+/** The adapters that main.ts injects. */
 export interface MoveParts extends VerifyParts {
   readonly check: (request: CheckRequest) => Promise<CheckResult>;
   readonly start: (request: StartRequest) => Promise<StartResult>;
@@ -43,11 +43,11 @@ export interface MoveParts extends VerifyParts {
   readonly clearExcludedNodes: (target: Endpoint) => Promise<void>;
   readonly WaitReporter: new (report: (line: string) => void, step: string) => Waits;
   readonly MigrationRefused: new (...reason: never[]) => Error;
-  /** The user's own variables: PGPASSWORD and the like. */
+  /** The original environment, including PGPASSWORD and the other libpq variables. */
   readonly environment: NodeJS.ProcessEnv;
 }
 
-/** Reports what a command waits for while it prints nothing. */
+/** Reports what a command is waiting for when it has printed nothing for a while. */
 interface Waits {
   watch(...endpoints: readonly Endpoint[]): void;
   beginStep(line: string): void;
@@ -83,7 +83,7 @@ export interface Invocation {
 
 export type Action = (invocation: Invocation) => Promise<void>;
 
-/** Whatever the action prints as progress begins a new step. */
+/** Runs the action with a wait reporter. Each progress line that the action prints begins a new step. */
 export async function reportingWaits(
   command: string,
   invocation: Omit<Invocation, "waits">,

@@ -1,4 +1,4 @@
-/** What `quorate move` prints for people. */
+/** The text output of `quorate move`. */
 
 import type {
   CheckResult,
@@ -15,7 +15,7 @@ import { renderTable } from "../output/render.js";
 
 const BAR = 20;
 const DAY_S = 86_400;
-/** Of WAL. PostgreSQL applies that much in about a second. */
+/** Replication lag below this counts as low. PostgreSQL applies this much WAL in about a second. */
 const CLOSE_BYTES = 16 * 1024 ** 2;
 
 /** Databases whose changes the subscriber is not applying. */
@@ -40,8 +40,8 @@ export function checkedText({ databases, bytes, findings }: CheckResult): string
   const what = `${databases.join(", ")} (${formatBytes(bytes)})`;
   const verdict =
     stops === 0
-      ? `nothing stops the migration of ${what}`
-      : `${stops} ${stops === 1 ? "problem" : "problems"} would stop the migration of ${what}`;
+      ? `no problems block the migration of ${what}`
+      : `${stops} ${stops === 1 ? "problem" : "problems"} would block the migration of ${what}`;
   const lines = findings.map(({ kind, database, what: text, next }) => {
     const where = database === null ? "" : `${database}: `;
     return `${kind}: ${where}${text}\n  next: ${next}`;
@@ -71,10 +71,16 @@ function sum({ databases }: Progress) {
   };
 }
 
-/** The initial copy of each table needs a slot, however small the table is. Time beyond this is due to its rows. */
+/**
+ * The maximum fixed cost per table, whose initial copy needs a slot regardless of size. Any further time is due to its
+ * rows.
+ */
 const TABLE_MS_MAX = 3_000;
 
-/** From the rate of bytes since the command began, or of tables if many small ones are left. Null: no progress yet. */
+/**
+ * Estimates the remaining time from the byte rate, or from the table rate if many small tables remain. Returns null
+ * before any progress.
+ */
 function leftMs(now: Progress, first: Progress, ms: number): number | null {
   const [done, before] = [sum(now), sum(first)];
   const [bytes, tables] = [done.bytes_copied - before.bytes_copied, done.copied - before.copied];
@@ -88,7 +94,7 @@ export function progressBar(fraction: number): string {
   return `${"#".repeat(full)}${".".repeat(BAR - full)} ${Math.floor(fraction * 100)} %`;
 }
 
-/** One line of `--wait`. */
+/** Formats a progress line for `--wait`. */
 export function waitLine(now: Progress, first: Progress | null, ms: number): string {
   if (now.start_running || now.waits.length > 0)
     return [...(now.start_running ? [STARTING] : []), ...now.waits].join("\n");
@@ -123,22 +129,31 @@ const verifiedLine = (at: string | null) =>
 
 function headlineOf(progress: Progress): string {
   const { phase, since, broken, serves, databases } = progress;
-  if (broken !== null && serves === "old") return "the source cluster serves, and a cutover is not possible";
-  if (progress.start_running) return `the source cluster serves, and ${STARTING}`;
+  if (broken !== null && serves === "old") return "the source cluster is active, and a cutover is not possible";
+  if (progress.start_running) return `the source cluster is active, and ${STARTING}`;
   if (serves === "old" && failures(progress).length > 0)
-    return "the source cluster serves, and replication to the target fails";
-  if (phase === "copying") return "the source cluster serves, and the initial copy is running";
+    return "the source cluster is active, and replication to the target is failing";
+  if (phase === "copying") return "the source cluster is active, and the initial copy is running";
   if (phase === "following" && databases.some(({ changed }) => changed.length > 0))
-    return "the source cluster serves, and the target lacks its latest schema changes";
-  if (phase === "following" && !isClose(progress)) return "the source cluster serves, and the target lags behind";
+    return "the source cluster is active, and its latest schema changes are missing on the target";
+  if (phase === "following" && !isClose(progress)) return "the source cluster is active, and the target is lagging";
   if (phase === "following")
-    return "the source cluster serves, and replication lag is low: ready for quorate move switch";
-  if (phase === "moved" && broken !== null) return `the target cluster serves since ${since}`;
+    return "the source cluster is active, and replication lag is low: ready for quorate move switch";
+  if (phase === "moved" && broken !== null) return `the target cluster has been active since ${since}`;
   if (phase === "moved")
-    return `the target cluster serves since ${since}; quorate move back rolls back, quorate move end ends the migration`;
+    return (
+      `the target cluster has been active since ${since}; quorate move back rolls back, quorate move end ends the ` +
+      "migration"
+    );
   if (phase === "changing")
-    return "a cutover is blocking writes. If its command has died, the block ends at the deadline; next, if it does not: repeat the command";
-  return "no cluster serves: a cutover was interrupted; next: repeat quorate move switch, or quorate move back";
+    return (
+      "a cutover is blocking writes. If its command was killed, the block ends at the deadline; next, if it does " +
+      "not: repeat the command"
+    );
+  return (
+    "neither cluster is active, because a cutover was interrupted; next: repeat quorate move switch or quorate " +
+    "move back"
+  );
 }
 
 function detailsOf(progress: Progress): readonly string[] {
@@ -146,7 +161,8 @@ function detailsOf(progress: Progress): readonly string[] {
   const stalled =
     broken === null && failures(progress).length === 0 && stalledDatabases(progress).length > 0
       ? [
-          `no apply worker is running for ${stalledDatabases(progress).join(", ")}; next, if that lasts for over 5 s: see the server log of the cluster that does not serve`,
+          `no apply worker is running for ${stalledDatabases(progress).join(", ")}; next, if this lasts over 5 ` +
+            "s: check the server log of the inactive cluster",
         ]
       : [];
   const remedy =
@@ -180,7 +196,7 @@ const VERIFICATION: Readonly<Record<CutoverVerification, string>> = {
   equal: "verification passed before the cutover",
   incomplete: "verification found no difference before the cutover, but did not compare all tables",
   too_large: "verification was not run, because the tables exceed 1 GB: quorate move verify compares them",
-  unavailable: "verification was not run, because it got no snapshots: quorate move verify compares the tables",
+  unavailable: "verification was not run, because no snapshots were available: quorate move verify compares the tables",
   disabled: "verification was not run (--no-verify)",
 };
 
@@ -194,7 +210,7 @@ export function cutoverText(
   const back =
     what === "switch" ? "quorate move back rolls back, until quorate move end" : "quorate move switch cuts over again";
   const lines = [
-    `${serving} serves${paused}`,
+    `${serving} is active${paused}`,
     noWayBack === null ? back : `reverse replication is not running: ${noWayBack}`,
   ];
   if (verification !== null) lines.push(VERIFICATION[verification]);
@@ -206,11 +222,15 @@ export function finishedText(what: "end" | "cancel", { databases, left }: Finish
   const summary =
     what === "end"
       ? `the migration has ended. The source keeps its last state of ${names} and rejects writes`
-      : `the migration is cancelled, and the source is as before. The target keeps a read-only copy of ${names}: drop it there before the next start`;
+      : "the migration is cancelled, and the source is restored to its previous state. The target keeps a " +
+        `read-only copy of ${names}: drop it before the next quorate move start`;
   const home =
     what === "cancel" && databases.includes("postgres")
-      ? ["in its database postgres: alter database postgres reset default_transaction_read_only, and drop the tables"]
+      ? [
+          "in database postgres on the target: run alter database postgres reset default_transaction_read_only, and " +
+            "drop the tables",
+        ]
       : [];
-  const rest = left === null ? [] : [`the other cluster still has the objects of the migration, because ${left}`];
+  const rest = left === null ? [] : [`could not remove the migration objects from the other cluster, because ${left}`];
   return [summary, ...home, ...rest].join("\n");
 }

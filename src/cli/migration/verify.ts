@@ -1,4 +1,4 @@
-/** `quorate move verify`: its progress bar and its report. */
+/** The progress bar and report of `quorate move verify`. */
 
 import { type Output, writeLines } from "../../admin/context.js";
 import { EXIT } from "../../admin/errors.js";
@@ -17,7 +17,7 @@ import { printable } from "../output/terminal.js";
 import { progressBar } from "./text.js";
 
 const REDRAW_MS = 100;
-/** Less than the silence after which a command reports what it waits for. */
+/** Shorter than the idle time after which a command reports what it is waiting for. */
 const PLAIN_EVERY_MS = 1_000;
 const CLEAR_LINE = "\r\u001b[K";
 
@@ -42,7 +42,7 @@ export async function runVerify(
   else writeLines(context.stdout, verifiedText(result));
 }
 
-/** Redraws one line on a terminal. Otherwise it prints a line every second. */
+/** Shows progress by redrawing one line on a terminal, or otherwise by printing a line every second. */
 export async function withProgress<T>(
   stderr: Stderr,
   work: (options: Required<Pick<VerifyOptions, "report" | "progress">>) => Promise<T>,

@@ -1,4 +1,4 @@
-/** Where the lines of a feed go, and when what was written is safe enough to be acknowledged. */
+/** Writes the output of a CDC stream, and determines when it is safe to acknowledge. */
 import { fstatSync, fsync } from "node:fs";
 import type { Writable } from "node:stream";
 import { promisify } from "node:util";
@@ -6,14 +6,13 @@ import type { Change, Table, Transaction } from "../../feed/api.js";
 import { withTimeout } from "../../platform/polling.js";
 import { printable } from "./terminal.js";
 
-/** At the end of a feed, a reader has so long to take what is left. */
+/** How long the consumer may take to read the remaining output when the stream stops. */
 const READER_MS = 2_000;
 const CHUNK_CHARACTERS = 1 << 16;
 
-/** What a process has as its standard output. */
 export type FeedStdout = Writable & { readonly fd?: number; readonly isTTY?: boolean };
 
-/** A program that reads may have lines that it has not handled yet. A device is a terminal or /dev/null. */
+/** Classifies stdout. A device is a terminal or /dev/null. A program may hold lines that it has not processed yet. */
 export function kindOfOutput({ fd }: FeedStdout): "file" | "device" | "program" {
   const stats = fd === undefined ? null : fstatSync(fd);
   if (stats?.isFile() === true) return "file";
@@ -22,21 +21,21 @@ export function kindOfOutput({ fd }: FeedStdout): "file" | "device" | "program" 
 
 export interface FeedOutputOptions {
   readonly stdout: FeedStdout;
-  /** Told up to which transaction all lines are written, and on disk if they go to a file. */
+  /** Called with the LSN of the last transaction that is completely written and, for a file, flushed to disk. */
   readonly written: (lsn: string) => void;
-  /** Told if the disk does not take them. */
+  /** Called if the output cannot be flushed to disk. */
   readonly failed: (error: unknown) => void;
-  /** Aborts when the feed ends: a reader that hangs must not keep it. */
+  /** Aborted when the stream stops, so that a stalled consumer cannot block the exit. */
   readonly signal: AbortSignal;
 }
 
 export class FeedOutput {
   readonly #options: FeedOutputOptions;
   readonly #stdout: FeedStdout;
-  /** Of the file to synchronize; null: it is none. */
+  /** The file descriptor to fsync, or null if stdout is not a file. */
   readonly #file: number | null;
   #text = "";
-  /** The last transaction that `#text` ends. */
+  /** The LSN of the last complete transaction in `#text`. */
   #lsn: string | null = null;
   #scheduled = false;
   #saving: Promise<void> | null = null;
@@ -46,11 +45,11 @@ export class FeedOutput {
     this.#options = options;
     this.#stdout = options.stdout;
     this.#file = kindOfOutput(options.stdout) === "file" ? (options.stdout.fd ?? null) : null;
-    // A feed that was killed may have left half a line.
+    // A killed process may have left a partial line.
     if (this.#file !== null && fstatSync(this.#file).size > 0) this.#text = "\n";
   }
 
-  /** Returns a promise if the reader is behind. */
+  /** Returns a promise to await if the consumer applies backpressure. */
   write(lines: string): Promise<void> | null {
     this.#text += lines;
     if (this.#text.length >= CHUNK_CHARACTERS) return this.#flush();
@@ -63,7 +62,7 @@ export class FeedOutput {
     return this.write(lines);
   }
 
-  /** Resolves when all is written, and told; false: the reader does not take it. */
+  /** Resolves to true once all output is written and reported, or to false if the consumer does not read it in time. */
   async end(): Promise<boolean> {
     const written = new Promise<boolean>((resolve) => {
       void this.#flush();
@@ -74,7 +73,7 @@ export class FeedOutput {
     return all;
   }
 
-  /** Lines that come together are written together. */
+  /** Batches the lines of one event loop iteration into a single write. */
   #schedule(): void {
     if (this.#scheduled) return;
     this.#scheduled = true;
@@ -85,7 +84,7 @@ export class FeedOutput {
   }
 
   #flush(): Promise<void> | null {
-    // JSON leaves U+0080 to U+009F as they are, and a terminal takes some of them for commands.
+    // JSON does not escape U+0080 to U+009F, some of which are terminal control codes.
     const text = this.#stdout.isTTY === true ? printable(this.#text) : this.#text;
     const lsn = this.#lsn;
     if (text === "") return null;
@@ -124,7 +123,7 @@ export class FeedOutput {
   }
 }
 
-/** The lines of `quorate feed`: docs/connecting/cdc.md#output-format says what they mean, and `feedLineShape` what they look like. */
+/** See docs/connecting/cdc.md#output-format for the meaning of the lines, and `feedLineShape` for their schema. */
 export function beginLine({ lsn, snapshot, committedAt }: Transaction): string {
   return line({ kind: "begin", lsn, snapshot, at: committedAt.toISOString() });
 }
@@ -133,9 +132,9 @@ export function commitLine({ lsn }: Transaction): string {
   return line({ kind: "commit", lsn });
 }
 
-/** Writes changes, and before each change the tables that are new or have other columns than before. */
+/** Formats changes. A change is preceded by a description of its table if that is new or its columns have changed. */
 export class ChangeLines {
-  /** By name, the last description. After a failover the same columns come as another object. */
+  /** The last description of each table, by name. After a failover, an unchanged table arrives as a new object. */
   readonly #described = new Map<string, string>();
   readonly #known = new WeakSet<Table>();
 

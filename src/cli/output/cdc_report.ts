@@ -1,11 +1,11 @@
-/** How a feed is doing: a line for a terminal, and metrics for Prometheus. */
+/** Reports the progress of a CDC stream, as a terminal line and as Prometheus metrics. */
 import { createServer, type Server } from "node:http";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import type { Feed, Progress } from "../../feed/api.js";
 import type { CliContext } from "../context.js";
 
 const EVERY_MS = 1_000;
-/** Clears a line of a terminal, and begins it again. */
+/** Returns the cursor to the start of the line and clears it. */
 export const ANEW = `\r${String.fromCharCode(27)}[K`;
 
 export class FeedReport {
@@ -19,22 +19,27 @@ export class FeedReport {
     this.#slot = slot;
   }
 
-  /** In the format of Prometheus. What is not known at the moment is left out. */
+  /** Returns the Prometheus text format. Metrics with an unknown value are omitted. */
   async metrics(): Promise<string> {
     const progress = await this.#feed.progress();
     const known = (read: (of: Progress) => number | bigint | null) => (progress === null ? null : read(progress));
     const metrics: readonly (readonly [string, string, string, number | bigint | null])[] = [
-      ["streaming", "gauge", "Whether changes stream from a leader", progress === null ? 0 : 1],
-      ["lag_bytes", "gauge", "WAL since the last acknowledged transaction", known((of) => of.lagBytes)],
+      ["streaming", "gauge", "1 if changes are streaming from a leader, otherwise 0", progress === null ? 0 : 1],
+      ["lag_bytes", "gauge", "Bytes of WAL since the last acknowledged transaction", known((of) => of.lagBytes)],
       [
         "lag_seconds",
         "gauge",
-        "Age of the oldest transaction without an acknowledgement",
+        "Age of the oldest unacknowledged transaction, in seconds",
         known((of) => of.lagSeconds),
       ],
-      ["spared_bytes", "gauge", "WAL until Postgres gives up this consumer", known((of) => of.sparedBytes)],
-      ["transactions_total", "counter", "Transactions that were shown", this.transactions],
-      ["changes_total", "counter", "Changes that were shown", this.changes],
+      [
+        "spared_bytes",
+        "gauge",
+        "Bytes of WAL that can still be written before PostgreSQL invalidates this consumer's slot",
+        known((of) => of.sparedBytes),
+      ],
+      ["transactions_total", "counter", "Number of transactions written to the output", this.transactions],
+      ["changes_total", "counter", "Number of changes written to the output", this.changes],
     ];
     return metrics
       .filter(([, , , value]) => value !== null)
@@ -45,7 +50,7 @@ export class FeedReport {
       .join("");
   }
 
-  /** Draws one line again and again. Returns a function that ends it and leaves the last one. */
+  /** Redraws a progress line periodically. Returns a function that stops it and leaves the last line visible. */
   draw(write: (text: string) => void): () => void {
     let before = 0;
     const timer = setInterval(async () => {
@@ -55,8 +60,8 @@ export class FeedReport {
       const behind =
         progress === null
           ? ""
-          : `, ${(Number(progress.lagBytes) / 1e6).toFixed(1)} MB, ${progress.lagSeconds.toFixed(1)} s behind`;
-      write(`${ANEW}${this.changes} changes, ${rate} a second${behind}`);
+          : `, lag ${(Number(progress.lagBytes) / 1e6).toFixed(1)} MB, ${progress.lagSeconds.toFixed(1)} s`;
+      write(`${ANEW}${this.changes} changes, ${rate}/s${behind}`);
     }, EVERY_MS);
     return () => {
       clearInterval(timer);
@@ -65,14 +70,17 @@ export class FeedReport {
   }
 }
 
-/** Answers on `/metrics`. @param where a port of this machine alone, or an address and a port. */
+/**
+ * Serves `/metrics`.
+ * @param where a port on the loopback interface, or ADDRESS:PORT.
+ */
 export async function serveMetrics(context: CliContext, report: FeedReport, where: string): Promise<Server> {
   const [, host = "127.0.0.1", port = ""] = /^(?:(.+):)?(\d{1,5})$/.exec(where) ?? [];
   if (port === "" || Number(port) > 65_535)
     throw new CommandFailed(
       EXIT.usage,
       "invalid_argument",
-      `--metrics ${where}: a port, or an address and a port such as 10.0.0.1:9187`,
+      `invalid --metrics ${where}: expected a port, or an address and port such as 10.0.0.1:9187`,
     );
   const server = createServer(async (request, response) => {
     const found = request.url === "/metrics";
@@ -81,10 +89,12 @@ export async function serveMetrics(context: CliContext, report: FeedReport, wher
   });
   await new Promise<void>((resolve, reject) => {
     server.once("error", (error) =>
-      reject(new CommandFailed(EXIT.failed, "listen_failed", `--metrics ${where}: ${error.message}`)),
+      reject(
+        new CommandFailed(EXIT.failed, "listen_failed", `could not listen on --metrics ${where}: ${error.message}`),
+      ),
     );
     server.listen(Number(port), host.replace(/^\[(.*)\]$/, "$1"), resolve);
   });
-  server.on("error", (error) => context.stderr.write(`metrics: ${error.message}\n`));
+  server.on("error", (error) => context.stderr.write(`metrics server error: ${error.message}\n`));
   return server;
 }

@@ -1,16 +1,16 @@
-/** The commands as plain data, for everything that is made from their definitions: shell completion, the man page and the reference. */
+/** A command as plain data, from which shell completion, the man page and the reference are generated. */
 import type { EventEmitter } from "node:events";
 import type { Command, Option } from "commander";
 
 export interface CommandEntry {
-  /** As typed: `quorate config check`. */
+  /** The full command, such as `quorate config check`. */
   readonly path: string;
   readonly aliases: readonly string[];
   readonly usage: string;
   readonly description: string;
   readonly arguments: readonly { readonly name: string; readonly description: string }[];
   readonly options: readonly OptionEntry[];
-  /** The words that its arguments may be, where only certain ones are allowed. */
+  /** The allowed values of its arguments, if they are restricted. */
   readonly choices: readonly string[];
   readonly children: readonly CommandEntry[];
   /** Examples, conditions and exit codes, as `--help` prints them at the end. */
@@ -22,11 +22,11 @@ export interface OptionEntry {
   readonly flags: string;
   readonly words: readonly string[];
   readonly description: string;
-  /** What may follow; null: the option takes no value. */
+  /** Null if the option takes no value. */
   readonly value: { readonly name: string; readonly choices: readonly string[] } | null;
 }
 
-/** Without commands and options that `--help` hides. */
+/** Omits the commands and options that `--help` hides. */
 export function commandTree(command: Command, above = ""): CommandEntry {
   const path = above === "" ? command.name() : `${above} ${command.name()}`;
   const help = command.createHelp();
@@ -62,7 +62,7 @@ function optionOf(option: Option, description: string): OptionEntry {
   };
 }
 
-/** commander keeps the text of `addHelpText("after", ...)` in a listener alone. */
+/** commander exposes the text of `addHelpText("after", ...)` only through an event listener. */
 function notesOf(command: Command): string {
   const written: string[] = [];
   const listeners = command as unknown as EventEmitter;

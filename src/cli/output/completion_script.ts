@@ -6,7 +6,7 @@ export type Shell = (typeof SHELLS)[number];
 const FILE = new Set(["file"]);
 const DIRECTORY = new Set(["dir", "directory"]);
 
-/** A script that completes commands, options and their values. zsh runs the same one, as it does with others for bash. */
+/** Generates a script that completes commands, options and values. zsh runs the bash script through bashcompinit. */
 export function completionScript(shell: Shell, root: CommandEntry): string {
   const entries = allEntries(root);
   const program = root.path;
@@ -40,7 +40,7 @@ function steps({ path }: CommandEntry, child: CommandEntry): readonly string[] {
   return [`      ${names.map((name) => `'${path} ${name}'`).join("|")}) at='${child.path}' ;;`];
 }
 
-/** After an option that takes a value, nothing but a value. Without words, the shell itself offers files. */
+/** Completes the value of an option. If there are no candidates, the shell offers file names. */
 function valuesOf({ path }: CommandEntry, { words, value }: OptionEntry): readonly string[] {
   if (value === null) return [];
   const pattern = words.map((word) => `'${path} ${word}'`).join("|");

@@ -1,13 +1,13 @@
 import { allEntries, type CommandEntry } from "./command_tree.js";
 
-/** The manual in the language of man(7). */
+/** Renders the manual in man(7) format. */
 export function manPage(root: CommandEntry, version: string): string {
   const [, ...commands] = allEntries(root);
   const name = root.path;
   return [
     `.TH ${name.toUpperCase()} 1 "" "Quorate ${version}" "Quorate"`,
     ".SH NAME",
-    `${name} \\- automatic failover for Postgres that loses no acknowledged commit`,
+    `${name} \\- high availability for PostgreSQL, with no loss of acknowledged commits`,
     ".SH SYNOPSIS",
     `.B ${name}`,
     "[options] command",
@@ -21,12 +21,12 @@ export function manPage(root: CommandEntry, version: string): string {
     ".SH FILES",
     ".TP",
     ".I /etc/quorate/quorate.yaml",
-    "The configuration, if QUORATE_CONFIG names no other, and the working directory has none.",
+    "The default configuration file, used if QUORATE_CONFIG is not set and the working directory has none.",
   ].join("\n");
 }
 
 function section(entry: CommandEntry): readonly string[] {
-  const also = entry.aliases.length === 0 ? [] : [".PP", text(`Also: ${entry.aliases.join(", ")}.`)];
+  const also = entry.aliases.length === 0 ? [] : [".PP", text(`Aliases: ${entry.aliases.join(", ")}.`)];
   return [
     `.SS "${text(entry.usage)}"`,
     text(`${capital(entry.description)}.`),
@@ -49,7 +49,10 @@ function verbatim(lines: string): string {
   return `.nf\n${lines.split("\n").map(text).join("\n")}\n.fi`;
 }
 
-/** A backslash begins an escape, and so does a dot or an apostrophe at the beginning of a line. A bare hyphen may become a dash. */
+/**
+ * Escapes text for roff: backslashes, quotes, a leading dot or apostrophe, and hyphens, which could be rendered as
+ * dashes.
+ */
 function text(words: string): string {
   const escaped = words.replaceAll("\\", "\\e").replaceAll("-", "\\-").replaceAll('"', "\\(dq");
   return escaped.replace(/^(?=[.'])/, "\\&");

@@ -1,4 +1,4 @@
-/** A change of the rules before it is made: what each side of it needs and survives. */
+/** The plan of a ruleset change: the required replicas and tolerated failures before, during and after it. */
 
 import type { PolicyJson } from "../../api/ruleset_schemas.js";
 import type { Enforced } from "../../core/messages/informational.js";
@@ -38,7 +38,7 @@ function rulesJson(ruleset: Ruleset, setting: Enforced | null): PlanJson["before
   };
 }
 
-/** While the rules change, the setting alone says what a commit needs: any so many of the followers that it names. */
+/** During a change, the requirement is derived from `synchronous_standby_names`: any N of the listed standbys. */
 function neededBy(setting: Enforced | null): Pick<PlanJson["joint"], "copies" | "commits_survive"> {
   const needed = Number(/^ANY (\d+) /.exec(setting?.names ?? "")?.[1]);
   if (setting === null || Number.isNaN(needed)) return { copies: null, commits_survive: null };
@@ -54,35 +54,38 @@ function memberJson(member: Member) {
   return { id, labels: { ...labels }, lead: eligible, priority: priorityOf(member) };
 }
 
-/** A line for the rules of now, for the time of the change, and for the rules that are wanted. */
+/** Formats a table with one row each for the current ruleset, the transition and the new ruleset. */
 export function planText(plan: RulesPlan): string {
   const { before, joint, after } = planJson(plan);
   const row = (name: string, { policy, copies, commits_survive, failover_survives, setting }: PlanJson["before"]) => [
-    ...[name, typeof policy === "string" ? policy : policyWritten(plan[name === "now" ? "before" : "after"].policy)],
+    ...[
+      name,
+      typeof policy === "string" ? policy : policyWritten(plan[name === "current" ? "before" : "after"].policy),
+    ],
     ...[`${copies}`, `any ${commits_survive}`, `any ${failover_survives}`, settingText(setting)],
   ];
   const head = [
-    "rules",
+    "ruleset",
     "policy",
     "copies",
-    "followers lost, writes go on",
-    "nodes lost, one can lead",
-    "Postgres waits for",
+    "standby failures tolerated",
+    "failover tolerates",
+    "synchronous standbys",
   ];
   const meanwhile = [
-    ...["meanwhile", "both", `${joint.copies ?? "-"}`],
+    ...["transition", "both", `${joint.copies ?? "-"}`],
     ...[joint.commits_survive === null ? "-" : `any ${joint.commits_survive}`],
     ...[`any ${joint.failover_survives}`, settingText(joint.setting)],
   ];
-  const rows = [row("now", before), meanwhile, row("then", after)];
+  const rows = [row("current", before), meanwhile, row("new", after)];
   const losses = lossLines(lossesOf(plan.after), plan.after.cohort.length);
   return [renderTable(head, rows), ...membersChanged(plan), "", renderFields(losses)].join("\n");
 }
 
-/** Without the term that each name has in the setting. */
+/** Formats `synchronous_standby_names` without the term suffix of each name. */
 function settingText(setting: Enforced | null): string {
   if (setting === null) return "cannot be enforced";
-  return `${setting.names.replace(/"([^"@]+)@\d+"/g, "$1")}${setting.exact ? "" : " (stricter than the rules)"}`;
+  return `${setting.names.replace(/"([^"@]+)@\d+"/g, "$1")}${setting.exact ? "" : " (stricter than the policy)"}`;
 }
 
 function membersChanged({ before, after }: RulesPlan): string[] {
@@ -91,19 +94,20 @@ function membersChanged({ before, after }: RulesPlan): string[] {
   return [...new Set([...was.keys(), ...is.keys()])].sort().flatMap((id) => {
     const [old, now] = [was.get(id), is.get(id)];
     if (old === now) return [];
-    return [`${id}: ${old ?? "no member"} -> ${now ?? "no member"}`];
+    return [`${id}: ${old ?? "not a member"} -> ${now ?? "not a member"}`];
   });
 }
 
-/** Sets that one line names: people do not read a longer list. */
+/** The maximum number of node sets listed in one line. */
 const NAMED_MAX = 4;
 
-/** `one node lost`, and what becomes of writes. */
-/** What the losses of nodes and zones do to writes, in a line for each kind of loss. */
+/**
+ * Describes the effect of node and zone failures on writes, with one line per kind of failure, such as `one node lost`.
+ */
 export function lossLines(losses: readonly Loss[], members: number): [string, string][] {
   const kinds = new Map<string, Loss[]>();
   for (const loss of losses) {
-    // Two of two nodes are the whole cluster.
+    // Skip the loss of the whole cluster.
     if (loss.lost.length === members) continue;
     const kind = loss.label === undefined ? NODES[loss.lost.length - 1] : `one ${loss.label.key} lost`;
     if (kind !== undefined) kinds.set(kind, [...(kinds.get(kind) ?? []), loss]);
@@ -118,9 +122,9 @@ function outcomeOf(losses: readonly Loss[]): string {
   const led = losses.filter(({ elections, commits }) => !elections && commits);
   const stalled = losses.filter(({ elections, commits }) => !elections && !commits);
   const all = [
-    [on, "writes go on"],
-    [led, "writes go on if the leader is not among them, and no other can be elected"],
-    [stalled, "writes stop"],
+    [on, "writes continue"],
+    [led, "writes continue if the leader survives, but failover is impossible"],
+    [stalled, "writes block"],
   ] as const;
   const [most, ...others] = [...all].filter(([some]) => some.length > 0).sort(([a], [b]) => b.length - a.length);
   if (most === undefined) return "";

@@ -19,7 +19,7 @@ const NO_BORDER = {
   middle: "  ",
 };
 
-/** A table without borders: easy to read, and easy to cut by column. */
+/** Renders a table without borders, so that it is easy to split by column. */
 export function renderTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const table = new Table({
     head: [...head],
@@ -30,13 +30,13 @@ export function renderTable(head: readonly string[], rows: readonly (readonly st
   return withoutTrailingSpace(table.toString());
 }
 
-/** Names on the left, values on the right. */
+/** Renders aligned name and value pairs. */
 export function renderFields(fields: readonly (readonly [string, string])[]): string {
   const width = Math.max(0, ...fields.map(([name]) => name.length));
   return withoutTrailingSpace(fields.map(([name, value]) => `${name.padEnd(width)}  ${value}`).join("\n"));
 }
 
-/** Prints one JSON document. The caller has turned bigints (LSNs, terms) into strings or numbers. */
+/** Prints one JSON document. The caller must convert bigints (LSNs, terms) to strings or numbers. */
 export function writeJson(output: Output, value: unknown): void {
   output.write(`${JSON.stringify(value, null, 2)}\n`);
 }

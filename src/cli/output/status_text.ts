@@ -1,4 +1,4 @@
-/** The status as text for people. */
+/** The text output of `quorate status`. */
 
 import { poolerLines, restartNext, settingLines, troubleLines } from "../../admin/analysis/pending_settings.js";
 import { rejoinShown } from "../../admin/analysis/rejoin_progress.js";
@@ -12,20 +12,20 @@ import { formatBytes, formatDuration, formatMegabytes, formatSeconds } from "../
 import { renderFields, renderTable } from "./render.js";
 import type { Paint } from "./terminal.js";
 
-const PAUSED = "PAUSED: a leader that dies is not replaced; next: quorate resume";
+const PAUSED = "PAUSED: automatic failover is disabled; next: quorate resume";
 /** A shorter replay does not change the displayed time. */
 const REPLAY_SHOWN_MS = 50;
 
 export function stateOf(status: StatusJson, answers: readonly Answer[], paint: Paint): string {
-  if (answers.every((a) => a.status === null)) return paint.red("no sidecar answers");
+  if (answers.every((a) => a.status === null)) return paint.red("no sidecar responded");
   const colour = { healthy: paint.green, degraded: paint.yellow, no_leader: paint.red }[clusterState(status)];
   return colour(headline(status));
 }
 
 function leaseField({ lease }: StatusJson): [string, string][] {
   if (lease == null) return [];
-  const left = lease.left_ms === null ? "needs no follower" : `valid for ${lease.left_ms} ms without renewal`;
-  return [["lease", lease.lacks.length === 0 ? left : `${left}; not renewed lately by ${lease.lacks.join(" and ")}`]];
+  const left = lease.left_ms === null ? "no follower required" : `valid for ${lease.left_ms} ms without renewal`;
+  return [["lease", lease.lacks.length === 0 ? left : `${left}; not recently renewed by ${lease.lacks.join(" and ")}`]];
 }
 
 export function postgresText(node: StatusJson["nodes"][number]): string {
@@ -36,12 +36,15 @@ export function postgresText(node: StatusJson["nodes"][number]): string {
   return `${postgres ?? "?"}${works && percent !== null ? ` ${percent} %` : ""}`;
 }
 
-/** The value for `recovery_target_timeline`: `latest` may pick a timeline of no leader (docs/development/postgres.md#trap-9). */
+/**
+ * Shows the value for `recovery_target_timeline`, because `latest` may select a timeline that never had a leader
+ * (docs/development/postgres.md#trap-9).
+ */
 function timelineFields({ timeline }: StatusJson): [string, string][] {
   if (timeline == null) return [];
   const { id, parent, switch_lsn } = timeline;
-  const left = parent === null || switch_lsn === null ? "" : `, which left timeline ${parent} at ${switch_lsn}`;
-  return [["restore to", `timeline ${id}${left}`]];
+  const left = parent === null || switch_lsn === null ? "" : `, forked from timeline ${parent} at ${switch_lsn}`;
+  return [["recovery target", `timeline ${id}${left}`]];
 }
 
 function failoverFields({ failover_estimate: estimate }: StatusJson): [string, string][] {
@@ -62,7 +65,7 @@ function poolerFields({ poolers = [] }: StatusJson): [string, string][] {
   return poolers.length === 0 ? [] : [["poolers", poolers.map(({ name }) => name).join(", ")]];
 }
 
-/** The change of the rules under way, and the names that commits wait for meanwhile. */
+/** Shows the ruleset change in progress, and the synchronous standbys that apply during it. */
 function changeFields({ change, enforced }: StatusJson): (readonly [string, string])[] {
   if (change == null) return [];
   const waits = change.waits_for === null ? "" : `: ${change.waits_for}`;
@@ -71,11 +74,11 @@ function changeFields({ change, enforced }: StatusJson): (readonly [string, stri
     ["new members", `${change.cohort.join(", ")} (${change.cause})`],
   ];
   if (enforced != null && !enforced.exact)
-    fields.push(["enforced by", `${enforced.names}, stricter than the policy until the change is done`]);
+    fields.push(["synchronous standbys", `${enforced.names}, stricter than the policy until the change completes`]);
   return fields;
 }
 
-/** What stands above the table, except for the state. */
+/** The fields above the node table, except for the cluster state. */
 export function factsOf(status: StatusJson): (readonly [string, string])[] {
   const { ruleset, leader, term, established, survives, uri } = status;
   const copies = copiesText(status);
@@ -86,7 +89,7 @@ export function factsOf(status: StatusJson): (readonly [string, string])[] {
     ...leaseField(status),
     ["policy", policy],
     [
-      "survives the loss of",
+      "tolerates loss of",
       survives.length === 0
         ? ruleset === null
           ? "unknown"
@@ -102,27 +105,27 @@ export function factsOf(status: StatusJson): (readonly [string, string])[] {
   ];
 }
 
-/** Why a node is no full member now, or how far its copy is; empty if there is nothing to say. */
+/** Describes why a node is not a full member, and its clone or rewind progress. Empty for a healthy node. */
 export function reasonOf(node: StatusJson["nodes"][number], answers: readonly Answer[]): string {
   return [node.why_not ?? answers.find((a) => a.id === node.id)?.reason, rejoinShown(node.rejoin).line]
     .filter((t) => t != null)
     .join("; ");
 }
 
-/** The room on its disks, in whole GB or MB. */
+/** Formats the free disk space in whole GB or MB. */
 function freeText({ free_bytes }: StatusJson["nodes"][number]): string {
   if (free_bytes == null) return "-";
   const gb = Math.floor(free_bytes / 2 ** 30);
   return gb >= 10 ? `${gb} GB` : formatMegabytes(free_bytes, Math.floor);
 }
 
-/** The first leader makes its data before anybody can use the cluster, and the others copy it. */
+/** During bootstrap, the first leader must initialize its data directory before other nodes can clone it. */
 function foundingLines({ blocked, leader, established, ruleset }: StatusJson): string[] {
   if (blocked !== null || leader === null || established || ruleset !== null) return [];
-  return [`next: wait until ${leader} has founded the cluster, some seconds; quorate watch shows when it has`];
+  return [`next: wait a few seconds for ${leader} to bootstrap the cluster; quorate watch shows the progress`];
 }
 
-/** What is wrong and what to do, the most urgent first. */
+/** Lists problems and next steps, the most urgent first. */
 export function adviceOf(status: StatusJson, paint: Paint): string[] {
   const { paused, blocked } = status;
   const settings = settingLines(status);
@@ -133,7 +136,7 @@ export function adviceOf(status: StatusJson, paint: Paint): string[] {
     ...foundingLines(status),
     ...orderLines(status),
     ...[...troubleLines(status, "trouble"), ...poolerLines(status, "trouble")].map(
-      (line) => `${paint.yellow("trouble")}: ${line}`,
+      (line) => `${paint.yellow("problem")}: ${line}`,
     ),
     ...settings,
     ...(next === null ? [] : [`next: ${next}`]),
@@ -162,7 +165,7 @@ export function render(status: StatusJson, answers: readonly Answer[], paint: Pa
     ["node", "role", "postgres", "address", "timeline", "flushed", "behind", "replay lag", "free", "quorate", ""],
     rows,
   );
-  // A pause is easily forgotten: it stands above everything else.
+  // Show a pause first, because it is easily forgotten.
   const [first, ...others] = adviceOf(status, paint);
   const above = status.paused && first !== undefined ? `${first}\n\n` : "";
   const below = (status.paused ? others : [first, ...others]).filter((line) => line !== undefined);

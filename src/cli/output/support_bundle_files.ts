@@ -1,4 +1,4 @@
-/** The files of a report. `index.html` shows what people read; the others are for programs, and have all of it. */
+/** The files of a support bundle: `index.html` is a readable summary, and the other files contain the complete data. */
 
 import { newestOf } from "../../admin/analysis/history.js";
 import type { ArchiveFile } from "../../admin/support_bundle/archive.js";
@@ -19,7 +19,7 @@ export function filesOf(gathered: Gathered): readonly ArchiveFile[] {
   const texts = {
     status: status === null ? "" : render(status, answers, PLAIN),
     explain: explanation === null ? "" : renderExplanation(explanation, PLAIN),
-    history: history === null ? "no sidecar could read it" : renderHistory(history),
+    history: history === null ? "no sidecar could read the history" : renderHistory(history),
     logs,
   };
   const json = (path: string, value: unknown) =>
@@ -35,17 +35,19 @@ export function filesOf(gathered: Gathered): readonly ArchiveFile[] {
       ...json(`${id}/status.json`, answer.status),
       ...json(`${id}/history.json`, told),
       ...json(`${id}/configuration.json`, theirs),
-      // Its log has a file of its own.
+      // The log goes into a separate file.
       ...json(`${id}/machine.json`, report === null ? null : { ...report, log: undefined }),
     ]),
     ...logs.map(([path, text]) => ({ path, text: `${text}\n` })),
   ];
 }
 
-/** The journal of this host has more than the memory of its sidecar: also what an earlier one wrote, and how it ended. */
+/**
+ * Prefers the local journal to a sidecar's in-memory log, because it also covers earlier processes and how they exited.
+ */
 function logsOf({ nodes, here }: Gathered): readonly (readonly [string, string])[] {
   const own = new Map<string, OwnLine[]>();
-  // A line that names no node is of the one before it, or of the only node here.
+  // A line without a node belongs to the node of the previous line, or to the only local node.
   let id = here.nodes.length === 1 ? (here.nodes[0] ?? "this-host") : "this-host";
   for (const line of here.log.lines) {
     id = line.node ?? id;

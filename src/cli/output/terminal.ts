@@ -1,22 +1,22 @@
 import picocolors from "picocolors";
 import type { Output } from "../../admin/context.js";
 
-/** All that `quorate watch` needs of its terminal. A test hands in its own. */
+/** The terminal operations that `quorate watch` needs. Tests inject their own. */
 export interface Terminal {
   readonly isTty: boolean;
   size(): { readonly columns: number; readonly rows: number };
-  /** False while earlier output waits to be read. `watch` then skips a picture instead of queueing it. */
+  /** False while earlier output is still unread. `watch` then skips a frame instead of queueing it. */
   ready(): boolean;
   /** Returns a function that unsubscribes. */
   onResize(callback: () => void): () => void;
-  /** Calls back at a signal, or when the output is closed. Returns a function that unsubscribes. */
+  /** Calls back on a signal, or when the output is closed. Returns a function that unsubscribes. */
   onStop(callback: (reason: StopReason) => void): () => void;
 }
 
 export type StopReason = "SIGINT" | "SIGTERM" | "SIGHUP" | "closed";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-/** For a terminal that does not report its size. */
+/** The fallback for a terminal that does not report its size. */
 const SIZE = { columns: 80, rows: 24 };
 
 export function processTerminal(): Terminal {
@@ -45,20 +45,20 @@ export function processTerminal(): Terminal {
 }
 
 const ESC = String.fromCharCode(27);
-/** Colour sequences: they take no room on the screen. */
+/** Matches color escape sequences, which have no width. */
 const COLOURS = new RegExp(`(${ESC}\\[[0-9;]*m)`);
 
-/** Switches to the terminal's alternate screen and hides the cursor. LEAVE brings the normal screen back. */
+/** Switches to the alternate screen and hides the cursor. `LEAVE` reverses this. */
 export const ENTER = `${ESC}[?1049h${ESC}[?25l`;
 export const LEAVE = `${ESC}[?25h${ESC}[?1049l`;
 
-/** Draws over what is there: no line is ever blank in between, so nothing flickers. */
+/** Overwrites the screen without clearing it first, to avoid flicker. */
 export function frameOver(lines: readonly string[]): string {
   return `${ESC}[H${lines.map((line) => `${line}${ESC}[K`).join("\n")}${ESC}[J`;
 }
 
 /**
- * Cuts the text to the size of the screen: a line that wraps would push the others away. The last column stays empty,
+ * Truncates the text to the screen size, because a wrapped line would displace the others. The last column stays empty,
  * because terminals differ in what they clear after a full line.
  */
 export function fitLines(
@@ -88,15 +88,15 @@ function cut(line: string, columns: number): string {
 
 export type Paint = ReturnType<typeof picocolors.createColors>;
 
-/** Colours only on a terminal, and not if NO_COLOR is set (https://no-color.org). */
+/** Enables colors only on a terminal, and only if NO_COLOR is not set (https://no-color.org). */
 export function paintFor(env: Readonly<Record<string, string | undefined>>, isTty: boolean): Paint {
   return picocolors.createColors(isTty && (env.NO_COLOR ?? "") === "" && env.TERM !== "dumb");
 }
 
-/** Control characters but for line ends, tabs and colours; and those that turn the direction of a text. */
+/** Matches bidirectional text controls, and control characters other than newlines, tabs and color sequences. */
 const HIDDEN = new RegExp(`${ESC}(?!\\[[0-9;]*m)|[^\\P{Cc}\\n\\t${ESC}]|[\\u202a-\\u202e\\u2066-\\u2069]`, "gu");
 
-/** Shows control characters instead of sending them: a name or reason of another node must not steer the terminal. */
+/** Escapes control characters, so that text from another node cannot control the terminal. */
 export function printable(text: string): string {
   return text.replace(HIDDEN, (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }

@@ -1,6 +1,6 @@
 /**
- * The picture that `quorate watch` draws. The state, the nodes and what to do stand first, since a small screen shows no
- * more, and sentences are wrapped: a line that is cut off would hide the next step.
+ * One frame of `quorate watch`. The state, the nodes and the advice come first, so that they fit on a small screen.
+ * Sentences are wrapped, because truncation could hide the next step.
  */
 import type { Answer } from "../../admin/sidecars/status_query.js";
 import type { StatusJson } from "../../api/schemas.js";
@@ -19,15 +19,15 @@ export interface Picture {
   readonly paint: Paint;
 }
 
-/** With fewer columns the table leaves out the address and the position. */
+/** On a narrower screen, the table omits the address and the LSN. */
 const WIDE = 100;
 
-/** @param columns of the screen; Infinity: no line is wrapped. */
+/** @param columns the screen width; Infinity disables wrapping. */
 export function renderPicture(picture: Picture, columns = Number.POSITIVE_INFINITY): string {
   const { status, answers, events, at, everyMs, paint } = picture;
-  // The last column stays empty (terminal.ts).
+  // The last column stays empty; see terminal.ts.
   const width = columns - 1;
-  const every = `every ${everyMs < 1000 ? `${everyMs} ms` : `${everyMs / 1000} s`}, Ctrl-C ends`;
+  const every = `every ${everyMs < 1000 ? `${everyMs} ms` : `${everyMs / 1000} s`}, Ctrl-C to exit`;
   const advice = adviceOf(status, paint).flatMap((line) => wrapped(line, width));
   const reasons = status.nodes.flatMap((node) => {
     const reason = reasonOf(node, answers);
@@ -41,7 +41,7 @@ export function renderPicture(picture: Picture, columns = Number.POSITIVE_INFINI
     [`${status.cluster}: ${stateOf(status, answers, paint)}`, ...nodesOf(status, paint, columns >= WIDE)],
     [...advice, ...reasons],
     facts,
-    lately.length === 0 ? [] : ["changed lately", ...lately],
+    lately.length === 0 ? [] : ["recent changes", ...lately],
     [paint.dim(`${at}  ${every}`)],
   ];
   return parts
@@ -54,7 +54,7 @@ function nodesOf({ nodes, leader }: StatusJson, paint: Paint, wide: boolean): st
   const rows = nodes.map((n) => [
     n.id,
     n.reachable ? n.role : "-",
-    n.reachable ? postgresText(n) : "not heard",
+    n.reachable ? postgresText(n) : "unreachable",
     n.lag_bytes === null ? "-" : `${n.lag_bytes} B`,
     ...(wide ? [`${n.host}:${n.port}`, n.flush_lsn ?? "-"] : []),
   ]);
@@ -66,7 +66,7 @@ function nodesOf({ nodes, leader }: StatusJson, paint: Paint, wide: boolean): st
 const ESC = String.fromCharCode(27);
 const COLOURS = new RegExp(`${ESC}\\[[0-9;]*m`, "g");
 
-/** Breaks a line between words; what follows is indented. Colours take no room. */
+/** Wraps a line at word boundaries and indents the continuation lines. Color sequences have no width. */
 export function wrapped(line: string, width: number): string[] {
   const lines: string[] = [];
   const [first = "", ...words] = line.split(" ");
@@ -83,16 +83,16 @@ export function wrapped(line: string, width: number): string[] {
   return [...lines, now];
 }
 
-export const NO_ANSWER = "no sidecar answers";
+export const NO_ANSWER = "no sidecar responded";
 
-/** The changes between two statuses that are worth a line. Positions and ages change all the time, and are left out. */
+/** Lists the notable changes between two statuses. LSNs and ages change constantly, and are omitted. */
 export function changesBetween(before: StatusJson | null, after: StatusJson | null): string[] {
   const told = facts(after);
   const known = before === null && after !== null ? new Map<string, string>() : facts(before);
   return [...told].filter(([about, text]) => known.get(about) !== text).map(([, text]) => text);
 }
 
-/** One sentence for each subject: the leader, the cluster, each node. */
+/** Describes the leader, the cluster and each node in one sentence each. */
 function facts(status: StatusJson | null): Map<string, string> {
   if (status === null) return new Map([["cluster", NO_ANSWER]]);
   const all = new Map<string, string>([
@@ -101,8 +101,8 @@ function facts(status: StatusJson | null): Map<string, string> {
   ]);
   if (status.blocked !== null) all.set("blocked", status.blocked.reason);
   for (const node of status.nodes) {
-    const postgres = hasPostgres(node) ? `, Postgres ${node.postgres ?? "unknown"}` : "";
-    const state = node.reachable ? `is ${node.role}${postgres}` : "is not reachable";
+    const postgres = hasPostgres(node) ? `, PostgreSQL ${node.postgres ?? "unknown"}` : "";
+    const state = node.reachable ? `is ${node.role}${postgres}` : "is unreachable";
     all.set(node.id, `${node.id} ${state}`);
   }
   return all;
@@ -110,5 +110,5 @@ function facts(status: StatusJson | null): Map<string, string> {
 
 function leaderOf({ leader, term, established }: StatusJson): string {
   if (leader === null) return "no leader";
-  return `${leader} leads term ${term}${established ? "" : ", not established yet"}`;
+  return `${leader} is the leader in term ${term}${established ? "" : ", not established yet"}`;
 }
