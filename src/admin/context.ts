@@ -1,4 +1,4 @@
-/** What administrative operations use of the process that runs them. */
+/** The interfaces through which administrative operations use the process that runs them. */
 
 import { basename, dirname } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
@@ -10,30 +10,30 @@ export interface Output {
 }
 
 export interface AdminContext {
-  /** Progress, logs and errors: with `-o json` stdout carries JSON only. */
+  /** Receives progress, logs and errors, because with `-o json` stdout carries only JSON. */
   readonly stderr: Output;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Names and addresses of this host, to find out which node it is. */
+  /** Names and addresses of this host, used to identify the local node. */
   readonly hosts: readonly string[];
   /** The version of Quorate. */
   readonly version: string;
-  /** Reads a file below the `data_dir` of a node, as root with the rights of Postgres' user. */
+  /** Reads a file in a node's `data_dir`. As root, it reads with the privileges of the PostgreSQL user. */
   readonly readOfNode: (node: NodeConfig, path: string) => Promise<string>;
   /**
-   * Says what this machine refuses of a node's configuration: by its Postgres, or by the rights of its TLS files. A command
-   * of root is Postgres' user afterwards, for good.
+   * Validates a node's configuration against the local PostgreSQL and the permissions of its TLS files. If run as root,
+   * the process switches permanently to the PostgreSQL user.
    */
   readonly tryNode?: (node: NodeConfig) => Promise<readonly RefusedPart[]>;
 }
 
 export interface RefusedPart extends Trouble {
-  /** Where it was written, below the node; `postgres` alone: not in the configuration. */
+  /** Path of the rejected key, relative to the node. Just `postgres` if the cause is not in the configuration file. */
   readonly key: readonly (string | number)[];
 }
 
 /**
- * The command as this process was started, for lines to copy. Never `npx quorate`: in another folder it would fetch and run
- * whatever is published under that name.
+ * The command that started this process, for hints that the user can copy. Never `npx quorate`, which in another
+ * directory would download and run whatever is published under that name.
  */
 export function ownCommand(startedAs = process.argv[1] ?? ""): string {
   if (basename(startedAs) === "quorate" && basename(dirname(startedAs)) !== ".bin") return "quorate";
@@ -41,26 +41,26 @@ export function ownCommand(startedAs = process.argv[1] ?? ""): string {
   return /^[\w@%+=:,./-]+$/.test(program) ? program : `'${program.replaceAll("'", `'\\''`)}'`;
 }
 
-/** Who answers questions: the terminal of the process, or a test. */
+/** Prompts the user on the terminal. Tests substitute their own. */
 export interface Answerer {
-  /** False in a script: then nothing is asked. */
+  /** False in a script, where no prompt is shown. */
   readonly isTty: boolean;
-  /** Whether the person says yes. Ctrl-C and the end of the input are a no. */
+  /** Asks for confirmation. Ctrl-C and end of input count as no. */
   yes(question: string): Promise<boolean>;
 }
 
 export interface TypedAnswerer extends Answerer {
-  /** What the person types; empty after Ctrl-C and at the end of the input. */
+  /** Reads a line. Returns an empty string on Ctrl-C or end of input. */
   said(question: string): Promise<string>;
 }
 
-/** Where Ctrl-C comes from: the process, or a test. */
+/** The source of SIGINT: the process, or a test. */
 export interface Interrupts {
   once(signal: "SIGINT", listener: () => void): unknown;
   off(signal: "SIGINT", listener: () => void): unknown;
 }
 
-/** The person at the terminal: the one of the process, or a test's. */
+/** The user's terminal, or a test's substitute. */
 export interface Person {
   readonly interrupts: Interrupts;
   readonly answerer: Answerer;

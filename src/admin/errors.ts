@@ -1,12 +1,12 @@
-/** The exit codes of all commands but `status`; scripts rely on these numbers. */
+/** Exit codes of all commands except `status`. Scripts rely on these numbers. */
 export const EXIT = {
   done: 0,
-  /** The message says what changed before it failed. */
+  /** The message states what was changed before the failure. */
   failed: 1,
   nobodyAnswered: 3,
-  /** Would not be safe now; the message names the missing nodes. */
+  /** The operation is currently unsafe. The message names the missing nodes. */
   refused: 4,
-  /** `quorate feed` cannot go on without a gap, and has to begin anew. */
+  /** `quorate feed` cannot continue without a gap and must be resynchronized. */
   placeLost: 5,
   usage: 64,
   configuration: 78,
@@ -18,7 +18,7 @@ export const STATUS_EXIT = { healthy: 0, degraded: 1, noLeader: 2, unreachable: 
 
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT] | (typeof STATUS_EXIT)[keyof typeof STATUS_EXIT];
 
-/** Ends a command with a message for people, and an exit code and an error code for scripts. */
+/** Terminates a command with a message for the user, and an exit code and error code for scripts. */
 export class CommandFailed extends Error {
   override readonly name = "CommandFailed";
 
@@ -32,7 +32,9 @@ export class CommandFailed extends Error {
   }
 }
 
-/** The code of one of our own errors, or `fallback`. Codes of the OS and SQLSTATEs are not lowercase, and do not count. */
+/**
+ * Returns the code of a Quorate error, or `fallback`. OS error codes and SQLSTATEs are not lower case and are ignored.
+ */
 export function codeOf(error: unknown, fallback: string): string {
   const code = error instanceof Error && "code" in error ? error.code : null;
   return typeof code === "string" && /^[a-z][a-z0-9_]*$/.test(code) ? code : fallback;

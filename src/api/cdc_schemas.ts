@@ -1,8 +1,9 @@
 import * as z from "zod";
 import { parts } from "./schemas.js";
 
-/*
- * The lines of `quorate feed`. As all JSON of the commands: fields and kinds of lines may be added, none is renamed or removed.
+/**
+ * The output lines of `quorate feed`. As in all JSON output, fields and kinds of lines may be added, but never renamed
+ * or removed.
  */
 
 const { lsn } = parts;

@@ -1,11 +1,11 @@
 import * as z from "zod";
 import { parts, statusShape } from "./schemas.js";
 
-/* What `watch`, `history`, `explain` and `uri` print as JSON, under the rules of schemas.ts. */
+/** The JSON output of `watch`, `history`, `explain` and `uri`. The compatibility rules in schemas.ts apply. */
 
 const { id, lsn, count, ms } = parts;
 
-/** One line of `quorate watch -o json`: the status, and the nodes that did not answer, with the reason. */
+/** One line of `quorate watch -o json`: the status, plus the unresponsive nodes with the reason. */
 export const watchShape = statusShape.extend({
   at: z.iso.datetime(),
   silent: z.array(z.looseObject({ id, reason: z.string() })),
@@ -15,34 +15,34 @@ export const watchShape = statusShape.extend({
 export const historyShape = z.looseObject({
   schema: z.literal("quorate.history/1"),
   cluster: z.string(),
-  /** The node from which this log was read. */
+  /** The node that the history was read from. */
   node: id,
   terms: z.array(
     z.looseObject({
       term: count,
       leader: id,
-      /** When the leader wrote its first record, by its clock; and when the next one did. */
+      /** When this leader and its successor wrote their first WAL records, each by its own clock. */
       at: z.iso.datetime(),
       ended_at: z.iso.datetime().nullable(),
-      /** Where the leader's timeline begins. */
+      /** The start of the leader's timeline. */
       lsn: lsn.nullable(),
-      /** False: the log does not prove it. */
+      /** False if the WAL does not prove that the leader was established. */
       established: z.boolean(),
       cause: z.string(),
-      /** Why this node was chosen, and no other; null if that is not known. Missing in answers of earlier versions. */
+      /** Why this node was chosen, or null if unknown. Absent in responses from older versions. */
       chosen: z.string().nullable().optional(),
-      /** Null, like the fields up to `phases`, if the leader died before it wrote down how it was elected. */
+      /** Null, like the following fields through `phases`, if the leader failed before it recorded its election. */
       founding: z.boolean().nullable(),
-      /** True: it was founded with the data of a Postgres that ran before. */
+      /** True if the cluster was bootstrapped from an existing PostgreSQL server. */
       adopted: z.boolean().optional(),
       coordinator: id.nullable(),
       recruited: z.array(id).nullable(),
       started_unix_ms: ms.nullable(),
-      /** Consecutive parts of the election; null where the coordinator could no longer report them. */
+      /** Durations of the election phases. Null where the coordinator could no longer report them. */
       phases: z
         .looseObject({ detect_ms: ms.nullable(), recruit_ms: ms.nullable(), promote_ms: ms, establish_ms: ms })
         .nullable(),
-      /** Changes of the rules under this leader. */
+      /** Ruleset changes in this term. */
       changes: z.array(
         z.looseObject({
           number: z.tuple([count, count]),
@@ -55,15 +55,18 @@ export const historyShape = z.looseObject({
   ),
 });
 
-/** The answer to `quorate explain --without …`. */
+/** The result of `quorate explain --without …`. */
 const whatIfShape = z.looseObject({
-  /** The members that are taken to be lost, and those that are away now. */
+  /** The members assumed to have failed, and those that are already unavailable. */
   without: z.array(id),
   away: z.array(id),
   writes: z.enum(["go_on", "after_failover", "stop"]),
-  /** The leader then; null if there is none that takes writes. */
+  /** The resulting leader, or null if no node would accept writes. */
   leader: id.nullable(),
-  /** Nodes that could be elected, the best placed first: while writes go on, if the leader fails as well. */
+  /**
+   * Nodes that could be elected, best candidate first. If writes continue, these apply to an additional failure of the
+   * leader.
+   */
   electable: z.array(id),
   says: z.string(),
 });
@@ -72,7 +75,7 @@ const whatIfShape = z.looseObject({
 export const explainShape = z.looseObject({
   schema: z.literal("quorate.explain/1"),
   cluster: z.string(),
-  /** The same judgement as the exit code of `status`. */
+  /** Corresponds to the exit code of `status`. */
   state: z.enum(["healthy", "degraded", "no_leader", "unreachable"]),
   leader: id.nullable(),
   term: count.nullable(),
@@ -81,22 +84,22 @@ export const explainShape = z.looseObject({
   summary: z.string(),
   reasons: z.array(z.string()),
   missing: z.array(id),
-  /** Sets of missing nodes. If all nodes of any one set come back, writes go on. */
+  /** Sets of missing nodes. Writes resume when all nodes of any one set return. */
   enough: z.array(z.array(id)),
   next_step: z.string().nullable(),
-  /** Only with a witness: which nodes have the data, for people. */
+  /** Display text that names the nodes with the data. Present only if the cluster has a witness. */
   copies: z.string().optional(),
-  /** Sets of nodes that may fail next: writes go on without a pause, or after a failover. */
+  /** Sets of nodes whose failure is tolerated, either without interrupting writes or with a failover. */
   may_die: z.looseObject({ without_pause: z.array(z.array(id)), with_failover: z.array(z.array(id)) }),
   nodes: z.array(
     z.looseObject({
       id,
       answers: z.boolean(),
-      /** What the node says of itself; for a silent node the reason, and which node heard it last. */
+      /** The node's own state. For an unresponsive node, the error and the last contact. */
       says: z.string(),
     }),
   ),
-  /** How the present leader came to lead; null if there is none, or if it does not tell. */
+  /** How the current leader was elected. Null if there is no leader or it did not report this. */
   elected: z
     .looseObject({ term: count, leader: id, at: z.iso.datetime(), cause: z.string(), chosen: z.string().nullable() })
     .nullable()
@@ -117,15 +120,17 @@ export const uriShape = z.looseObject({
   uri: z.string().startsWith("postgresql://"),
 });
 
-/** What a sidecar tells of the configuration that it has read; `values` as quorate.yaml has them, with all defaults. */
+/**
+ * The configuration that a sidecar has loaded. `values` holds the contents of quorate.yaml with all defaults applied.
+ */
 export const configurationShape = z.looseObject({
   schema: z.literal("quorate.configuration/1"),
   node: id,
   file: z.string(),
   read_at: z.iso.datetime(),
-  /** Whether the file was changed since; null: it may not look. */
+  /** Whether the file has changed since it was loaded. Null if the sidecar cannot read it. */
   changed_since: z.boolean().nullable(),
-  /** The last file that was read since and did not come into force. Missing in earlier versions. */
+  /** The last reload that failed since then. Absent in older versions. */
   reload_failed: z.looseObject({ at: z.iso.datetime(), reason: z.string() }).nullish(),
   values: z.record(z.string(), z.unknown()),
 });
@@ -135,22 +140,22 @@ const value = z.string().nullable();
 /** `quorate config diff -o json` */
 export const configDiffShape = z.looseObject({
   schema: z.literal("quorate.config_diff/1"),
-  /** All nodes answered, and run with this file. */
+  /** True if all nodes responded and their running configuration matches this file. */
   ok: z.boolean(),
   file: z.string(),
   nodes: z.array(
     z.looseObject({
       node: id,
-      /** The path of its own file; null, like the next two, if it did not answer. */
+      /** The path of the node's file. Null, like the next two fields, if the node did not respond. */
       file: value,
       read_at: z.iso.datetime().nullable(),
       changed_since: z.boolean().nullable(),
       differs: z.array(z.looseObject({ path: z.string(), file: value, in_force: value })),
-      /** Why it could not be compared. */
+      /** Why the comparison failed. */
       reason: value,
     }),
   ),
-  /** Commands that copy the file to where it differs, and put it in force. */
+  /** Commands that copy the file to the nodes that differ and apply it. */
   next: z.array(z.string()),
 });
 

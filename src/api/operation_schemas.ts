@@ -2,7 +2,7 @@ import * as z from "zod";
 import { isNodeName } from "../core/ruleset/node_names.js";
 import { parts, pendingSetting, policy } from "./schemas.js";
 
-/* The JSON of commands that order something; loose as the other shapes are (schemas.ts). */
+/** The JSON output of commands that change the cluster. The compatibility rules in schemas.ts apply. */
 
 const id = z.string().refine(isNodeName);
 const count = z.number().int().nonnegative();
@@ -13,18 +13,18 @@ const refusal = z.looseObject({ code: z.string(), reason: z.string(), missing: z
 export const handoverShape = z.looseObject({
   schema: z.enum(["quorate.switchover/1", "quorate.failover/1"]),
   ok: z.boolean(),
-  /** The leader when the order was given, and the node that was asked to carry it out. */
+  /** The leader at the time of the request, and the node that received the request. */
   from: id.nullable(),
   asked: id,
-  /** The leader now; null if unknown. */
+  /** The current leader, or null if unknown. */
   leader: id.nullable(),
   term: count.nullable(),
   took_ms: z.number().nonnegative(),
-  /** Set if the order was refused: then nothing was done. */
+  /** Set if the request was refused, in which case nothing was changed. */
   refusal: refusal.nullable(),
-  /** Why another node leads than the one that was asked for, or none. */
+  /** Why the requested node did not become leader. */
   reason: z.string().nullable(),
-  /** After a success: what the cluster still needs until it is as safe as before; null if nothing. */
+  /** On success, what must still complete before the cluster regains its previous fault tolerance. Null if nothing. */
   under_way: z.string().nullable().optional(),
 });
 
@@ -35,9 +35,9 @@ export const giveUpShape = z.looseObject({
   schema: z.literal("quorate.give_up/1"),
   ok: z.boolean(),
   dry_run: z.boolean(),
-  /** As they were named. */
+  /** The nodes as specified on the command line. */
   nodes: z.array(id),
-  /** The node that was asked to carry it out; null if none was. */
+  /** The node that received the request, or null if none was sent. */
   asked: id.nullable(),
   leader: id.nullable(),
   term: count.nullable(),
@@ -48,11 +48,11 @@ export const giveUpShape = z.looseObject({
     .looseObject({
       remaining: z.array(id),
       policy,
-      /** Sets of the nodes that are given up: one such set was enough for a commit. Empty: nothing can be missing. */
+      /** Sets of removed nodes, each sufficient to acknowledge a commit. If empty, no data can be lost. */
       lost_with: z.array(z.array(id)),
-      /** The newest log that remains. */
+      /** The most recent WAL on a remaining node. */
       newest: z.looseObject({ node: id, ...position }),
-      /** Where the logs of the others ended when they were last heard, and how far beyond the newest one. */
+      /** The last known WAL position of each removed node, and how far it is ahead of `newest`. */
       last_heard: z.array(
         z.looseObject({
           node: id,
@@ -76,14 +76,17 @@ export const adoptShape = z.looseObject({
   took_ms: z.number().nonnegative(),
   refusal: refusal.nullable(),
   reason: z.string().nullable(),
-  /** What becomes of each node; null if that cannot be said. Of a refused order: once all in `to_do` is done. */
+  /**
+   * The role of each node, or null if unknown. For a refused request, the plan applies once everything in `to_do` is
+   * done.
+   */
   plan: z
     .looseObject({
       leader: id,
       system_identifier: z.string(),
       term: count,
       nodes: z.array(z.looseObject({ id, does: z.enum(["leads", "follows", "clones"]) })),
-      /** What a person has to do before. Missing in earlier versions. */
+      /** What the operator must do first. Absent in older versions. */
       to_do: z.array(z.looseObject({ reason: z.string(), next_step: z.string() })).optional(),
     })
     .nullable(),
@@ -95,7 +98,7 @@ export const pauseShape = z.looseObject({
   ok: z.boolean(),
   paused: z.boolean(),
   number: count,
-  /** Nodes that have taken the order, and nodes that have not. */
+  /** The nodes that have applied the request, and those that have not. */
   kept_by: z.array(id),
   missing: z.array(id),
 });
@@ -107,15 +110,15 @@ export const restartShape = z.looseObject({
   node: id,
   /** Null if unknown. */
   restarted: z.boolean().nullable(),
-  /** True if the node was the leader, and handed over first. */
+  /** True if the node was the leader and switched over first. */
   handed_over: z.boolean(),
-  /** The leader now, perhaps the node itself; null if nothing was done, or if it is unknown. */
+  /** The current leader, possibly this node. Null if nothing was changed or the leader is unknown. */
   leader: id.nullable(),
   term: count.nullable(),
-  /** The settings that needed the restart when it was ordered. */
+  /** The parameters with a pending restart at the time of the request. */
   pending: z.array(pendingSetting).readonly(),
   took_ms: z.number().nonnegative(),
-  /** Set if the order was refused: then nothing was done. */
+  /** Set if the request was refused, in which case nothing was changed. */
   refusal: refusal.nullable(),
   reason: z.string().nullable(),
 });
@@ -124,19 +127,21 @@ export const restartShape = z.looseObject({
 export const restartAllShape = z.looseObject({
   schema: z.literal("quorate.restart_all/1"),
   ok: z.boolean(),
-  /** Those that were asked, in this order. */
+  /** The nodes that received a restart request, in order. */
   nodes: z.array(restartShape),
-  /** Those that still wait for their restart. */
+  /** The nodes that still need a restart. */
   left: z.array(id),
   refusal: refusal.nullable(),
   reason: z.string().nullable(),
   interrupted: z.boolean(),
 });
 
-/** `quorate cancel -o json`: exit code 0 if all were taken back, 4 if one goes on, 1 if a node failed to answer. */
+/**
+ * `quorate cancel -o json`: exit code 0 if all requests were canceled, 4 if one continues, 1 if a node did not respond.
+ */
 export const cancelShape = z.looseObject({
   schema: z.literal("quorate.cancel/1"),
-  /** Every node that had an order answered. */
+  /** True if every node with a request in progress responded. */
   ok: z.boolean(),
   orders: z.array(
     z.looseObject({ node: id, order: z.string(), taken_back: z.boolean(), reason: z.string().nullable() }),
@@ -148,17 +153,16 @@ export const cancelShape = z.looseObject({
 export const reinitShape = z.looseObject({
   schema: z.literal("quorate.reinit/1"),
   ok: z.boolean(),
-  /** Only said what would happen. */
   dry_run: z.boolean(),
   node: id,
-  /** From which the node is copied; null if nothing was done. */
+  /** The source of the clone, or null if nothing was changed. */
   leader: id.nullable(),
-  /** Files and folders that were removed. */
+  /** The files and directories that were removed. */
   removed: z.array(z.string()),
-  /** Whether the node streams again; false if that was not waited for. */
+  /** Whether the node is streaming again. False if the command did not wait. */
   streams: z.boolean(),
   took_ms: z.number().nonnegative(),
-  /** Set if the order was refused: then the data is untouched. */
+  /** Set if the request was refused, in which case the data is unchanged. */
   refusal: refusal.nullable(),
   next_step: z.string().nullable(),
 });
@@ -168,18 +172,18 @@ export const leaveShape = z.looseObject({
   schema: z.literal("quorate.leave/1"),
   ok: z.boolean(),
   node: id,
-  /** What the data is that of. */
+  /** The role of the standalone server. */
   as: z.enum(["primary", "standby"]),
   dry_run: z.boolean(),
-  /** Of a dry run: what the order would do, in this order. */
+  /** For a dry run, the steps that would be performed, in order. */
   plan: z.array(z.string()).nullable(),
   timeline: count.nullable(),
-  /** Copies of the files that were changed. */
+  /** Backup copies of the modified files. */
   kept: z.array(z.string()),
-  /** What to do now, in this order. */
+  /** What the operator should do next, in order. */
   next_steps: z.array(z.string()),
   took_ms: z.number().nonnegative(),
-  /** Set if the order was refused: then the node is as it was. */
+  /** Set if the request was refused, in which case the node is unchanged. */
   refusal: refusal.nullable(),
 });
 
@@ -188,10 +192,10 @@ export const reloadShape = z.looseObject({
   schema: z.literal("quorate.reload/1"),
   ok: z.boolean(),
   node: id,
-  /** Settings that take effect with the next start of Postgres. */
+  /** Parameters that take effect at the next PostgreSQL restart. */
   pending: z.array(pendingSetting),
   postgres_restarted: z.boolean(),
-  /** The leader afterwards; null if nothing was done, or if it is unknown. */
+  /** The leader after the reload. Null if nothing was changed or the leader is unknown. */
   leader: id.nullable(),
   took_ms: z.number().nonnegative(),
   refusal: refusal.nullable(),
@@ -201,21 +205,21 @@ export const reloadShape = z.looseObject({
 /** `quorate reload --all -o json`: exit code 0 if `ok`, 4 if a node refused, else 1. */
 export const reloadAllShape = z.looseObject({
   schema: z.literal("quorate.reload_all/1"),
-  /** Every node of the file runs with its own file of now. */
+  /** True if every configured node is running with the current contents of its own file. */
   ok: z.boolean(),
-  /** In the order in which they were asked. */
+  /** In the order of the requests. */
   nodes: z.array(
     z.looseObject({
       node: id,
       ok: z.boolean(),
-      /** What is in force since, as JSON writes it; null: it is not there. */
+      /** The changes that were applied. Values are JSON text, or null if absent. */
       changed: z.array(z.looseObject({ path: z.string(), from: z.string().nullable(), to: z.string().nullable() })),
-      /** Settings that take effect with the next start of Postgres. */
+      /** Parameters that take effect at the next PostgreSQL restart. */
       pending: z.array(pendingSetting),
       postgres_restarted: z.boolean(),
-      /** Set if the node refused: then its old configuration is in force. */
+      /** Set if the node refused, in which case its previous configuration remains in effect. */
       refusal: refusal.nullable(),
-      /** Why it is not known to run with its file. */
+      /** Why the reload could not be confirmed. */
       reason: z.string().nullable(),
     }),
   ),

@@ -3,23 +3,26 @@ import { member, parts, policy } from "./schemas.js";
 
 const { id, count, ms } = parts;
 
-/** `quorate join|remove -o json`: exit code 0 if `ok`, 4 if refused, else 1. Loose as the other shapes are (schemas.ts). */
+/**
+ * `quorate join|remove -o json`: exit code 0 if `ok`, 4 if refused, else 1. The compatibility rules in schemas.ts
+ * apply.
+ */
 export const cohortShape = z.looseObject({
   schema: z.enum(["quorate.join/1", "quorate.remove/1"]),
   ok: z.boolean(),
   node: id,
-  /** The leader that was asked. */
+  /** The leader that received the request. */
   asked: id,
-  /** Number of the new ruleset; null if the rules did not change, or if that is unknown. */
+  /** The number of the new ruleset. Null if the ruleset did not change or the outcome is unknown. */
   number: z.tuple([count, count]).nullable(),
   took_ms: ms,
-  /** Set if the leader refused: then it wrote nothing. */
+  /** Set if the leader refused, in which case it wrote nothing. */
   refusal: z
     .looseObject({ code: z.string(), reason: z.string(), missing: z.array(id), next_step: z.string() })
     .nullable(),
-  /** Why a change that was written is not in force, or why its outcome is unknown. */
+  /** Why a proposed change is not in effect, or why its outcome is unknown. */
   reason: z.string().nullable(),
-  /** After a success: what to write into the configuration files. */
+  /** On success, how to update the configuration files. */
   next_step: z.string().nullable().optional(),
 });
 
@@ -28,7 +31,7 @@ export type CohortJson = z.infer<typeof cohortShape>;
 /** `quorate maintenance -o json`: the same exit codes. */
 export const maintenanceShape = cohortShape.omit({ next_step: true }).extend({
   schema: z.literal("quorate.maintenance/1"),
-  /** What was ordered: whether the node may lead. */
+  /** The requested leader eligibility. */
   may_lead: z.boolean(),
 });
 
@@ -39,15 +42,18 @@ const setting = z.looseObject({ names: z.string(), exact: z.boolean() }).nullabl
 const rules = z.looseObject({
   policy,
   members: z.array(member),
-  /** Copies that each commit has, and losses that the rules survive if all members are well. */
+  /** The number of copies of each commit, and the failures tolerated when all members are healthy. */
   copies: count,
   commits_survive: count,
   failover_survives: count,
-  /** `synchronous_standby_names` of the present leader; null if Postgres cannot enforce these rules. */
+  /** `synchronous_standby_names` of the current leader. Null if PostgreSQL cannot enforce this ruleset. */
   setting,
 });
 
-/** While the rules change commits and elections have to satisfy both. What commits need is what the setting tells. */
+/**
+ * During a change, commits and elections must satisfy both rulesets. The commit requirement is derived from the
+ * setting.
+ */
 const joint = z.looseObject({
   copies: count.nullable(),
   commits_survive: count.nullable(),
@@ -55,15 +61,15 @@ const joint = z.looseObject({
   setting,
 });
 
-/** `quorate policy set|check -o json`: exit code 0 if `ok`, 4 if refused, else 1. Loose as the other shapes are. */
+/** `quorate policy set|check -o json`: exit code 0 if `ok`, 4 if refused, else 1. */
 export const policyShape = z.looseObject({
   ...cohortShape.pick({ ok: true, asked: true, number: true, took_ms: true, refusal: true, reason: true }).shape,
   schema: z.literal("quorate.policy/1"),
-  /** True: nothing was changed, and `ok` says whether the change could begin now. */
+  /** If true, nothing was changed, and `ok` indicates whether the change could start now. */
   dry_run: z.boolean(),
-  /** The rules before and after, and the setting while they change; null if the leader made no plan. */
+  /** The rulesets before and after, and the setting during the change. Null if the leader returned no plan. */
   plan: z.looseObject({ before: rules, joint, after: rules }).nullable(),
-  /** After a success: what to write into the configuration files. */
+  /** On success, how to update the configuration files. */
   next_step: z.string().nullable(),
 });
 

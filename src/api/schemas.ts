@@ -1,9 +1,9 @@
 import * as z from "zod";
 import { isNodeName } from "../core/ruleset/node_names.js";
 
-/*
- * The JSON that scripts and dashboards may rely on. Objects are loose: fields may be added, none is renamed or removed.
- * Null means: unknown, or not there yet. Fields marked optional are missing in the answers of older sidecars.
+/**
+ * The JSON output that scripts and dashboards can rely on. Fields may be added, but are never renamed or removed. Null
+ * means unknown or not yet available. Optional fields are absent in responses from older sidecars.
  */
 
 const id = z.string().refine(isNodeName);
@@ -21,7 +21,7 @@ export const pendingSetting = z.looseObject({ name: z.string(), from: z.string()
 /** A policy in the form of the configuration file. */
 export const policy = z.union([z.string(), z.looseObject({})]);
 
-/** What the rules say of a member. */
+/** A member's entry in the ruleset. */
 export const member = z.looseObject({
   id,
   labels: z.record(z.string(), z.string()),
@@ -47,8 +47,8 @@ export const configShape = z.discriminatedUnion("ok", [
     policy,
     tolerance: z.looseObject({ copies: count, commits_survive: count, failover_survives: count }),
     /**
-     * Single nodes, places of several nodes, and pairs. If they are lost: do commits go on under each leader that is left,
-     * and can the others elect one?
+     * Failure scenarios: single nodes, groups that share a label, and pairs. For each, whether commits continue under
+     * every remaining leader, and whether the remaining nodes can elect one.
      */
     losses: z
       .array(
@@ -61,7 +61,7 @@ export const configShape = z.discriminatedUnion("ok", [
       )
       .optional(),
     insecure: z.boolean(),
-    /** True: the cluster exists, and no node founds another one. */
+    /** True if the cluster has been bootstrapped and no node may bootstrap another. */
     founded: z.boolean().optional(),
     timings: z.looseObject({
       detect_ms: ms,
@@ -69,12 +69,12 @@ export const configShape = z.discriminatedUnion("ok", [
       rpc_deadline_ms: ms,
       persist_deadline_ms: ms,
       recruit_deadline_ms: ms,
-      /** 0: `detect` is too short for leases. */
+      /** 0 if `detect` is too short for leases. */
       lease_ms: ms,
       lease_renew_ms: ms,
       lease_fence_ms: ms,
     }),
-    /** Times that follow from `detect`; some are null without leases. */
+    /** Time bounds derived from `detect`. Some are null without leases. */
     bounds: z.looseObject({
       suspected_ms: ms,
       last_coordinator_ms: ms,
@@ -95,10 +95,13 @@ const statusNode = z.looseObject({
   id,
   role: z.enum(["leader", "follower", "observer", "witness", "none"]),
   reachable: z.boolean(),
-  /** Null until the node has been heard. */
+  /** Null until a status has been received from the node. */
   postgres: z.enum(["running", "starting", "stopped", "cloning", "rewinding", "failed"]).nullable(),
   version: z.string().nullable(),
-  /** The version of Quorate that the node last reported; null if unknown. Since 0.2.0. `version` is that of PostgreSQL. */
+  /**
+   * The version of Quorate that the node last reported, or null if unknown. Since 0.2.0. `version` is the PostgreSQL
+   * version.
+   */
   quorate_version: z.string().nullable().optional(),
   host: z.string(),
   port,
@@ -109,42 +112,50 @@ const statusNode = z.looseObject({
   flush_lsn: lsn.nullable(),
   replay_lsn: lsn.nullable(),
   lag_bytes: count.nullable(),
-  /** Of a standby: WAL that it has flushed and not replayed, and the estimated time to replay it. */
+  /** For a standby, the WAL that is flushed but not yet replayed, and the estimated time to replay it. */
   replay_lag_bytes: count.nullable().optional(),
   replay_lag_ms: ms.nullable().optional(),
-  /** Null until the node has been seen to replay a backlog: estimates then assume a default rate. */
+  /** Null until the node has replayed a backlog. Until then, estimates assume a default rate. */
   replay_bytes_per_s: count.nullable().optional(),
   ack_age_ms: ms.nullable(),
   seen_age_ms: ms.nullable(),
   voter: z.boolean(),
   eligible: z.boolean(),
-  /** Whether the rules name this incarnation of it; null if it was not heard, or no rules are known. */
+  /** Whether the ruleset includes this incarnation of the node. Null if its status or the ruleset is unknown. */
   member: z.boolean().nullable().optional(),
   why_not: z.string().nullable(),
   sidecar_pid: pid.nullable(),
   postmaster_pid: pid.nullable(),
   data_dir: z.string(),
-  /** Settings that take effect with the next start of Postgres; null if unknown. */
+  /** Parameters that take effect at the next PostgreSQL restart. Null if unknown. */
   pending_restart: z.array(pendingSetting).nullable().optional(),
-  /** Settings whose configured value a restart would not bring into force either, and why. */
+  /** Parameters whose configured value even a restart would not apply, with the reason. */
   held_settings: z
     .array(z.looseObject({ name: z.string(), wanted: z.string(), runs: z.string(), why: z.string() }))
     .nullable()
     .optional(),
-  /** What the next failover, start or backup will prove wrong; null if the node is not heard. */
+  /** Problems that would affect the next failover, restart or backup. Null if the node is unreachable. */
   troubles: z
     .array(z.looseObject({ code: z.string(), text: z.string(), next: z.string() }))
     .nullable()
     .optional(),
-  /** Of a leader: unlogged tables with rows, which its next start empties; null if the node is not heard. */
+  /**
+   * For a leader, the number of non-empty unlogged tables, which its next start empties. Null if the node is
+   * unreachable.
+   */
   unlogged_tables: z.number().int().nullable().optional(),
-  /** Free on that disk of the node that has the least, rounded down; null if the node is not heard, or has not looked. */
+  /**
+   * Free space on the node's disk with the least, rounded down. Null if the node is unreachable or has not checked yet.
+   */
   free_bytes: count.nullable().optional(),
-  /** True: its Postgres may be unable to write at any moment. Such a node is no spare. */
+  /** True if PostgreSQL may run out of disk space at any moment. Such a node does not count as a spare. */
   lacks_room: z.boolean().nullable().optional(),
-  /** Of a witness: where the WAL begins that it keeps. */
+  /** For a witness, the start of its retained WAL. */
   wal_from: lsn.nullable().optional(),
-  /** The nodes with which this one would found a cluster if all were empty; null if it founds none, or if unknown. */
+  /**
+   * The nodes that this one would bootstrap a cluster with if all were empty. Null if it never bootstraps, or if
+   * unknown.
+   */
   founds: z.array(id).nullable().optional(),
 });
 
@@ -152,7 +163,7 @@ const statusNode = z.looseObject({
 export const statusShape = z.looseObject({
   schema: z.literal("quorate.status/1"),
   cluster: z.string(),
-  /** 64 bits: more than a JSON number can carry. */
+  /** A string, because 64 bits do not fit in a JSON number. */
   system_identifier: z.string().regex(/^\d+$/).nullable(),
   term: count.nullable(),
   leader: id.nullable(),
@@ -165,14 +176,14 @@ export const statusShape = z.looseObject({
       decided: z.boolean(),
       policy,
       cohort: z.array(id),
-      /** Missing in the answers of earlier versions. */
+      /** Absent in responses from older versions. */
       members: z.array(member).optional(),
-      /** While the rules change: the earlier ones, which bind as well. */
+      /** During a change, the earlier rulesets that are also in effect. */
       also: z.array(z.looseObject({ policy, cohort: z.array(id), members: z.array(member) })).optional(),
     })
     .nullable(),
   enforced_by: z.enum(["native", "relay"]).nullable(),
-  /** Sets of nodes. If all nodes of any one set are lost, the cluster goes on by itself. */
+  /** Sets of nodes. The cluster recovers automatically from the loss of any one set. */
   survives: z.array(z.array(id)),
   /** The expected failover time, or the replay that an election is waiting for. Null if neither applies. */
   failover_estimate: z
@@ -188,9 +199,12 @@ export const statusShape = z.looseObject({
     })
     .nullable()
     .optional(),
-  /** `synchronous_standby_names` in force. While the rules change they may be stricter than the rules: not `exact`. */
+  /**
+   * The `synchronous_standby_names` in effect. During a ruleset change it may be stricter than required, and `exact` is
+   * false.
+   */
   enforced: z.looseObject({ names: z.string(), exact: z.boolean() }).nullable().optional(),
-  /** A change of the rules under way. */
+  /** The ruleset change in progress. */
   change: z
     .looseObject({
       stage: z.string(),
@@ -201,22 +215,22 @@ export const statusShape = z.looseObject({
     })
     .nullable()
     .optional(),
-  /** Orders of operators under way, each at the node that it was given to. A node's own answer names its own alone. */
+  /** Administrative requests in progress, each with the node that received it. A sidecar reports only its own. */
   orders: z
     .array(
       z.looseObject({
         node: id,
-        /** What was ordered, why, and by whom. */
+        /** The request, its reason and the user who sent it. */
         order: z.string(),
         waits_for: z.string().nullable(),
-        /** How long it may still wait; null if it is being carried out. */
+        /** The remaining wait time, or null if the request is executing. */
         left_ms: ms.nullable(),
-        /** Whether `quorate cancel` can take it back. */
+        /** Whether `quorate cancel` can still cancel it. */
         cancellable: z.boolean(),
       }),
     )
     .optional(),
-  /** The agents of poolers that listen to the node that answers. They hold their clients while the leader changes. */
+  /** The pooler agents connected to the responding node. They pause their clients during a leader change. */
   poolers: z
     .array(
       z.looseObject({
@@ -225,18 +239,18 @@ export const statusShape = z.looseObject({
       }),
     )
     .optional(),
-  /** Sets of followers whose loss makes no commit wait. */
+  /** Sets of followers whose loss would not block commits. */
   spare: z.array(z.array(id)).optional(),
   nodes: z.array(statusNode),
   /**
-   * The leader's lease, from the leader itself; null from other nodes and without leases. `left_ms`: how long it may serve
-   * without another grant, null if it needs none. `lacks`: followers that have granted nothing lately.
+   * The leader's lease. Null in responses from other nodes, and without leases. `left_ms` is how long the leader may
+   * serve without another grant, or null if it needs none. `lacks` lists the followers with no recent grant.
    */
   lease: z
     .looseObject({ left_ms: ms.nullable(), lacks: z.array(id) })
     .nullable()
     .optional(),
-  /** The timeline that a restore to a point in time must name; null without an established leader. */
+  /** The timeline to specify for point-in-time recovery. Null without an established leader. */
   timeline: z.looseObject({ id: count, parent: count.nullable(), switch_lsn: lsn.nullable() }).nullable().optional(),
   blocked: z
     .looseObject({
@@ -244,12 +258,12 @@ export const statusShape = z.looseObject({
       reason: z.string(),
       missing: z.array(id),
       next_step: z.string(),
-      /** Sets of missing nodes. If any one of them comes back, the cluster goes on. */
+      /** Sets of missing nodes. The cluster recovers when any one set returns. */
       enough: z.array(z.array(id)).optional(),
     })
     .nullable(),
   uri: z.string().startsWith("postgresql://").nullable(),
-  /** Things that work today and need attention, such as certificates that expire soon. */
+  /** Conditions that need attention but cause no failure yet, such as certificates that expire soon. */
   warnings: z.array(z.string()).optional(),
 });
 
@@ -266,10 +280,10 @@ export const tlsShape = z.looseObject({
 });
 
 export const phases = z.looseObject({ detect_ms: ms, recruit_ms: ms, promote_ms: ms, establish_ms: ms });
-/** `zone` comes with `--policy zones:2` alone. */
+/** `zone` occurs only with `--policy zones:2`. */
 const fault = z.enum(["postmaster", "node", "zone"]);
 
-/** `quorate demo -o json`. Parts that a failed demo did not reach are null. */
+/** `quorate demo -o json`. Stages that a failed demo did not reach are null. */
 export const demoShape = z
   .looseObject({
     schema: z.literal("quorate.demo/1"),
@@ -306,7 +320,7 @@ export const demoShape = z
     left_behind: z.array(z.string()),
   })
   .refine(({ ok, failover, rejoin, verify }) => !ok || (failover !== null && rejoin !== null && verify !== null), {
-    message: "a demo that is ok has done everything",
+    message: "a successful demo must include failover, rejoin and verify",
   });
 
 /** One line of the demo's ledger. */

@@ -1,4 +1,4 @@
-/** What `quorate status` prints: the cluster as this node sees it. */
+/** Builds the output of `quorate status`: the cluster state as observed by this node. */
 
 import type { Lsn } from "../core/log/lsn.js";
 import { formatLsn, LSN_ZERO, maxLsn } from "../core/log/lsn.js";
@@ -52,7 +52,7 @@ export function snapshot(state: State, options: SnapshotOptions, rates: ReplayRa
       : survivable(
           rules.rulesInForce,
           copying(rules, seen),
-          // While elections are paused, no node replaces a leader.
+          // While automatic failover is paused, a failed leader is not replaced.
           (id) => state.durable.pause.paused && seen.get(id)?.status?.role === "leader",
           full,
         );
@@ -91,7 +91,7 @@ export function snapshot(state: State, options: SnapshotOptions, rates: ReplayRa
 
 export type Snapshot = ReturnType<typeof snapshot>;
 
-/** The nodes of the configuration, and those that joined later: each of these tells its own place. */
+/** The configured nodes, plus nodes that joined later and report their own addresses. */
 function placesOf(state: State, configured: readonly KnownPlace[]): KnownPlace[] {
   const others = Object.entries(state.volatile.peers).flatMap(([id, { status }]) => {
     if (status === null || configured.some((place) => place.id === id)) return [];
@@ -101,7 +101,7 @@ function placesOf(state: State, configured: readonly KnownPlace[]): KnownPlace[]
   return [...configured, ...others].sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
-/** Where clients look for the leader: all members, each at the address that it tells itself. */
+/** The addresses for the client URI: all members, each at the address that it reports. */
 function placed(rules: InForce, places: readonly KnownPlace[], seen: Map<NodeId, Seen>): KnownPlace[] {
   const members = places.filter(({ id }) => memberOf(rules.newest, id) !== undefined);
   return members.map((place) => {
@@ -165,7 +165,7 @@ function contentJson({ policy, cohort }: Ruleset) {
   };
 }
 
-/** Members that are heard and have a vote. */
+/** The members that are reachable and can vote. */
 function voting(rules: InForce, seen: Map<NodeId, Seen>): NodeId[] {
   const members = rules.newest.cohort.filter((m) => {
     const entry = seen.get(m.id);
@@ -174,7 +174,10 @@ function voting(rules: InForce, seen: Map<NodeId, Seen>): NodeId[] {
   return members.map((m) => m.id);
 }
 
-/** Members that are heard, have a vote, and get every write. One that lacks more than a witness keeps could not replace the leader. */
+/**
+ * The voters that receive all writes. Excludes a node that is further behind than a witness retains WAL, because it
+ * could not replace the leader.
+ */
 function copying(rules: InForce, seen: Map<NodeId, Seen>): NodeId[] {
   const members = voting(rules, seen);
   const from = members.map((id) => seen.get(id)?.status?.witness?.from ?? LSN_ZERO).reduce(maxLsn, LSN_ZERO);
@@ -184,14 +187,14 @@ function copying(rules: InForce, seen: Map<NodeId, Seen>): NodeId[] {
   });
 }
 
-/** The leader's Postgres learns a follower's position before the sidecars exchange it. */
+/** The primary learns a standby's flush LSN before the sidecars exchange it. */
 function flushLsnOf(state: State, id: NodeId, status: NodeStatus | null): Lsn | null {
   const sender = lookUp(state.volatile.leading?.senders, id);
   const told = status?.flushLsn ?? null;
   return sender !== undefined && (told === null || sender.flushLsn > told) ? sender.flushLsn : told;
 }
 
-/** Null if no failover would follow the loss of the leader. */
+/** Null if losing the leader would not lead to a failover. */
 function estimateOf(
   state: State,
   seen: Map<NodeId, Seen>,
@@ -202,7 +205,7 @@ function estimateOf(
 ) {
   const established = leader?.established === true;
   if (rules === undefined || (established && !survives.some((lost) => lost.includes(leader.node)))) return null;
-  // A leader that is not established yet has been elected already.
+  // A leader that is not established yet has already been elected, so it is the only candidate.
   const ids = leader === null || established ? voting(rules, seen) : [leader.node];
   const voters = ids.flatMap((id) => {
     const status = seen.get(id)?.status;
@@ -230,7 +233,7 @@ function nodeJson(
     id: place.id,
     role: roleOf(reachable ? status : null, rules, member !== undefined && !isStranger),
     reachable,
-    // What an unreachable node's Postgres does is not known.
+    // The PostgreSQL state of an unreachable node is unknown.
     postgres: reachable ? (status?.postgres ?? null) : null,
     version: status?.facts.postgresVersion ?? null,
     quorate_version: status === null ? null : (status.facts.quorateVersion ?? UNREPORTED_VERSION),
@@ -259,7 +262,7 @@ function nodeJson(
     ...troublesJson(reachable ? status : null),
     ...findingsJson(reachable ? status : null),
     ...roomJson(reachable ? status : null),
-    // The rules know a witness that was not heard yet.
+    // The ruleset identifies a witness even before it has sent a status.
     ...(status?.witness === undefined && member?.witness !== true
       ? {}
       : { wal_from: lsnText(status?.witness?.from ?? null) }),
@@ -267,12 +270,12 @@ function nodeJson(
   };
 }
 
-/** No client can connect to it. */
+/** Clients cannot connect to a witness. */
 function isWitness({ newest }: InForce, id: NodeId): boolean {
   return memberOf(newest, id)?.witness === true;
 }
 
-/** A follower that no ruleset names in its present incarnation is an observer: its copy never counts. */
+/** A follower whose current incarnation is in no ruleset is an observer and does not count toward the quorum. */
 function roleOf(status: NodeStatus | null, rules: InForce | undefined, named: boolean) {
   if (status === null) return "none";
   if (status.role !== "follower") return status.role;

@@ -1,4 +1,4 @@
-/** The parts of `quorate status` that need no look at other nodes. */
+/** The parts of `quorate status` that are derived from a single node's state. */
 
 import { formatLsn } from "../core/log/lsn.js";
 import { type Findings, NOTHING_FOUND } from "../core/messages/informational.js";
@@ -10,7 +10,7 @@ import type { State } from "../core/state/state.js";
 import { leaseOf } from "../core/term/lease_limits.js";
 import { ordersUnderWay } from "../core/view/orders.js";
 
-/** The change of the rules under way; null if the leader makes none. */
+/** The ruleset change in progress, or null if there is none. */
 export function changeJson(leader: NodeStatus | null) {
   if (leader?.change == null) return null;
   const { stage, number, cause, cohort, waitsFor } = leader.change;
@@ -23,7 +23,7 @@ export function changeJson(leader: NodeStatus | null) {
   };
 }
 
-/** Only those that this node was given. */
+/** Only the requests that this node received. */
 export function ordersJson(state: State) {
   return ordersUnderWay(state).map(({ order, waitsFor, untilMs, tooLate }) => ({
     node: state.config.self,
@@ -75,19 +75,19 @@ function workJson(work: RejoinWork | null) {
   };
 }
 
-/** Null for a node that is not heard: what its Postgres waits for is not known. */
+/** The fields are null for an unreachable node, whose pending parameters are unknown. */
 export function settingsJson(status: NodeStatus | null) {
   if (status === null) return { pending_restart: null, held_settings: null };
   const { pending = [], held = [] } = status.settings ?? {};
   return { pending_restart: pending.map((s) => ({ ...s })), held_settings: held.map((s) => ({ ...s })) };
 }
 
-/** Null for a node that is not heard. */
+/** The field is null for an unreachable node. */
 export function troublesJson(status: NodeStatus | null) {
   return { troubles: status === null ? null : (status.troubles ?? []).map((trouble) => ({ ...trouble })) };
 }
 
-/** Null for a node that is not heard. */
+/** The fields are null for an unreachable node. */
 export function findingsJson(status: NodeStatus | null) {
   const keys = Object.keys(NOTHING_FOUND) as (keyof Findings)[];
   return Object.fromEntries(keys.map((key) => [snakeCase(key), status?.[key] ?? null])) as {
@@ -95,13 +95,13 @@ export function findingsJson(status: NodeStatus | null) {
   };
 }
 
-/** Null for a node that is not heard, or has not looked at its disks. */
+/** The fields are null if the node is unreachable or has not checked its disks yet. */
 export function roomJson(status: NodeStatus | null) {
   return { free_bytes: status?.room?.freeBytes ?? null, lacks_room: status?.room?.lacking ?? null };
 }
 
 /**
- * What a restore to a point in time must name: the leader's timeline, and where it branched off which parent
+ * The leader's timeline, its parent and the switch point, as needed for point-in-time recovery
  * (docs/development/postgres.md#wal-archiving-and-restore).
  */
 export function timelineJson({ volatile }: State, leader: NodeStatus | null) {
@@ -115,7 +115,7 @@ export function timelineJson({ volatile }: State, leader: NodeStatus | null) {
   };
 }
 
-/** Only a leader knows how long it may serve. */
+/** Only the leader has information about its lease. */
 export function leaseJson(state: State) {
   const lease = leaseOf(state);
   return lease === null
@@ -129,7 +129,7 @@ export function uriOf(superuser: string, places: readonly KnownPlace[]): string 
   return `postgresql://${encodeURIComponent(superuser)}@${hosts}/postgres?target_session_attrs=read-write`;
 }
 
-/** Where a node is, by the configuration: shown until the node itself is heard. */
+/** A node's configured address and labels, shown until the node reports its own. */
 export interface KnownPlace {
   readonly id: NodeId;
   readonly host: string;

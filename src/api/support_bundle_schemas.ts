@@ -1,4 +1,6 @@
-/** The JSON of `quorate report`, and what a sidecar tells for it, under the rules of schemas.ts. */
+/**
+ * The JSON output of `quorate report`, and each sidecar's contribution. The compatibility rules in schemas.ts apply.
+ */
 import * as z from "zod";
 import { parts } from "./schemas.js";
 
@@ -19,15 +21,15 @@ const machine = z.looseObject({
 
 const line = z.looseObject({ at: text, level: text, mark: text, text: z.string() });
 
-/** What one sidecar tells of itself. */
+/** A sidecar's report about its own node. */
 export const nodeReportShape = z.looseObject({
   schema: z.literal("quorate.node_report/1"),
   node: id,
-  /** A witness has no Postgres. */
+  /** `postgres` is null for a witness. */
   versions: z.looseObject({ quorate: z.string(), node: z.string(), postgres: text }),
   started_at: z.iso.datetime(),
   machine,
-  /** What it saw of the cluster within the last hour, oldest first. */
+  /** Samples of the cluster state from the last hour, oldest first. */
   sights: z.array(
     z.looseObject({
       at_ms: ms,
@@ -36,7 +38,7 @@ export const nodeReportShape = z.looseObject({
       behind: z.record(z.string(), count.nullable()),
     }),
   ),
-  /** `whole`: all lines since `started_at`, or of the last hour, are there. */
+  /** `whole` is true if all lines since `started_at`, or from the last hour, are included. */
   log: z.looseObject({ whole: z.boolean(), lines: z.array(line) }),
 });
 
@@ -44,12 +46,12 @@ export const nodeReportShape = z.looseObject({
 export const reportShape = z.looseObject({
   schema: z.literal("quorate.report/1"),
   cluster: text,
-  /** The archive. */
+  /** The path of the archive. */
   file: z.string(),
   bytes: count,
-  /** What is in it. */
+  /** The files in the archive. */
   files: z.array(z.string()),
-  /** What could not be had, why, and the command that gets it. */
+  /** The parts that could not be collected, each with the reason and a command to collect it. */
   missing: z.array(z.looseObject({ what: z.string(), reason: z.string(), next: text })),
 });
 

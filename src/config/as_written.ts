@@ -8,28 +8,34 @@ import { KNOWN_KEYS } from "./schema.js";
 import type { ConfigSource, Path } from "./source.js";
 import { type Environment, expandVariables, showVariables } from "./text.js";
 
-/** The values of a file with their variables, home folders and texts, ready to be checked. */
+/**
+ * The values of a file, ready for validation: variables and `~` are expanded, and string values keep their original
+ * spelling.
+ */
 export interface Written {
   readonly value: unknown;
   readonly problems: readonly Problem[];
   readonly warnings: readonly Problem[];
-  /** Where `problems` are. The values there are undefined. */
+  /** The paths of `problems`. The values at these paths are undefined. */
   readonly refused: readonly Path[];
 }
 
 const PATHS: ReadonlySet<string> = new Set(["data_dir", "bin_dir", "password_file", "ca", "cert", "key"]);
 
 type Kind =
-  /** Read as a text, whatever YAML takes it for, and without variables: each node must have the same labels. */
+  /**
+   * Always read as a string, whatever its YAML type. Variables are not expanded, because all nodes must have the same
+   * labels.
+   */
   | "label"
-  /** Goes to Postgres, and partly on to a shell, which has variables of its own. */
+  /** Passed to PostgreSQL and sometimes on to a shell, which expands its own variables. */
   | "postgres"
   | "path"
   | "name"
   | "other";
 
 function kindOf(path: Path): Kind {
-  // A policy selects nodes by the texts of their labels.
+  // A policy selects nodes by their label strings.
   if (path[0] === "policy" && path.includes("of")) return "label";
   const [block, key] = path[0] === "nodes" ? path.slice(2) : path;
   if (block === "labels") return "label";
@@ -57,13 +63,19 @@ export function readWritten(source: ConfigSource, env: Environment): Written {
     }
     if (kind === "path" && /^~|\$\{/.test(text) && existsSync(resolvePath(source.file, text))) {
       const folder = resolvePath(source.file, text);
-      warnings.push(source.problem(path, `taken as ${folder}, which exists; write that path out, or move it away`));
+      warnings.push(
+        source.problem(
+          path,
+          `not expanded, because the literal path ${folder} exists; write that path in full, or rename it`,
+        ),
+      );
       return folder;
     }
     const expanded = expandVariables(text, env);
     if ("problem" in expanded) return refuse(path, expanded.problem);
     if (kind !== "path" || !text.startsWith("~")) return expanded.text;
-    if (!/^~(\/|$)/.test(text)) return refuse(path, `${text} names the home of another user; write the whole path`);
+    if (!/^~(\/|$)/.test(text))
+      return refuse(path, `${text} refers to another user's home directory; write the absolute path`);
     return join(env.HOME || homedir(), expanded.text.slice(1));
   };
 
@@ -89,8 +101,8 @@ export function readWritten(source: ConfigSource, env: Environment): Written {
 }
 
 /**
- * A block at the top that only holds what aliases refer to elsewhere, or is named `x-…` as in other tools' files. A key that
- * looks like a known one, which the file lacks, is that key misspelt.
+ * Whether a top-level key only holds YAML anchors for use elsewhere, or is named `x-…` as in other tools. A key that
+ * resembles a known key missing from the file is treated as a misspelling instead.
  */
 function isTemplate(source: ConfigSource, key: string): boolean {
   const known = KNOWN_KEYS[""] ?? [];
@@ -101,4 +113,4 @@ function isTemplate(source: ConfigSource, key: string): boolean {
 }
 
 const LABEL_STAYS =
-  "stays as it is written: labels have no variables, since all files must name the same ones; write the text";
+  "variables are not expanded in labels, which must be identical in all files; write the literal value";

@@ -3,34 +3,39 @@ import type { Timings as CoreTimings } from "../core/timings.js";
 import { coreTimings } from "./derive.js";
 
 /**
- * After a freeze (SIGSTOP, or a hypervisor that stops all processors of a machine) an old leader may answer reads for this
- * long before its sidecar has ended it, in ms. Measured with QUORATE_THAWS in test/pg/cluster_lease.pg.test.ts, on two
- * processors: at most 31 with 20 busy sessions, at most 74 with six processes waiting for each processor.
+ * After a freeze (SIGSTOP, or a hypervisor pausing all CPUs), an old leader may serve reads for this many ms before its
+ * sidecar fences it. Measured with QUORATE_THAWS in test/pg/cluster_lease.pg.test.ts on two CPUs: at most 31 ms with 20
+ * busy sessions, and at most 74 ms with six runnable processes per CPU.
  */
 const THAW_MS = 100;
 
-/** Times that an operator may count on, in ms. They follow from `detect`, and `last_coordinator_ms` from the nodes as well. */
+/**
+ * Time bounds that an operator can rely on, in ms. All derive from `detect`; `last_coordinator_ms` also depends on the
+ * node count.
+ */
 export interface Bounds {
-  /** A leader whose lease is not renewed begins to end its Postgres after this; null without leases. */
+  /** When a leader whose lease is not renewed starts fencing PostgreSQL. Null without leases. */
   readonly isolated_leader_fenced_ms: number | null;
-  /** A silent leader is suspected after this, and the best-placed node elects at once. */
+  /** When an unresponsive leader is suspected and the highest-ranked node starts an election. */
   readonly suspected_ms: number;
-  /** The last of all nodes elects after this, if the nodes before it do nothing. */
+  /** When the lowest-ranked node starts an election, if no other node has. */
   readonly last_coordinator_ms: number;
-  /** A leader whose Postgres hangs, or whose commits get no quorum, leaves office after this if another node could lead. */
+  /**
+   * When a leader steps down if PostgreSQL hangs or commits reach no quorum, provided another node could be elected.
+   */
   readonly stalled_leader_yields_ms: number;
-  /** The lease of an old leader is over after this, counted from its last status. */
+  /** When an old leader's lease expires, measured from its last status. */
   readonly old_lease_over_ms: number | null;
-  /** How much faster one clock may run than another. */
+  /** The maximum tolerated ratio between the rates of two clocks. */
   readonly clock_ratio_max: number | null;
   /**
-   * An old leader serves stale reads for so long after the next leader is established. Null without leases: then it does so
-   * as long as it is cut off together with its clients.
+   * How long an old leader can serve stale reads after the new leader is established. Null without leases, where this
+   * lasts as long as the old leader and its clients are partitioned.
    */
   readonly stale_reads_ms: number | null;
-  /** The same if the old leader's processes were frozen: they serve until the sidecar has ended them. */
+  /** The same bound after the old leader's processes were frozen: they serve until the sidecar fences them. */
   readonly stale_reads_after_thaw_ms: number | null;
-  /** The same if its machine was suspended: timers stand still meanwhile. */
+  /** The same bound after the old leader's host was suspended, which also stops its timers. */
   readonly stale_reads_after_suspension_ms: number | null;
 }
 
@@ -60,10 +65,12 @@ function withLeases({ leaseMs, leaseFenceMs, leaseRenewMs }: CoreTimings) {
     clock_ratio_max: CLOCK_RATIO_MAX,
     stale_reads_ms: 0,
     stale_reads_after_thaw_ms: THAW_MS,
-    // A leader's loop runs at least as often as it renews the lease.
+    // The leader's main loop runs at least once per lease renewal.
     stale_reads_after_suspension_ms: leaseRenewMs + THAW_MS,
   };
 }
 
 /** The warning for a `detect` that is too short for leases. */
-export const WITHOUT_LEASES = `below ${LEASE_DETECT_MIN_MS} ms there is no time for leases: an old leader that is cut off together with its clients serves them stale reads for as long as that lasts; write ${LEASE_DETECT_MIN_MS}ms or more`;
+export const WITHOUT_LEASES =
+  `leases are disabled below ${LEASE_DETECT_MIN_MS} ms, so an old leader that is partitioned together with its ` +
+  `clients serves stale reads until the partition ends; use ${LEASE_DETECT_MIN_MS}ms or more`;

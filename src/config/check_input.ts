@@ -3,12 +3,12 @@ import { resolveNode } from "./resolve.js";
 import type { FileConfig } from "./schema.js";
 import type { ConfigSource, Path } from "./source.js";
 
-/** The input of every check: the file's values without those already refused, and where each was written. */
+/** The input of every check: the file's values, minus those already rejected, and their source locations. */
 export interface CheckInput {
   readonly source: ConfigSource;
   readonly file: FileConfig;
   readonly nodes: readonly NodeConfig[];
-  /** The values that were refused. No check may judge what stands in their place. */
+  /** The paths of rejected values. Checks must not evaluate the defaults that replace them. */
   readonly refused: readonly Path[];
 }
 
@@ -17,7 +17,7 @@ export function checkInput(source: ConfigSource, file: FileConfig, refused: read
   return { source, file, nodes: ids.map((id) => resolveNode(source.file, file, id, new Map())), refused };
 }
 
-/** Whether the value at `path`, a part of it, or a block around it was refused. */
+/** Whether the value at `path`, one of its children or one of its ancestors was rejected. */
 export function isRefused({ refused }: Pick<CheckInput, "refused">, path: Path): boolean {
   return refused.some((other) => {
     const [short, long] = other.length < path.length ? [other, path] : [path, other];
@@ -25,7 +25,7 @@ export function isRefused({ refused }: Pick<CheckInput, "refused">, path: Path):
   });
 }
 
-/** The same for a key of one node, which may stand inside the node or at the top. */
+/** Like `isRefused`, for a node's key, which can be set inside the node or at the top level. */
 export function isKeyRefused(input: Pick<CheckInput, "refused">, id: string, key: Path): boolean {
   return isRefused(input, key) || isRefused(input, ["nodes", id, ...key]);
 }

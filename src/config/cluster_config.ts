@@ -4,112 +4,114 @@ import type { TlsPaths } from "../tls/material.js";
 import type { Timings } from "./derive.js";
 import type { LogLevel } from "./value_types.js";
 
-/** A role of Postgres. The password is not enumerable: no log, JSON or spread ever carries it along. */
+/** A PostgreSQL role. The password is not enumerable, so that logging, JSON and spreads never copy it. */
 export interface Credentials {
   readonly user: string;
-  /** Null if none was given: the founder makes one, and it travels with `Follow`. */
+  /** Null if not configured. The bootstrap node then generates one and distributes it with `Follow`. */
   readonly password: string | null;
 }
 
 export interface PostgresConfig {
   readonly port: number;
-  /** Null: look in PATH, the distribution's folders, npm. */
+  /** If null, PATH, the distribution's directories and npm packages are searched. */
   readonly bin_dir: string | null;
-  /** Absolute: where Postgres keeps its data. Null: in `pgdata/` of the node's `data_dir`. */
+  /** Absolute path of the PostgreSQL data directory. Null means `pgdata/` in the node's `data_dir`. */
   readonly data_dir: string | null;
-  /** Of a cluster that this node founds. It never changes later. */
+  /** Used only at bootstrap; it cannot change later. */
   readonly wal_segment_kb: number;
-  /** Of a cluster that is founded with this file; null: the usual one. */
+  /** Used only at bootstrap. Null selects the default. */
   readonly locale: string | null;
-  /** Passed on to Postgres as they are. Settings that the sidecar manages are refused before. */
+  /** Passed to PostgreSQL unchanged. Validation has already rejected parameters that the sidecar manages. */
   readonly settings: Readonly<Record<string, string>>;
-  /** Lines of pg_hba.conf, appended to ours. */
+  /** Lines of pg_hba.conf, appended to the generated ones. */
   readonly hba: readonly string[];
   readonly superuser: Credentials;
   readonly replication: Credentials;
 }
 
-/** Limits for nodes that come back, and for clones. */
+/** Limits for rejoining nodes and clones. */
 export interface RejoinConfig {
-  /** Rate of one clone, in kB per second; null: no limit. */
+  /** Maximum rate of one clone in kB per second, or null for no limit. */
   readonly max_rate_kb_per_s: number | null;
-  /** Clones that one source serves at the same time. */
+  /** Maximum number of concurrent clones from one source. */
   readonly at_once: number;
-  /** The most WAL that a node keeps for another node that is away or clones. */
+  /** Maximum WAL that a node retains for a node that is down or being cloned. */
   readonly keep_wal_kb: number;
 }
 
 export interface HttpConfig {
-  /** The address that the port is bound to. Null: loopback if the node's host is loopback, else all addresses. */
+  /** The listen address. Null means loopback if the node's host is loopback, otherwise all addresses. */
   readonly host: string | null;
-  /** Null: no port is configured, and nodes of the same address cannot share the default. */
+  /** Null if no port is configured and the default would conflict with another node at the same address. */
   readonly port: number | null;
 }
 
-/** One node with all its values, written inside the node, at the top of the file, or defaults. */
+/** The resolved configuration of one node, from node-level keys, top-level keys and defaults. */
 export interface NodeConfig {
   readonly id: string;
   readonly host: string;
-  /** gRPC between sidecars. */
+  /** The gRPC port. */
   readonly port: number;
-  /** Absolute: our state in `state/`, and Postgres in `pgdata/` unless `postgres.data_dir` says otherwise. */
+  /**
+   * Absolute path. Holds the sidecar state in `state/`, and the data in `pgdata/` unless `postgres.data_dir` is set.
+   */
   readonly data_dir: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** It streams, and its copy never counts. */
+  /** The node streams WAL but does not count toward the quorum. */
   readonly observer: boolean;
-  /** False: its copy counts, and it never leads. */
+  /** If false, the node counts toward the quorum but never becomes leader. */
   readonly lead: boolean;
-  /** It keeps the end of the log, and has no Postgres. */
+  /** The node stores only recent WAL and does not run PostgreSQL. */
   readonly witness: boolean;
-  /** Among nodes with the same log the one with the highest priority leads. */
+  /** Among nodes with the same WAL, the one with the highest priority is elected. */
   readonly priority: number;
   readonly postgres: PostgresConfig;
   readonly http: HttpConfig;
-  /** Absolute paths; null: sidecars talk without TLS. Either all nodes have it, or none. */
+  /** Absolute paths, or null without TLS. Set for all nodes or for none. */
   readonly tls: TlsPaths | null;
   readonly rejoin: RejoinConfig;
   readonly timings: Timings;
-  /** Shell commands of the administrator; null: none. */
+  /** Shell commands, or null if not configured. */
   readonly callbacks: Readonly<Record<"on_role_change" | "on_start" | "on_stop", string | null>>;
   readonly log: {
     readonly level: LogLevel;
-    /** How much of Postgres' log is kept. */
+    /** Disk space for the PostgreSQL server log. */
     readonly postgres_kb: number;
   };
 }
 
-/** A whole quorate.yaml, checked and with defaults filled in. */
+/** A complete quorate.yaml, validated and with defaults applied. */
 export interface ClusterConfig {
   readonly cluster: string;
-  /** Sorted by id; the seeds and the first cohort. */
+  /** Sorted by id. These are the seed nodes and the initial members. */
   readonly nodes: readonly NodeConfig[];
   readonly policy: Policy;
   readonly insecure: boolean;
-  /** The cluster exists: no node of this file founds another one, even if all are wiped. */
+  /** The cluster has been bootstrapped: these nodes never bootstrap another one, even if all are wiped. */
   readonly founded: boolean;
-  /** The file says `founded: false`: this cluster is new, whatever else lies on the hosts. */
+  /** The file sets `founded: false` explicitly: this is a new cluster, regardless of other data on the hosts. */
   readonly declaredNew: boolean;
   readonly timings: Timings;
-  /** As it was named on the command line. */
+  /** The path as given on the command line. */
   readonly file: string;
 }
 
-/** What of a node says where its files are. */
+/** The keys that determine a node's directories. */
 export interface Folders extends Pick<NodeConfig, "data_dir"> {
   readonly postgres: Pick<PostgresConfig, "data_dir">;
 }
 
-/** Where the Postgres of a node keeps its data. */
+/** The PostgreSQL data directory of a node. */
 export function postgresDirOf({ data_dir, postgres }: Folders): string {
   return postgres.data_dir ?? join(data_dir, "pgdata");
 }
 
-/** Where a node keeps all that it has. A witness has no data of a Postgres. */
+/** All directories in which a node stores data. A witness has no PostgreSQL data directory. */
 export function foldersOf(node: Folders & Pick<NodeConfig, "witness">): readonly string[] {
   return node.witness ? [node.data_dir] : [node.data_dir, postgresDirOf(node)];
 }
 
-/** The nodes that found the cluster, and whose copies count. */
+/** The nodes that bootstrap the cluster and count toward the quorum. */
 export function membersOf(nodes: readonly NodeConfig[]): readonly NodeConfig[] {
   return nodes.filter(({ observer }) => !observer);
 }

@@ -15,7 +15,7 @@ import { type ConfigSource, type Path, written } from "./source.js";
 import { checkTls, namesTls } from "./tls_checks.js";
 import { checkWitnesses, witnessWarnings } from "./witness_checks.js";
 
-/** All checks that need more than one value. `judgePolicy` checks the policy. */
+/** Runs all checks that involve more than one value, except the policy check in `judgePolicy`. */
 export function crossCheck(input: CheckInput): readonly Problem[] {
   return [
     checkRequired,
@@ -33,13 +33,21 @@ export function crossCheck(input: CheckInput): readonly Problem[] {
 function checkRequired(input: CheckInput): readonly Problem[] {
   const { source, file } = input;
   const required: [Path, unknown, string][] = [
-    [["cluster"], file.cluster, "missing; name the cluster, as in `cluster: shop`"],
-    [["nodes"], file.nodes, "missing; list the nodes, as in `nodes: { n1: { host: 10.0.0.1 }, ... }`"],
-    [["policy"], file.policy, "missing; write `policy: majority`, `policy: { at_least: N }` or `policy: { zones: N }`"],
+    [["cluster"], file.cluster, "required key is missing; set the cluster name, for example `cluster: shop`"],
+    [
+      ["nodes"],
+      file.nodes,
+      "required key is missing; list the nodes, for example `nodes: { n1: { host: 10.0.0.1 }, ... }`",
+    ],
+    [
+      ["policy"],
+      file.policy,
+      "required key is missing; set `policy: majority`, `policy: { at_least: N }` or `policy: { zones: N }`",
+    ],
     ...Object.entries(file.nodes ?? {}).map(([id, { host }]): [Path, unknown, string] => [
       ["nodes", id, "host"],
       host,
-      "missing; write the name or address by which the other nodes reach it",
+      "required key is missing; set the host name or IP address at which the other nodes reach this node",
     ]),
   ];
   return required
@@ -51,21 +59,23 @@ function checkNodes({ source, file, nodes }: CheckInput): readonly Problem[] {
   if (file.nodes === undefined) return [];
   const ids = nodes.map(({ id }) => id);
   const problems = ids.flatMap((id, i) => {
-    if (!isNodeName(id)) return [source.problem(["nodes", id], `not a node id; ${NAME_RULE}`)];
+    if (!isNodeName(id)) return [source.problem(["nodes", id], `invalid node name; ${NAME_RULE}`)];
     const other = findNamesake(id, ids.slice(0, i));
     if (other === undefined) return [];
-    return [source.problem(["nodes", id], `Postgres takes ${id} and ${other} for the same name; ${HOW_NAMES_DIFFER}`)];
+    return [
+      source.problem(["nodes", id], `node names ${id} and ${other} are equivalent in PostgreSQL; ${HOW_NAMES_DIFFER}`),
+    ];
   });
   const members = membersOf(nodes).length;
   if (members < 2) {
-    const message = `a failover needs more nodes than ${members}; list 3 or more (2 at least)`;
+    const message = `too few members for failover (${members}); list at least 2, preferably 3 or more`;
     problems.push(source.problem(["nodes"], message));
   }
   return [...problems, ...tooManyNodes(source, nodes.length)];
 }
 
 export function tooManyNodes(source: ConfigSource, count: number): readonly Problem[] {
-  return count > COHORT_MAX ? [source.problem(["nodes"], `${count} nodes; use at most ${COHORT_MAX}`)] : [];
+  return count > COHORT_MAX ? [source.problem(["nodes"], `too many nodes (${count}); use at most ${COHORT_MAX}`)] : [];
 }
 
 function checkHosts(input: CheckInput): readonly Problem[] {
@@ -76,7 +86,7 @@ function checkHosts(input: CheckInput): readonly Problem[] {
       problems.push(
         source.problem(
           ["nodes", id, "host"],
-          `${host} is not the address of a host; write one that the other nodes can reach`,
+          `${host} is a wildcard address; use an address that the other nodes can reach`,
         ),
       );
     }
@@ -86,7 +96,10 @@ function checkHosts(input: CheckInput): readonly Problem[] {
   const open = file.insecure !== true && !isRefused(input, ["insecure"]) && !namesTls({ source, nodes });
   if (first !== undefined && open) {
     const ids = remote.map(({ id }) => id).join(", ");
-    const message = `sidecars would talk without TLS over the network (${ids}); add \`tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }\` at the top (\`quorate tls init\` makes these), or \`insecure: true\` if the network is trusted`;
+    const message =
+      `sidecars would communicate over the network without TLS (${ids}); add \`tls: { ca: tls/ca.crt, cert: ` +
+      `tls/tls.crt, key: tls/tls.key }\` at the top level (\`quorate tls init\` creates these files), or ` +
+      `\`insecure: true\` if the network is trusted`;
     problems.push(source.problem(["nodes", first.id, "host"], message));
   }
   return problems;
@@ -110,12 +123,14 @@ function checkPorts(input: CheckInput): readonly Problem[] {
   return clashes(source, known);
 }
 
-/** Finds listeners that want the same port of the same address. */
+/** Finds listeners with the same address and port. */
 function clashes(source: ConfigSource, listeners: readonly Listener[]): readonly Problem[] {
   return listeners.flatMap(({ id, host, port, key }, i) => {
     const other = listeners.slice(0, i).find((entry) => entry.port === port && sameAddress(entry.host, host));
     if (other === undefined) return [];
-    const message = `${port} on ${host} is ${other.key.join(".")} of ${other.id} already; give ${id} another ${key.join(".")}`;
+    const message =
+      `port ${port} on ${host} is already used as ${other.key.join(".")} of ${other.id}; set a different ` +
+      `${key.join(".")} for ${id}`;
     return [source.problem(written(source, id, key), message)];
   });
 }
@@ -126,7 +141,9 @@ function checkDataDirs(input: CheckInput): readonly Problem[] {
   return nodes.flatMap((node, i) => {
     const inside = node.postgres.data_dir;
     if (inside !== null && (inside === node.data_dir || node.data_dir.startsWith(inside + sep))) {
-      const message = `data_dir of ${node.id} is ${node.data_dir}, which lies in ${inside}, the folder of its Postgres; give it another one, such as /var/lib/quorate/CLUSTER/${node.id}`;
+      const message =
+        `data_dir ${node.data_dir} of ${node.id} is inside its PostgreSQL data directory ${inside}; use another ` +
+        `directory, such as /var/lib/quorate/CLUSTER/${node.id}`;
       return [source.problem(written(source, node.id, ["postgres", "data_dir"]), message)];
     }
     const others = nodes.slice(0, i).filter(({ host }) => sameMachine(host, node.host));
@@ -134,7 +151,9 @@ function checkDataDirs(input: CheckInput): readonly Problem[] {
       const taken = foldersOf(node).find((a) => foldersOf(other).some((b) => overlap(a, b)));
       if (taken === undefined) continue;
       const key = taken === node.data_dir ? ["data_dir"] : ["postgres", "data_dir"];
-      const message = `${taken} on ${node.host} is where ${other.id} keeps its data; give ${node.id} a folder of its own`;
+      const message =
+        `${taken} on ${node.host} overlaps with a data directory of ${other.id}; use a separate directory for ` +
+        `${node.id}`;
       return [source.problem(written(source, node.id, key), message)];
     }
     return [];
@@ -165,7 +184,10 @@ function checkSettings({ source, file, nodes }: CheckInput): readonly Problem[] 
   );
 }
 
-/** Every node has a copy of the same roles, so their names cannot differ by node. The two roles must be different ones. */
+/**
+ * Roles are replicated, so their names must be the same on all nodes. The superuser and the replication role must
+ * differ.
+ */
 function checkRoles(input: CheckInput): readonly Problem[] {
   const { source } = input;
   const nodes = input.nodes.filter(
@@ -178,28 +200,34 @@ function checkRoles(input: CheckInput): readonly Problem[] {
     for (const role of ["superuser", "replication"] as const) {
       const expected = first.postgres[role].user;
       if (postgres[role].user === expected) continue;
-      const message = `${postgres[role].user}, but ${expected} on ${first.id}; name one ${role} role for all nodes`;
+      const message = `role ${postgres[role].user} differs from ${expected} on ${first.id}; use the same ${role} role on all nodes`;
       problems.push(source.problem(written(source, id, ["postgres", role, "user"]), message));
     }
   }
   if (first.postgres.superuser.user === first.postgres.replication.user) {
-    const message = `${first.postgres.superuser.user} is the superuser already; name another role, or remove it`;
+    const message =
+      `role ${first.postgres.superuser.user} is already the superuser; use another role for replication, or remove ` +
+      "this key";
     problems.push(source.problem(written(source, first.id, ["postgres", "replication", "user"]), message));
   }
   return problems;
 }
 
-/** Warns of configurations that are allowed and probably not intended. */
+/** Warns about configurations that are valid but probably unintended. */
 export function findWarnings({ source, nodes }: CheckInput): readonly Problem[] {
   const warnings: Problem[] = [];
   const silent = nodes.find(({ http }) => http.port === null);
   if (silent !== undefined) {
-    const message = `nodes share the address ${silent.host} and cannot share the default http.port ${DEFAULT_HTTP_PORT}, so ${silent.id} serves no HTTP; give each of them an http.port`;
+    const message =
+      `HTTP is disabled on ${silent.id}, because several nodes at ${silent.host} cannot share the default ` +
+      `http.port ${DEFAULT_HTTP_PORT}; set a separate http.port for each of them`;
     warnings.push(source.problem(["nodes", silent.id], message));
   }
   const detect = nodes.find(({ timings }) => timings.detect_ms !== nodes[0]?.timings.detect_ms);
   if (detect !== undefined) {
-    const message = "nodes that suspect at different times compete for the leadership; set it once at the top";
+    const message =
+      "nodes with different failure detection timeouts compete for leadership; set timings.detect once, at the top " +
+      "level";
     warnings.push(source.problem(written(source, detect.id, ["timings", "detect"]), message));
   }
   const unleased = nodes.find(({ timings }) => timings.lease_ms === 0);
@@ -207,7 +235,9 @@ export function findWarnings({ source, nodes }: CheckInput): readonly Problem[] 
     warnings.push(source.problem(written(source, unleased.id, ["timings", "detect"]), WITHOUT_LEASES));
   const local = nodes.find(({ host }) => isLoopback(host));
   if (local !== undefined && nodes.some(({ host }) => !isLoopback(host))) {
-    const message = `${local.host} is reached from its own host only; write an address that the other nodes can reach`;
+    const message =
+      `${local.host} is a loopback address and is unreachable from other hosts; use an address that the other ` +
+      "nodes can reach";
     warnings.push(source.problem(["nodes", local.id, "host"], message));
   }
   return [...warnings, ...witnessWarnings({ source, nodes })];

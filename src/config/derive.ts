@@ -1,38 +1,43 @@
 import { type Timings as CoreTimings, timingsFrom } from "../core/timings.js";
 
-/** Every deadline of the sidecar that follows from the one knob `timings.detect`. */
+/** The sidecar's timeouts, all derived from `timings.detect`. */
 export interface Timings {
-  /** Silence of the leader after which it is suspected, and the longest a start waits for all answers. */
+  /**
+   * How long the leader may be unresponsive before it is suspected. Also the longest that startup waits for all peers
+   * to respond.
+   */
   readonly detect_ms: number;
-  /** How often a sidecar tells the others its status when nothing changes. */
+  /** The interval at which a sidecar sends its status when nothing changes. */
   readonly heartbeat_ms: number;
-  /** After this a call to another sidecar is given up. */
+  /** The timeout of a call to another sidecar. */
   readonly rpc_deadline_ms: number;
-  /** A write of the state file that takes longer makes the sidecar fence its Postgres. */
+  /** If writing the state file takes longer, the sidecar fences PostgreSQL. */
   readonly persist_deadline_ms: number;
-  /** How long a coordinator waits under one term for a recruit's answer, its fence and replay included. */
+  /** How long a coordinator waits in one term for a recruitment response, including the node's fencing and replay. */
   readonly recruit_deadline_ms: number;
-  /** A status older than this counts as silence. */
+  /** A node whose last status is older than this counts as unresponsive. */
   readonly status_stale_ms: number;
-  /** How long a leader serves on a follower's grant, from when it asked for it; 0: `detect` is too short for leases. */
+  /**
+   * How long a follower's grant is valid, measured from the leader's request. 0 if `detect` is too short for leases.
+   */
   readonly lease_ms: number;
-  /** How often the leader asks for its lease again. */
+  /** The interval at which the leader renews its lease. */
   readonly lease_renew_ms: number;
-  /** A leader begins to end its Postgres so long before the end of its lease. */
+  /** How long before its lease expires the leader starts fencing PostgreSQL. */
   readonly lease_fence_ms: number;
-  /** The others wait so long for a sidecar that restarts on purpose. */
+  /** How long the other nodes wait for a sidecar during a planned restart. */
   readonly away_ms: number;
-  /** If a sidecar dies or hangs for longer, the fuse ends its Postgres. */
+  /** If the sidecar is dead or hung for longer, the fencing watchdog stops PostgreSQL. */
   readonly fuse_ms: number;
 }
 
 export const DETECT_DEFAULT_MS = 1500;
-/** Below this a garbage collection or one slow fsync looks like a dead node. */
+/** Below this, a garbage collection or one slow fsync would look like a node failure. */
 export const DETECT_MIN_MS = 300;
-/** Above this an outage is longer than a person with a runbook needs. */
+/** Above this, automatic failover would be slower than a manual one. */
 export const DETECT_MAX_MS = 60_000;
 
-/** The timings of the core. Leases protect only if all nodes use them, so the configuration cannot switch them off. */
+/** The timings of the core. Leases are safe only if all nodes use them, so there is no option to disable them. */
 export function coreTimings(detect_ms: number): CoreTimings {
   return timingsFrom(detect_ms, { leases: true, progress: true });
 }
@@ -50,12 +55,13 @@ export function deriveTimings(detect_ms: number): Timings {
   return {
     detect_ms,
     heartbeat_ms: heartbeatMs,
-    // A peer that takes longer to answer would be suspected by then anyway.
+    // A peer that takes longer to respond would be suspected anyway.
     rpc_deadline_ms: detect_ms,
     persist_deadline_ms: persistDeadlineMs,
-    // A recruited leader first fences, restarts as a standby and replays: longer than a call, but bounded.
+    // A recruited leader must first fence, restart as a standby and replay WAL, which takes longer than an ordinary
+    // call.
     recruit_deadline_ms: 4 * detect_ms,
-    // A stream that is open but quiet counts as silence too.
+    // A stream that is open but idle also counts as unresponsive.
     status_stale_ms: detect_ms,
     lease_ms: leaseMs,
     lease_renew_ms: leaseRenewMs,
@@ -66,8 +72,8 @@ export function deriveTimings(detect_ms: number): Timings {
 }
 
 /**
- * Walsenders and slots that a leader of this many nodes needs: each follower one to stream, one for a
- * clone or for the old connection that Postgres has not yet given up, and three for people and backups.
+ * The walsenders and replication slots that a leader needs. Each follower uses one for streaming, and one for a clone
+ * or a stale connection that PostgreSQL has not closed yet. Three more are reserved for users and backups.
  */
 export function walSendersNeeded(nodes: number): number {
   return 2 * (nodes - 1) + 3;

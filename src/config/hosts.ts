@@ -1,7 +1,7 @@
 import { isIP, isIPv6 } from "node:net";
 import { domainToASCII } from "node:url";
 
-/** Docker and Windows have names with `_`, which resolve like others. A dot at the end says that the name is complete. */
+/** Allows `_`, which occurs in Docker and Windows host names, and the trailing dot of a fully qualified name. */
 const HOST_NAME = /^[A-Za-z0-9]([A-Za-z0-9_.-]{0,251}[A-Za-z0-9])?\.?$/;
 
 /** Four numbers, as in an IPv4 address. */
@@ -12,16 +12,16 @@ function isHost(text: string): boolean {
   return NUMBERS.test(text) ? text.split(".").every(isPart) : HOST_NAME.test(text);
 }
 
-/** Resolvers take a part that begins with 0 as octal: 01 is 1, but 010 is 8. */
+/** Resolvers parse an octet with a leading 0 as octal: 01 is 1, but 010 is 8. */
 function isPart(digits: string): boolean {
   return Number(digits) < (digits.startsWith("0") ? 8 : 256);
 }
 
-/** Reads the name or address of a host, an IPv6 address also in brackets. Else says what to write instead. */
+/** Parses a host name or IP address. An IPv6 address may be in brackets. Returns a hint for invalid input. */
 export function readHost(value: unknown): { readonly host: string } | { readonly todo: string } {
-  // Without quotes, YAML takes `[fe80::1]` for a list.
+  // YAML parses an unquoted `[fe80::1]` as a list.
   const inner = Array.isArray(value) && value.length === 1 ? `[${String(value[0])}]` : value;
-  if (typeof inner !== "string") return { todo: "write its name or address" };
+  if (typeof inner !== "string") return { todo: "use a host name or IP address" };
   const text = inner.trim();
   const bare = /^\[(.*)\]$/.exec(text)?.[1] ?? text;
   if (bare === text ? isHost(text) : isIPv6(bare)) return { host: bare };
@@ -34,16 +34,17 @@ function whatToWrite(text: string): string {
     .replace(/\/.*$/, "")
     .replace(/^\[(.*)\](:\d+)?$/, "$1");
   const host = isHost(alone) ? alone : alone.replace(/:\d*$/, "");
-  if (host !== text && isHost(host)) return `write ${host} alone; a port has a key of its own`;
-  if (NUMBERS.test(host)) return "each part of an address is a number from 0 to 255, without zeros before it";
+  if (host !== text && isHost(host)) return `use only ${host}, and set any port with its own key`;
+  if (NUMBERS.test(host)) return "each part of an IPv4 address must be a number from 0 to 255, without leading zeros";
   const ascii = domainToASCII(text);
-  if (ascii !== "" && isHost(ascii)) return `write ${ascii}, as this name is known to the DNS`;
-  return "write one name or address: letters, digits, `-`, `_` and dots";
+  if (ascii !== "" && isHost(ascii)) return `use the ASCII form of this name, ${ascii}`;
+  return "use a single host name or IP address, consisting of letters, digits, `-`, `_` and dots";
 }
 
-/** One text for all ways to write the same name or address. */
+/** Normalizes a host name or address for comparison. */
 function canonical(host: string): string {
-  // Node compiles a large expression for isIPv6, which takes longer than the rest of this file's work.
+  // Avoid isIPv6 where possible: Node.js compiles a large regular expression for it, which costs more than everything
+  // else here.
   if (!host.includes(":") || !isIPv6(host)) return host.toLowerCase().replace(/\.$/, "");
   const [address = "", ...zone] = host.toLowerCase().split("%");
   return [new URL(`http://[${address}]`).hostname.slice(1, -1), ...zone].join("%");
@@ -55,13 +56,13 @@ export function isLoopback(host: string): boolean {
   return name === "localhost" || name === "::1" || /^127(\.\d{1,3}){3}$/.test(name);
 }
 
-/** Whether two hosts share their ports. 127.0.0.2 has ports of its own; `localhost` may mean 127.0.0.1 or ::1. */
+/** Whether two hosts share one port space. 127.0.0.2 has its own; `localhost` may mean 127.0.0.1 or ::1. */
 export function sameAddress(a: string, b: string): boolean {
   const address = (host: string) => (["localhost", "::1"].includes(canonical(host)) ? "127.0.0.1" : canonical(host));
   return address(a) === address(b);
 }
 
-/** Whether both are the same machine, as far as names tell. */
+/** Whether both are the same machine, judging by their names only. */
 export function sameMachine(a: string, b: string): boolean {
   return sameAddress(a, b) || (isLoopback(a) && isLoopback(b));
 }

@@ -1,9 +1,9 @@
 import { type InitialRuleset, PRIORITY_DEFAULT } from "../core/ruleset/ruleset.js";
 import { type ClusterConfig, membersOf } from "./cluster_config.js";
 
-/** The rules with which the nodes of this file found a cluster. */
+/** The ruleset with which the configured nodes bootstrap a cluster. */
 export function initialRuleset(config: ClusterConfig): InitialRuleset {
-  // What a file leaves out stays out: sidecars found a cluster together only if they name the same nodes in the same way.
+  // Defaults are omitted, because sidecars bootstrap together only if they describe the same nodes identically.
   const nodes = membersOf(config.nodes).map(({ id, labels, lead, witness, priority }) => ({
     id,
     labels,

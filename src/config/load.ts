@@ -19,17 +19,17 @@ import { checkCertificates } from "./tls_checks.js";
 
 export interface LoadOptions {
   readonly file: string;
-  /** Relative paths in the result are those that a copy of the file would mean at this place. */
+  /** Resolve relative paths as if the file were at this path. */
   readonly placedAt?: string;
   readonly env: Readonly<Record<string, string | undefined>>;
   /**
-   * Whether to read passwords and certificates. A command that only asks the sidecars may lack the rights. A sidecar that was
-   * started as root looks after its certificates by itself.
+   * Whether to read passwords and certificates. A command that only queries the sidecars may lack permission. A sidecar
+   * started as root handles its certificates separately.
    */
   readonly secrets: "read" | "passwords" | "skip";
-  /** Read the passwords of this node only: the files of the others are on other hosts. */
+  /** Read only this node's passwords, because the other nodes' files are on other hosts. */
   readonly node?: string | undefined;
-  /** Names and addresses of this host. With them, programs and certificates of this host's nodes are checked. */
+  /** Names and addresses of this host. If given, the binaries and certificates of local nodes are checked. */
   readonly hosts?: readonly string[] | undefined;
 }
 
@@ -37,10 +37,10 @@ export type LoadResult =
   | { readonly kind: "loaded"; readonly config: ClusterConfig; readonly warnings: readonly Problem[] }
   | { readonly kind: "refused"; readonly problems: readonly Problem[] };
 
-/** A process reads few files: the library would take longer to write code for the schema than that code saves. */
+/** A process parses few files, so compiling the schema would cost more than it saves. */
 const ONCE = { jitless: true } as const;
 
-/** Reads and checks a quorate.yaml, and fills in defaults. A refusal contains all problems, not only the first. */
+/** Reads and validates a quorate.yaml and applies defaults. On failure it returns all errors, not only the first. */
 export async function loadConfig(options: LoadOptions): Promise<LoadResult> {
   const { file } = options;
   const read = await readText(file);
@@ -56,18 +56,18 @@ export async function loadConfig(options: LoadOptions): Promise<LoadResult> {
 async function readConfig(source: ConfigSource, options: LoadOptions): Promise<LoadResult> {
   const syntax = source.syntaxProblems();
   if (syntax.length > 0) return { kind: "refused", problems: syntax };
-  // The other checks compare nodes with each other, and would list a thousand of them.
+  // Check this first: the other checks compare nodes pairwise and would report an excessive number of errors.
   const crowd = tooManyNodes(source, source.keysAt(["nodes"]));
   if (crowd.length > 0) return { kind: "refused", problems: crowd };
   let written: Written;
   try {
     written = readWritten(source, options.env);
   } catch {
-    const message = "YAML: an alias refers to itself, or aliases multiply without end; write the values out instead";
+    const message = "YAML: an alias is recursive or expands too many times; write the values without aliases";
     return { kind: "refused", problems: [source.problem([], message)] };
   }
   const shaped = checkShape(source, written);
-  // The file is not even a map: there is nothing else to check.
+  // The file is not a map, so nothing else can be checked.
   if (shaped.file === undefined) return { kind: "refused", problems: shaped.problems };
 
   const input = checkInput(source, shaped.file, shaped.refused);
@@ -99,7 +99,7 @@ async function readConfig(source: ConfigSource, options: LoadOptions): Promise<L
 }
 
 interface Shaped {
-  /** The file without the values that were refused, so that the rest can still be checked. */
+  /** The file without its rejected values, so that the rest can still be checked. */
   readonly file: FileConfig | undefined;
   readonly problems: readonly Problem[];
   readonly refused: readonly Path[];
@@ -119,7 +119,7 @@ function checkShape(source: ConfigSource, { value, ...written }: Written): Shape
     const keys = issue.code === "unrecognized_keys" ? issue.keys : [];
     for (const key of keys) {
       remove(value, [...path, key]);
-      // The key that was probably meant is there, though misspelt.
+      // Do not also report the misspelled key as missing.
       const meant = nearestWord(key, knownKeys(path));
       if (meant !== undefined) refused.push([...path, meant]);
     }
@@ -134,7 +134,7 @@ function describe(source: ConfigSource, issue: z.core.$ZodIssue): readonly Probl
   const path = issue.path as Path;
   if (issue.code !== "unrecognized_keys") {
     const text = source.writtenText(path) ?? "";
-    const message = text.includes("${") ? issue.message.replace("; ", ` (the file has ${text}); `) : issue.message;
+    const message = text.includes("${") ? issue.message.replace("; ", ` (expanded from ${text}); `) : issue.message;
     return [source.problem(path, message)];
   }
   return issue.keys.map((key) => source.problem([...path, key], `unknown key; ${adviceFor(path, key)}`));
@@ -145,23 +145,23 @@ function knownKeys(path: Path): readonly string[] {
   return lookUp(KNOWN_KEYS, block) ?? [];
 }
 
-/** Suggests a similar key of the same block, else the block in which this key is known. */
+/** Suggests a similar key in the same block, or else the block where this key belongs. */
 function adviceFor(path: Path, key: string): string {
   const known = knownKeys(path);
-  // This file is on every host and in every backup: no place for a password.
-  if (key === "password") return "a password does not belong here; put it into a file and name that as password_file";
+  // This file is on every host and in every backup, so it must not contain passwords.
+  if (key === "password") return "store the password in a separate file and set password_file to its path";
   const meant = nearestWord(key, known);
   if (meant !== undefined) return `did you mean ${meant}?`;
   const home = Object.entries(KNOWN_KEYS).find(([, keys]) => keys.includes(key))?.[0];
-  if (home === "node") return "it belongs inside a node";
-  if (home === "") return "it belongs at the top of the file";
+  if (home === "node") return "move this key into a node";
+  if (home === "") return "move this key to the top level";
   if (home !== undefined) return `did you mean ${home}.${key}?`;
-  return `known here: ${known.join(", ")}`;
+  return `valid keys here are ${known.join(", ")}`;
 }
 
 /**
- * Removes a refused value, so that the rest can be checked. A list goes as a whole. A refused node stays as an empty one,
- * so that the number of nodes is still right.
+ * Removes a rejected value, so that the rest can be checked. A list is removed as a whole. A rejected node is replaced
+ * by an empty one, so that the node count stays correct.
  */
 function remove(root: unknown, path: Path): void {
   const item = path.findIndex((step) => typeof step === "number");
@@ -169,7 +169,7 @@ function remove(root: unknown, path: Path): void {
   let parent = root as Record<string, unknown>;
   for (const [i, key] of keys.entries()) {
     const value = lookUp(parent, key);
-    // A node that was written as its host alone has no keys: it goes itself.
+    // A node written as just its host has no keys, so the node itself is replaced.
     if (i < keys.length - 1 && typeof value === "object" && value !== null) parent = value as Record<string, unknown>;
     else {
       if (i === 1 && keys[0] === "nodes") parent[key] = {};
@@ -179,7 +179,7 @@ function remove(root: unknown, path: Path): void {
   }
 }
 
-/** Warns of a `postgres.bin_dir` without a `postgres` in it. It can look only at the nodes of this host. */
+/** Warns if `postgres.bin_dir` has no `postgres` binary. Only local nodes can be checked. */
 async function missingPrograms(
   { source, nodes }: CheckInput,
   ownHosts: readonly string[],
@@ -193,30 +193,32 @@ async function missingPrograms(
       () => false,
     );
     if (found) continue;
-    const message = `there is no ${join(postgres.bin_dir, "postgres")} on this host, where ${id} runs; name the folder that holds postgres and initdb, or leave it out`;
+    const message =
+      `${join(postgres.bin_dir, "postgres")} does not exist on this host, where ${id} runs; specify the directory ` +
+      "that contains postgres and initdb, or remove this key";
     warnings.push(source.problem(written(source, id, ["postgres", "bin_dir"]), message));
   }
   return warnings;
 }
 
-/** What other programs leave in a file, and what is hard to see in it: a pattern for a line, and what to say. */
+/** An easily overlooked artifact of pasting or templating: a pattern for the line, and the error message. */
 type Leftover = readonly [RegExp, string];
 
 const SPACE: Leftover = [
   /^\s*[\u00a0\u2000-\u200b\u202f\u3000]|[:,[{-][\u00a0\u2000-\u200b\u202f\u3000]/,
-  "no ordinary space, but one that web pages and word processors write; type a space there",
+  "non-ASCII space character, probably pasted from a web page or word processor; replace it with a regular space",
 ];
 const LEFTOVERS: readonly Leftover[] = [
   SPACE,
-  [/^\s*```/, "the fence of a code block, copied along; remove this line"],
-  [/^\s*\{[{%]|[:,]\s*\{\{/, "a template that was not filled in; run the program that it is for, or write the value"],
+  [/^\s*```/, "Markdown code fence, probably pasted by accident; remove this line"],
+  [/^\s*\{[{%]|[:,]\s*\{\{/, "unexpanded template placeholder; run the template tool first, or write the value"],
 ];
 const QUOTES = /[\u201c\u201d\u201e\u2018\u2019]/;
 
-/** If a leftover is on the line of a problem, it is the cause, and explains problems on other lines too. */
+/** An artifact on a line with an error is reported instead of all errors, since it also causes those on other lines. */
 function findPasted(source: ConfigSource, problems: readonly Problem[]): readonly Problem[] {
   const causes = problems.flatMap((problem) => {
-    // A line that is indented by such spaces only shows in the error of the next one.
+    // If a line is indented with such spaces, the parser reports the error on the next line.
     const above = problem.path === "" && SPACE[0].test(source.line(problem.line - 1)) ? problem.line - 1 : problem.line;
     const line = source.line(above);
     const found = LEFTOVERS.find(([pattern]) => pattern.test(line));
@@ -226,8 +228,8 @@ function findPasted(source: ConfigSource, problems: readonly Problem[]): readonl
   });
   if (causes.length > 0) return causes;
   return problems.map((problem) => {
-    // The quotes are part of the refused value.
+    // Typographic quotes became part of the rejected value.
     if (!QUOTES.test(problem.message)) return problem;
-    return { ...problem, message: `${problem.message.split("; ")[0]}; type " or no quotes at all` };
+    return { ...problem, message: `${problem.message.split("; ")[0]}; use straight quotes (") or no quotes` };
   });
 }

@@ -20,13 +20,13 @@ const VARIABLES: Readonly<Record<RoleName, string>> = {
   superuser: "QUORATE_SUPERUSER_PASSWORD",
   replication: "QUORATE_REPLICATION_PASSWORD",
 };
-/** Bits of the mode that let the group or others in. */
+/** The permission bits for group and others. */
 const OTHERS = 0o077;
 const BYTES_MAX = 65_536;
 
 /**
- * Reads the passwords of the nodes `ids` from the environment, else from the files that the configuration names. No
- * message contains any part of a password.
+ * Reads the passwords of the nodes `ids` from the environment, or else from the configured files. No message contains
+ * any part of a password.
  */
 export async function readPasswords(
   source: ConfigSource,
@@ -44,7 +44,12 @@ export async function readPasswords(
       const given = lookUp(env, VARIABLES[role]);
       if (given !== undefined && given !== "") {
         if (path !== undefined)
-          warnings.push(source.problem(place, `not read: ${VARIABLES[role]} is set and wins; unset one of the two`));
+          warnings.push(
+            source.problem(
+              place,
+              `ignored because ${VARIABLES[role]} is set and takes precedence; remove one of the two`,
+            ),
+          );
         passwords.set(passwordKey(id, role), given);
       } else if (path !== undefined) {
         const read = await readPasswordFile(resolvePath(source.file, path));
@@ -56,7 +61,7 @@ export async function readPasswords(
   return { passwords, problems, warnings };
 }
 
-/** A witness has no superuser, and its host need not have the password. */
+/** A witness has no superuser, so its host does not need that password. */
 function rolesOf(file: FileConfig, id: string): readonly RoleName[] {
   return lookUp(file.nodes, id)?.witness === true ? ["replication"] : ["superuser", "replication"];
 }
@@ -71,18 +76,19 @@ async function readPasswordFile(path: string): Promise<FileRead> {
     const { mode } = await stat(path);
     if ((mode & OTHERS) !== 0) {
       return refused(
-        `${path} can be read by others (mode ${(mode & 0o777).toString(8)}); run \`chmod 600 ${shellWord(path)}\``,
+        `${path} has group or world access (mode ${(mode & 0o777).toString(8)}); run \`chmod 600 ` +
+          `${shellWord(path)}\``,
       );
     }
     const bytes = await readAtMost(path, BYTES_MAX);
-    if (bytes === null) return refused(`${path} is too large for a password; keep the password alone in it`);
+    if (bytes === null) return refused(`${path} is too large for a password file; it must contain only the password`);
     const password = bytes.toString("utf8").replace(/\r?\n$/, "");
-    if (password === "") return refused(`${path} is empty; write the password into it, alone on one line`);
-    if (/[\r\n\0]/.test(password)) return refused(`${path} has more than one line; keep the password alone in it`);
+    if (password === "") return refused(`${path} is empty; it must contain the password on a single line`);
+    if (/[\r\n\0]/.test(password)) return refused(`${path} has more than one line; it must contain only the password`);
     return { kind: "read", password };
   } catch (error) {
     const cause =
-      (error as NodeJS.ErrnoException).code === "ENOENT" ? "does not exist" : `cannot be read: ${explain(error)}`;
-    return refused(`${path} ${cause}; create it with the password, readable by the sidecar's user alone`);
+      (error as NodeJS.ErrnoException).code === "ENOENT" ? "does not exist" : `could not be read: ${explain(error)}`;
+    return refused(`${path} ${cause}; create it with the password, readable only by the sidecar's user`);
   }
 }

@@ -10,20 +10,21 @@ import type { Problem } from "./problems.js";
 
 export type PolicyJudged =
   | { readonly ok: true; readonly policy: Policy }
-  /** Null: what else is wrong with the file is told already. */
+  /** Null if the cause has already been reported by another check. */
   | { readonly ok: false; readonly problem: Problem | null };
 
-/** What the rules see of a node. */
+/** The node keys that affect the ruleset. */
 const JUDGED = ["labels", "lead", "observer"];
 
-/** Reads the policy with which the nodes of a file found a cluster, and judges it by these nodes. */
+/** Parses the bootstrap policy and validates it against the configured nodes. */
 export function judgePolicy(input: CheckInput): PolicyJudged {
   const { source, file, nodes } = input;
-  // A missing policy, and a variable that is not set, are told by other checks.
+  // Other checks report a missing policy or an unset variable.
   if (file.policy === undefined || isRefused(input, ["policy"])) return { ok: false, problem: null };
   const read = readPolicy(file.policy);
   if (!read.ok) return { ok: false, problem: source.problem(["policy", ...read.path], read.message) };
-  // Too few nodes are told already. A node whose labels were refused could lack the very one that the policy asks for.
+  // Too few nodes is reported elsewhere. A node with rejected labels might lack exactly the label that the policy
+  // requires.
   const members = membersOf(nodes);
   const unread = nodes.some(({ id }) => JUDGED.some((key) => isRefused(input, ["nodes", id, key])));
   if (members.length < 2 || unread) return { ok: false, problem: null };
@@ -34,18 +35,21 @@ export function judgePolicy(input: CheckInput): PolicyJudged {
   });
   const observer = namedIn(policy).find(({ id }) => nodes.some((node) => node.id === id && node.observer));
   if (observer !== undefined)
-    return refuse(observer.path, `${observer.id} is an observer, whose copy never counts; name another node`);
+    return refuse(
+      observer.path,
+      `${observer.id} is an observer and does not count toward the quorum; use another node`,
+    );
   const fault = faultOfRules(foundingRules(policy, nodes));
   return fault === null ? { ok: true, policy } : refuse(fault.path, `${fault.reason}; ${fault.nextStep}`);
 }
 
-/** The rules of a new cluster, as the core knows them. */
+/** The ruleset of a new cluster, in the core's representation. */
 export function foundingRules(policy: Policy, nodes: readonly NodeConfig[]): Ruleset {
   const cohort = membersOf(nodes).map(({ id, labels, lead }) => ({ id, incarnation: "", labels, eligible: lead }));
   return { policy, cohort: cohort.sort((a, b) => (a.id < b.id ? -1 : 1)) };
 }
 
-/** Policies that are allowed, and probably not meant so. */
+/** Warns about policies that are valid but probably unintended. */
 export function policyWarnings({ source, nodes }: CheckInput, policy: Policy): readonly Problem[] {
   const rules = foundingRules(policy, nodes);
   const { cohort } = rules;
@@ -53,24 +57,28 @@ export function policyWarnings({ source, nodes }: CheckInput, policy: Policy): r
   const places = typeof policy === "object" && "leaders" in policy ? Object.values(policy.leaders) : [policy];
   const unlabelled = [...new Set(places.flatMap(placesAsked))].flatMap((label) => {
     const lacking = withoutLabel(cohort, label);
-    return lacking === null ? [] : [`${lacking.reason}, so a copy there counts for no ${label}; ${lacking.nextStep}`];
+    return lacking === null
+      ? []
+      : [`${lacking.reason}, so a copy there does not count toward any ${label}; ${lacking.nextStep}`];
   });
   const needed = neededBy(rules);
   const { copies } = survivalOf(rules);
   const advice =
     needed.length === cohort.length
-      ? `${copies} copies on ${cohort.length} nodes: no node may be lost for a failover, since the lost leader's copy would be needed; add a node`
-      : `without ${needed.join(" or ")} no leader can be elected; let the policy do without any one node`;
+      ? `with ${copies} copies on ${cohort.length} nodes, failover is impossible because it would need the failed ` +
+        "leader's copy; add a node"
+      : `no leader can be elected without ${needed.join(" or ")}; use a policy that tolerates the loss of any one ` +
+        "node";
   return [...unlabelled.map(warn), ...(needed.length === 0 ? [] : [warn(advice)])];
 }
 
-/** The losses that a policy survives. */
+/** The failures that a policy tolerates. */
 export interface Tolerance {
-  /** Copies that make a commit durable, the leader's included. */
+  /** The number of copies that make a commit durable, including the leader's. */
   readonly copies: number;
-  /** Followers that may be lost while commits go on. */
+  /** How many followers can fail without blocking commits. */
   readonly commits_survive: number;
-  /** Nodes, the leader included, that may be lost while the others can still elect a leader. */
+  /** How many nodes, including the leader, can fail while the rest can still elect a leader. */
   readonly failover_survives: number;
 }
 

@@ -1,11 +1,11 @@
-/** One problem of a configuration: where it is, and what to do. */
+/** A configuration error or warning, with its location. */
 export interface Problem {
   readonly file: string;
   readonly line: number;
   readonly column: number;
-  /** Dotted path of the key (`policy.at_least`); empty if the problem is the file as a whole. */
+  /** Dotted path of the key (`policy.at_least`), or empty if the whole file is affected. */
   readonly path: string;
-  /** The problem, a semicolon, and what to do. */
+  /** The error and the hint, separated by "; ". */
   readonly message: string;
 }
 
@@ -15,7 +15,9 @@ export function formatProblem(problem: Problem): string {
   return `${file}:${line}:${column} ${path === "" ? "" : `${path}: `}${message}`;
 }
 
-/** In the order of the file, each once: two checks may find the same problem, and two nodes may share a line. */
+/**
+ * Sorts by position and removes duplicates, which arise when two checks find the same error or two nodes share a line.
+ */
 export function sortProblems(problems: readonly Problem[]): readonly Problem[] {
   const seen = new Set<string>();
   return [...problems]

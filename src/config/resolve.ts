@@ -14,14 +14,14 @@ export const DEFAULT_POSTGRES_PORT = 5432;
 export const DEFAULT_HTTP_PORT = 8008;
 export const DEFAULT_SUPERUSER = "postgres";
 export const DEFAULT_REPLICATION_USER = "quorate_replication";
-/** Most of a network of 1 Gbit/s, and a tenth of 10 Gbit/s. A clone of 1 TB takes three hours. */
+/** Most of a 1 Gbit/s link, or a tenth of 10 Gbit/s. Cloning 1 TB takes three hours. */
 export const DEFAULT_MAX_RATE_KB = 100 * 1024;
-/** One at a time would bring the first node back sooner. But a new cluster of three has two nodes to clone. */
+/** One at a time would finish the first clone sooner, but a new three-node cluster has two nodes to clone. */
 export const DEFAULT_AT_ONCE = 2;
-/** Not per node: all nodes that are away need the same WAL. */
+/** A total rather than a per-node limit, because all nodes that are down need the same WAL. */
 export const DEFAULT_KEEP_WAL_KB = 4 * 1024 * 1024;
 const DEFAULT_KEEP_LOG_KB = 64 * 1024;
-/** As initdb has it. */
+/** The default of initdb. */
 const DEFAULT_WAL_SEGMENT_KB = 16 * 1024;
 const DATA_ROOT = "/var/lib/quorate";
 
@@ -33,13 +33,13 @@ export function passwordKey(id: string, role: RoleName): string {
   return `${id}/${role}`;
 }
 
-/** Postgres writes booleans as on and off. */
+/** PostgreSQL spells booleans as on and off. */
 export function settingText(value: string | number | boolean): string {
   if (typeof value === "boolean") return value ? "on" : "off";
   return String(value);
 }
 
-/** Relative paths are relative to the file, whatever the working directory is. */
+/** Relative paths are relative to the configuration file, not to the working directory. */
 export function resolvePath(file: string, path: string): string {
   return resolve(dirname(resolve(file)), path);
 }
@@ -49,14 +49,14 @@ export function dataDirOf(file: string, top: FileConfig, node: FileNode, id: str
   return written === undefined ? join(DATA_ROOT, top.cluster ?? "", id) : resolvePath(file, written);
 }
 
-/** Null unless all three files are named, inside the node or at the top. */
+/** Null unless all three files are set, in the node or at the top level. */
 function tlsOf(file: string, top: FileConfig, node: FileNode): TlsPaths | null {
   const { ca, cert, key } = { ...top.tls, ...node.tls };
   if (ca === undefined || cert === undefined || key === undefined) return null;
   return { ca: resolvePath(file, ca), cert: resolvePath(file, cert), key: resolvePath(file, key) };
 }
 
-/** The values of one node: written inside the node, else at the top of the file, else defaults. */
+/** Resolves one node's values. Node-level keys override top-level keys, which override the defaults. */
 export function resolveNode(file: string, top: FileConfig, id: string, passwords: Passwords): NodeConfig {
   const node = lookUp(top.nodes, id) ?? {};
   const role = (name: RoleName, fallback: string) => {
@@ -107,7 +107,9 @@ function rejoinOf(top: FileConfig, node: FileNode): RejoinConfig {
   return { max_rate_kb_per_s: max_rate, at_once, keep_wal_kb: keep_wal ?? DEFAULT_KEEP_WAL_KB };
 }
 
-/** Null if several nodes of one address have only the default port: a health check could ask the wrong node. */
+/**
+ * Null if several nodes at one address would use the default port, because a health check could reach the wrong node.
+ */
 function httpPort(top: FileConfig, id: string): number | null {
   const { [id]: own, ...others } = top.nodes ?? {};
   const written = own?.http?.port ?? top.http?.port;

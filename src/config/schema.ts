@@ -15,10 +15,10 @@ import {
   yesOrNo,
 } from "./value_types.js";
 
-/*
- * The schema of quorate.yaml checks each value by itself. Every key is optional here: cross_checks.ts asks for the required
- * keys and compares values, so that one missing key does not hide other mistakes. Each message names the problem and, after
- * the semicolon, what to do.
+/**
+ * The schema of quorate.yaml, which validates each value in isolation. Every key is optional here, so that one missing
+ * key does not hide other errors; cross_checks.ts checks required keys and compares values. Each message has the form
+ * "error; hint".
  */
 
 /** A value as it would be written in the file, or a phrase for a default that depends on other values. */
@@ -34,40 +34,40 @@ function key<T extends z.ZodType>(type: T, description: string, keyDefault?: Key
   return optional;
 }
 
-/** A node that is to lead last has the lowest. One that never leads has `lead: false`. */
+/** Priorities start at 1. A node that must never become leader uses `lead: false` instead. */
 const PRIORITY_MAX = 1000;
 
-const callback = nonEmpty("a command", "write the path of a program, with its arguments");
+const callback = nonEmpty("a command", "specify the path of an executable and its arguments");
 
 const role = (what: string, user: string) =>
   z.strictObject(
     {
       user: key(
-        z.string({ error: not("a role name", "write a text") }).regex(/^(?!pg_)[a-z_][a-z0-9_]{0,62}$/, {
-          error: not("a role name", "use lower-case letters, digits and _, at most 63, not beginning with pg_"),
+        z.string({ error: not("a role name", "use a string") }).regex(/^(?!pg_)[a-z_][a-z0-9_]{0,62}$/, {
+          error: not("a valid role name", "use at most 63 lower-case letters, digits and _, not beginning with pg_"),
         }),
         "Name of the role: lower-case letters, digits and `_`, at most 63 characters, not beginning with `pg_`.",
         { value: user },
       ),
       password_file: key(
-        nonEmpty("a path", "name a file that holds the password alone"),
+        nonEmpty("a path", "specify a file that contains only the password"),
         `File with mode 0600 that contains only the password. \`QUORATE_${what.toUpperCase()}_PASSWORD\` takes precedence. Without either, the password is generated at bootstrap.`,
       ),
     },
-    { error: not(`the ${what} role`, "write { user: NAME, password_file: PATH }") },
+    { error: not(`a valid ${what} role definition`, "use { user: NAME, password_file: PATH }") },
   );
 
-/** The bounds of BASE_BACKUP, https://www.postgresql.org/docs/current/protocol-replication.html */
-const RATE = { min: 32, max: 2 ** 20, of: "a rate per second", word: "unlimited", perSecond: true } as const;
-/** With less, a follower that merely restarts could find its WAL gone, and would have to clone. */
-const KEPT_WAL = { min: 256 * 1024, max: 2 ** 31, of: "the WAL that is kept for a node" } as const;
+/** The limits of MAX_RATE in BASE_BACKUP: https://www.postgresql.org/docs/current/protocol-replication.html */
+const RATE = { min: 32, max: 2 ** 20, of: "the clone rate per second", word: "unlimited", perSecond: true } as const;
+/** With less, a follower could lose the WAL it needs during a simple restart and would have to be cloned. */
+const KEPT_WAL = { min: 256 * 1024, max: 2 ** 31, of: "WAL retention" } as const;
 
-/** A quarter of it is one file, which has to hold the reason of a failed start. */
-const KEPT_LOG = { min: 1024, max: 2 ** 30, of: "the log of Postgres that is kept" } as const;
+/** Each log file gets a quarter of this and must be large enough to hold the reason for a failed start. */
+const KEPT_LOG = { min: 1024, max: 2 ** 30, of: "PostgreSQL log retention" } as const;
 
 const atOnce = whole("a number of clones", 1, 8);
 
-/** Lines pasted out of a pg_hba.conf: one text, with comments and empty lines. */
+/** Accepts lines pasted from a pg_hba.conf as one string, including comments and blank lines. */
 function hbaLines(value: unknown): unknown {
   if (typeof value !== "string") return value;
   return value.split(/\r?\n/).filter((line) => !/^\s*(#|$)/.test(line));
@@ -77,12 +77,12 @@ const postgres = z.strictObject(
   {
     port: key(portNumber, "TCP port of PostgreSQL.", { value: 5432 }),
     bin_dir: key(
-      nonEmpty("a path", "name the folder that holds `postgres` and `initdb`"),
+      nonEmpty("a path", "specify the directory that contains `postgres` and `initdb`"),
       "Directory with the PostgreSQL binaries. Without it, a new cluster uses the first PostgreSQL in `PATH`, or else the newest one of the distribution. Existing data always runs with binaries of its own major version.",
       { text: "detected" },
     ),
     data_dir: key(
-      nonEmpty("a path", "name the folder that holds PG_VERSION, or will hold it"),
+      nonEmpty("a path", "specify the directory that contains or will contain PG_VERSION"),
       "PostgreSQL data directory (`PGDATA`), for an existing server that is adopted in place. Clones are created next to it, so the sidecar's user needs write access to the parent directory.",
       { text: "`pgdata` in `data_dir`" },
     ),
@@ -98,7 +98,7 @@ const postgres = z.strictObject(
     ),
     settings: key(
       z.record(z.string(), settingValue, {
-        error: not("a map of settings", "write NAME: VALUE lines below it, or remove it"),
+        error: not("a map of parameters", "add NAME: VALUE lines below this key, or remove it"),
       }),
       "PostgreSQL parameters, as in `postgresql.conf`. Parameters that Quorate manages, such as `synchronous_standby_names` and `port`, are rejected. A node's parameters are merged with those at the top level.",
     ),
@@ -109,9 +109,9 @@ const postgres = z.strictObject(
           hbaLines,
           z.array(
             z
-              .string({ error: not("a line of pg_hba.conf", "write a text") })
+              .string({ error: not("a pg_hba.conf line", "use a string") })
               .regex(/^\s*(local|host|hostssl|hostnossl|hostgssenc|hostnogssenc)\s+[^\r\n]+$/, {
-                error: not("a line of pg_hba.conf", "write it like `host all all 10.0.0.0/8 scram-sha-256`"),
+                error: not("a valid pg_hba.conf line", "use the form `host all all 10.0.0.0/8 scram-sha-256`"),
               }),
             { error: not("a list of pg_hba.conf lines", "write each line as `- host ...`") },
           ),
@@ -123,28 +123,25 @@ const postgres = z.strictObject(
     superuser: key(role("superuser", "postgres"), "The PostgreSQL superuser."),
     replication: key(role("replication", "quorate_replication"), "The role for streaming replication and cloning."),
   },
-  { error: not("a block of keys", "write keys like `port: 5432` below it, or remove it") },
+  { error: not("a map", "add keys such as `port: 5432` below this key, or remove it") },
 );
 
 const tls = z.strictObject(
   {
-    ca: key(
-      nonEmpty("a path", "name the file with the certificate of the authority"),
-      "Certificate of the certificate authority.",
-    ),
-    cert: key(nonEmpty("a path", "name the file with the node's certificate"), "Certificate of the node."),
+    ca: key(nonEmpty("a path", "specify the CA certificate file"), "Certificate of the certificate authority."),
+    cert: key(nonEmpty("a path", "specify the node's certificate file"), "Certificate of the node."),
     key: key(
-      nonEmpty("a path", "name the file with the private key of that certificate"),
+      nonEmpty("a path", "specify the private key file of the node's certificate"),
       "Private key for `tls.cert`.",
     ),
   },
-  { error: not("a block of keys", "write { ca: PATH, cert: PATH, key: PATH }, or remove it") },
+  { error: not("a map", "use { ca: PATH, cert: PATH, key: PATH }, or remove this key") },
 );
 
-/** Keys at the top of the file hold for all nodes; the same key inside a node wins. */
+/** At the top level these keys apply to all nodes. The same key inside a node takes precedence. */
 const perNode = {
   data_dir: key(
-    nonEmpty("a path", "name the folder for this node's data"),
+    nonEmpty("a path", "specify the directory for this node's data"),
     "Directory of the node, with the PostgreSQL data in `pgdata/` and the sidecar's state in `state/`. It must not be, or lie inside, the data directory of another PostgreSQL server.",
     { text: "`/var/lib/quorate/CLUSTER/NODE`" },
   ),
@@ -162,7 +159,7 @@ const perNode = {
           { value: 8008 },
         ),
       },
-      { error: not("a block of keys", "write { port: 8008 }, or remove it") },
+      { error: not("a map", "use { port: 8008 }, or remove this key") },
     ),
     "The HTTP server for health checks, the REST API, metrics and the web page.",
   ),
@@ -183,7 +180,7 @@ const perNode = {
           { value: "4GB" },
         ),
       },
-      { error: not("a block of keys", "write { max_rate: 100MB }, or remove it") },
+      { error: not("a map", "use { max_rate: 100MB }, or remove this key") },
     ),
     "Limits for cloning and for WAL retention.",
   ),
@@ -197,7 +194,7 @@ const perNode = {
         on_start: key(callback, "Command that runs when PostgreSQL has started as a primary or a standby."),
         on_stop: key(callback, "Command that runs when PostgreSQL has stopped."),
       },
-      { error: not("a block of keys", "write { on_role_change: COMMAND }, or remove it") },
+      { error: not("a map", "use { on_role_change: COMMAND }, or remove this key") },
     ),
     "Commands that are called as in Patroni, with three arguments: the event, the role (`primary` or `replica`) and the cluster name. They run asynchronously as the sidecar's user, are terminated after 30 s, and are not retried.",
   ),
@@ -210,7 +207,7 @@ const perNode = {
           { value: "1500ms" },
         ),
       },
-      { error: not("a block of keys", "write { detect: 1500ms }, or remove it") },
+      { error: not("a map", "use { detect: 1500ms }, or remove this key") },
     ),
     "Timeouts.",
   ),
@@ -224,7 +221,7 @@ const perNode = {
           { value: "64MB" },
         ),
       },
-      { error: not("a block of keys", "write { level: info }, or remove it") },
+      { error: not("a map", "use { level: info }, or remove this key") },
     ),
     "Logging.",
   ),
@@ -252,25 +249,28 @@ const node = z.strictObject(
       { value: false },
     ),
     priority: key(
-      whole("a priority", 1, PRIORITY_MAX),
+      whole("a valid priority", 1, PRIORITY_MAX),
       "Failover priority. Among nodes with the same WAL, the one with the highest priority is elected.",
       { value: 1 },
     ),
     labels: key(
       z.record(
         z.string(),
-        withForm({ kind: "label" }, z.string({ error: not("a text", 'write a label as a text, in quotes: "1"') })),
+        withForm(
+          { kind: "label" },
+          z.string({ error: not("a string", 'put the label value in quotes, for example "1"') }),
+        ),
         {
-          error: not("a map of labels", "write it like { zone: a }"),
+          error: not("a map of labels", "use the form { zone: a }"),
         },
       ),
       "Location of the node, such as `{ zone: a, rack: r7 }`. Durability policies select nodes by label, and so does the health check `/replica?tag_zone=a`.",
     ),
   },
-  { error: not("a node", "write it like { host: 10.0.0.1 }") },
+  { error: not("a node definition", "use the form { host: 10.0.0.1 }") },
 );
 
-/** `n1: 10.0.0.1`, and `n1: [fe80::1]`, which is a list for YAML. */
+/** Expands the short forms `n1: 10.0.0.1` and `n1: [fe80::1]`, which YAML parses as a list. */
 function hostAlone(value: unknown): unknown {
   return (typeof value === "string" && value !== "") || Array.isArray(value) ? { host: value } : value;
 }
@@ -283,8 +283,11 @@ export const fileSchema = z.strictObject(
     cluster: key(
       withForm(
         { kind: "name" },
-        z.string({ error: not("a cluster name", "write a text") }).regex(CLUSTER_NAME, {
-          error: not("a cluster name", "begin with a letter or a digit, then use those, `_`, `.` and `-`, at most 63"),
+        z.string({ error: not("a cluster name", "use a string") }).regex(CLUSTER_NAME, {
+          error: not(
+            "a valid cluster name",
+            "use at most 63 letters, digits, `_`, `.` and `-`, beginning with a letter or digit",
+          ),
         }),
       ),
       "Name of the cluster: a letter or digit, then letters, digits, `_`, `.` and `-`, at most 63 characters. It is part of the default `data_dir`, so editing it does not rename an existing cluster.",
@@ -292,12 +295,12 @@ export const fileSchema = z.strictObject(
     ),
     nodes: key(
       z.record(z.string(), withForm({ kind: "node" }, z.preprocess(hostAlone, node)), {
-        error: not("a map of nodes", "write it like { n1: { host: 10.0.0.1 }, ... }"),
+        error: not("a map of nodes", "use the form { n1: { host: 10.0.0.1 }, ... }"),
       }),
       "The nodes by name: 2 to 25, and at least three for automatic failover. A name is a letter, then letters, digits, `-`, `_` and `.`, at most 40 characters. Names must differ in more than case, `-`, `_` and `.`.",
       "required",
     ),
-    // policy.ts checks it: a policy is a word or a map, each with messages of its own.
+    // Validated in policy.ts, because a policy can be a string or a map, each with its own error messages.
     policy: key(
       withForm({ kind: "policy" }, z.unknown()),
       "Durability policy: which nodes must have flushed a commit before it is acknowledged, such as `majority`, `{ at_least: 2 }` or `{ zones: 2 }`. The file sets it at bootstrap. After that, change it, `labels`, `lead` and `priority` with `quorate policy set`.",
@@ -314,7 +317,7 @@ export const fileSchema = z.strictObject(
       { text: "not set" },
     ),
   },
-  { error: not("a configuration", "write a map that begins with `cluster: NAME`") },
+  { error: not("a valid configuration", "the file must be a map that begins with `cluster: NAME`") },
 );
 
 export type FileConfig = z.output<typeof fileSchema>;
@@ -322,7 +325,7 @@ export type FileNode = z.output<typeof node>;
 
 const keys = (shape: object): readonly string[] => Object.keys(shape);
 
-/** The keys that are known inside each block, for "did you mean". */
+/** The valid keys of each block, for "did you mean" suggestions. */
 export const KNOWN_KEYS: Readonly<Record<string, readonly string[]>> = {
   "": keys(fileSchema.shape),
   node: keys(node.shape),

@@ -12,10 +12,10 @@ export interface NodeHints {
 
 export type NodeSelection =
   | { readonly kind: "selected"; readonly node: NodeConfig }
-  /** In the form of a configuration problem, without its place: `path: problem; what to do`. */
+  /** Formatted like a configuration error without a location: `path: error; hint`. */
   | { readonly kind: "refused"; readonly message: string };
 
-/** Finds out which node this is: the named one, else the only node whose host is a name or address of this machine. */
+/** Selects the local node: the specified one, or else the only node whose host is a name or address of this machine. */
 export function selectNode(config: ClusterConfig, hints: NodeHints): NodeSelection {
   const ids = config.nodes.map(({ id }) => id).join(", ");
   const asked = hints.flag ?? (hints.env === "" ? undefined : hints.env);
@@ -25,7 +25,7 @@ export function selectNode(config: ClusterConfig, hints: NodeHints): NodeSelecti
     const from = hints.flag !== undefined ? "--node" : "QUORATE_NODE";
     return {
       kind: "refused",
-      message: `${from}: ${config.file} has no node ${JSON.stringify(asked)}; choose one of ${ids}`,
+      message: `${from}: node ${JSON.stringify(asked)} is not listed in ${config.file}; use one of ${ids}`,
     };
   }
   const matching = config.nodes.filter(({ host }) => isOnThisHost(host, hints.hosts));
@@ -34,9 +34,9 @@ export function selectNode(config: ClusterConfig, hints: NodeHints): NodeSelecti
   if (node === undefined) {
     return {
       kind: "refused",
-      message: `--node: no node of ${config.file} has a name or address of this host; name the node: one of ${ids}`,
+      message: `--node: no node in ${config.file} matches a name or address of this host; specify one of ${ids}`,
     };
   }
   const several = matching.map(({ id }) => id).join(", ");
-  return { kind: "refused", message: `--node: ${several} are all on this host; name one of them` };
+  return { kind: "refused", message: `--node: several nodes are on this host (${several}); specify one of them` };
 }

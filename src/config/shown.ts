@@ -1,20 +1,23 @@
 /**
- * The part of a configuration that a stranger may read. It lists what is shown: a new key, or one of a later version, is
- * withheld until it has a line here.
+ * The part of a configuration that is safe to share. It is based on an allowlist, so a new key, or a key from a later
+ * version, is withheld until it is added here.
  */
 
 export interface ShownConfiguration {
   readonly shown: unknown;
-  /** The texts that are not shown: they may turn up again, as in the log of a command that failed. */
+  /** The withheld strings. They may also appear elsewhere, such as in the log of a failed command. */
   readonly withheld: readonly string[];
 }
 
 export const WITHHELD = "(not shown)";
 
-/** `all`: with everything below it. A function returns null for a value that is withheld. */
+/** `all` allows the value and all its children. A function returns null to withhold a value. */
 type Allowed = "all" | ((value: unknown) => unknown) | { readonly [key: string]: Allowed };
 
-/** Numbers, switches and words of Postgres itself. Others may be commands, keys of extensions, or connections. */
+/**
+ * Core PostgreSQL parameters with numeric, boolean or keyword values. Others may hold commands, keys or connection
+ * strings.
+ */
 const SETTINGS = new Set(
   `max_connections superuser_reserved_connections shared_buffers huge_pages work_mem maintenance_work_mem temp_buffers
   autovacuum_work_mem logical_decoding_work_mem effective_cache_size effective_io_concurrency maintenance_io_concurrency
@@ -37,7 +40,7 @@ function settings(value: unknown): unknown {
   return typeof value !== "object" || value === null ? null : shownSettings({ ...value });
 }
 
-/** Of `postgres.settings`: all names, and the values that cannot be secret. */
+/** Redacts `postgres.settings`: keeps all names, and only the values that cannot be secret. */
 export function shownSettings<T>(all: Readonly<Record<string, T>>): Record<string, T | string> {
   const shown = Object.entries(all).map(([name, set]) => {
     const isPlain = SETTINGS.has(name.toLowerCase()) && PLAIN_VALUE.test(String(set));
@@ -47,7 +50,7 @@ export function shownSettings<T>(all: Readonly<Record<string, T>>): Record<strin
 }
 
 const METHOD = "trust|reject|scram-sha-256|md5|password|gss|sspi|ident|peer|pam|bsd|ldap|radius|cert|oauth";
-/** Who may log in from where, and how. The options behind that may hold the password of a directory. */
+/** Matches a pg_hba.conf line up to the method. The options after it may contain an LDAP password. */
 const HBA = new RegExp(`^\\s*(?:local|host\\w*)\\s+(?:[^\\s"]+\\s+){2,4}?(?:${METHOD})(?=\\s|$)`);
 
 function hba(value: unknown): unknown {
@@ -83,7 +86,7 @@ const NODE: Allowed = {
   http: { host: "all", port: "all" },
   tls: { ca: "all", cert: "all", key: "all" },
   rejoin: { max_rate_kb_per_s: "all", at_once: "all", keep_wal_kb: "all" },
-  // Which events have a command, and none of the commands.
+  // Shows which events have a callback, but not the commands.
   callbacks: {},
   timings: "all",
   log: { level: "all", postgres_kb: "all" },
@@ -99,7 +102,7 @@ const CLUSTER: Allowed = {
   timings: "all",
 };
 
-/** @param values as `ClusterConfig` has them, or as another sidecar tells them. */
+/** @param values in the form of `ClusterConfig`, or as reported by another sidecar. */
 export function shownConfiguration(values: unknown): ShownConfiguration {
   const shown = shownOf(values, CLUSTER);
   const seen = new Set(textsIn(shown));
@@ -119,7 +122,7 @@ function shownOf(value: unknown, allowed: Allowed): unknown {
   return Object.fromEntries(fields);
 }
 
-/** All texts of a value, the names of its fields as well. */
+/** All strings in a value, including its keys. */
 export function textsIn(value: unknown): readonly string[] {
   if (typeof value === "string") return [value];
   if (typeof value !== "object" || value === null) return [];

@@ -15,27 +15,27 @@ import { hideVariables, readText, showVariables } from "./text.js";
 
 export type Path = readonly (string | number)[];
 
-/** A name or value of any length would hide what is wrong with it. */
+/** Length limits, so that a very long key or value does not bury the error. */
 const SHOWN_MAX = { path: 200, message: 4000 };
 
 const WHAT_TO_DO: Readonly<Record<string, string>> = {
-  DUPLICATE_KEY: "keep one of them",
+  DUPLICATE_KEY: "remove one of them",
   TAB_AS_INDENT: "indent with spaces",
-  BAD_INDENT: "line the keys up with their neighbours",
-  MULTIPLE_DOCS: "keep one document: remove everything from the second `---` on",
-  MISSING_CHAR: "close the bracket or quote that was opened",
-  BLOCK_AS_IMPLICIT_KEY: "put the nested keys on lines of their own",
+  BAD_INDENT: "align the key with the other keys of its block",
+  MULTIPLE_DOCS: "remove everything from the second `---` on",
+  MISSING_CHAR: "close the open bracket or quote",
+  BLOCK_AS_IMPLICIT_KEY: "put each nested key on its own line",
   MULTILINE_IMPLICIT_KEY: "put a space after the colon, as in `key: value`",
-  UNEXPECTED_TOKEN: "look for a bracket, quote or colon too many or too few, here or just before",
+  UNEXPECTED_TOKEN: "check for an extra or missing bracket, quote or colon at or just before this position",
 };
 
-/** Replaces messages of the YAML library that are meant for programmers. */
+/** Replaces YAML library messages that are written for programmers. */
 const WHAT_IS_WRONG: Readonly<Record<string, string>> = {
-  DUPLICATE_KEY: "the same key twice",
+  DUPLICATE_KEY: "duplicate key",
   MULTIPLE_DOCS: "more than one YAML document in the file",
 };
 
-/** A configuration file as YAML, with the place of each key for messages. */
+/** A parsed YAML configuration file, with the location of each key for error messages. */
 export class ConfigSource {
   readonly file: string;
   readonly #document: Document.Parsed;
@@ -49,27 +49,28 @@ export class ConfigSource {
       lineCounter: this.#lines,
       prettyErrors: false,
       merge: true,
-      // The library would write warnings of its own to stderr.
+      // Otherwise the library prints its own warnings to stderr.
       logLevel: "error",
     });
   }
 
-  /** Errors of the YAML syntax. If there are any, the values cannot be checked. */
+  /** The YAML syntax errors. If there are any, the values cannot be validated. */
   syntaxProblems(): readonly Problem[] {
     const errors = [...this.#document.errors, ...this.#document.warnings].sort((a, b) => a.pos[0] - b.pos[0]);
-    // What follows a mistake is misread: the first place is the only one that is certain. A key may be there twice anywhere.
+    // Only the first syntax error is reliable, because the parser misreads what follows. Duplicate keys are reliable
+    // anywhere.
     const [first, ...behind] = errors.filter(({ code }) => code !== "DUPLICATE_KEY");
     const shown = first === undefined ? errors : [first];
     const problems = shown.map((error) => {
       const what = WHAT_IS_WRONG[error.code] ?? `YAML: ${error.message}`;
-      const more = behind.length > 0 ? ` (and ${behind.length} more behind it)` : "";
-      const todo = WHAT_TO_DO[error.code] ?? "correct the syntax at this place";
+      const more = behind.length > 0 ? ` (and ${behind.length} more after it)` : "";
+      const todo = WHAT_TO_DO[error.code] ?? "correct the syntax at this position";
       return this.#at(error.pos[0], "", `${what}${more}; ${todo}`);
     });
     return first === undefined ? [...problems, ...this.#unknownAliases()] : problems;
   }
 
-  /** Found here, because the library does not report the place of an unknown alias. */
+  /** Detected here because the library does not report the location of an unknown alias. */
   #unknownAliases(): readonly Problem[] {
     const anchors = new Set<string>();
     const problems: Problem[] = [];
@@ -77,7 +78,9 @@ export class ConfigSource {
       Node: (_, node) => {
         if (isAlias(node)) {
           if (anchors.has(node.source)) return;
-          const message = `YAML: the alias *${node.source} refers to nothing above it; write the value out, put it in quotes if it is a text, or define &${node.source} first`;
+          const message =
+            `YAML: alias *${node.source} has no preceding anchor; write the value itself, quote it if it is a ` +
+            `string, or define &${node.source} first`;
           problems.push(this.#at(node.range?.[0] ?? 0, "", message));
         } else if (node.anchor !== undefined) anchors.add(node.anchor);
       },
@@ -86,8 +89,8 @@ export class ConfigSource {
   }
 
   /**
-   * The plain value of the whole file.
-   * @throws ReferenceError for aliases that refer to nothing, or that expand without limit.
+   * The whole file as a JavaScript value.
+   * @throws ReferenceError for aliases that are undefined or expand too many times.
    */
   value(): unknown {
     return this.#document.toJS({ maxAliasCount: 50 });
@@ -97,13 +100,16 @@ export class ConfigSource {
     return path.length === 0 || this.#find(path) !== undefined;
   }
 
-  /** How many keys the map at `path` has by itself; 0 if it is none. */
+  /** The number of keys in the map at `path`, excluding merged ones. 0 if it is not a map. */
   keysAt(path: Path): number {
     const node = this.#find(path)?.value;
     return isMap(node) ? node.items.length : 0;
   }
 
-  /** The characters of a value that YAML may have turned into a number or a boolean: `1.10` is no 1.1 in a text. */
+  /**
+   * The source text of a scalar that YAML may have parsed as a number or boolean. As a string, `1.10` must not become
+   * 1.1.
+   */
   writtenText(path: Path): string | undefined {
     const node = this.#find(path)?.value;
     return isScalar(node) && node.source !== undefined ? showVariables(node.source) : undefined;
@@ -128,7 +134,7 @@ export class ConfigSource {
     return used;
   }
 
-  /** A problem with the key at `path`, placed at the key, or at its nearest ancestor that was written. */
+  /** Creates a problem located at the key `path`, or at its nearest ancestor that is present in the file. */
   problem(path: Path, message: string): Problem {
     let offset = 0;
     for (let depth = path.length; depth > 0; depth--) {
@@ -156,7 +162,7 @@ export class ConfigSource {
     };
   }
 
-  /** Where the key (in a list: the item) at `path` begins, and its value; undefined if it was not written. */
+  /** The offset and value of the key or list item at `path`. Undefined if it is not in the file. */
   #find(path: Path): Found | undefined {
     let node: unknown = this.#document.contents;
     let offset = 0;
@@ -175,7 +181,7 @@ export class ConfigSource {
     return { offset, value: this.#resolved(node) };
   }
 
-  /** The entry of a map, else that of the maps which `<<` merges into it. */
+  /** Looks up a key in a map, and then in the maps merged into it with `<<`. */
   #entry(map: YAMLMap, key: string): Found | undefined {
     const merged: unknown[] = [];
     for (const pair of map.items) {
@@ -199,7 +205,7 @@ export class ConfigSource {
   }
 }
 
-/** Its beginning and its end, which says what to do. */
+/** Removes the middle of a long text, keeping the hint at its end. */
 function shortened(text: string, max: number): string {
   return text.length <= max ? text : `${text.slice(0, max / 2)} ... ${text.slice(-max / 2)}`;
 }
@@ -209,7 +215,10 @@ interface Found {
   readonly value: unknown;
 }
 
-/** Reads the file again, for problems that are found later with values of a node: each gets its place, if it still has one. */
+/**
+ * Rereads the file and returns a function that locates problems found later in a node's values, if the file is still
+ * readable.
+ */
 export async function placesIn(file: string): Promise<(id: string, key: Path, message: string) => Problem> {
   const read = await readText(file);
   const source = read.kind === "refused" ? null : new ConfigSource(file, read.text);
@@ -219,7 +228,9 @@ export async function placesIn(file: string): Promise<(id: string, key: Path, me
       : source.problem(written(source, id, key), message);
 }
 
-/** Where a node's value was written: inside the node, or at the top. The place of a default is the node. */
+/**
+ * The path at which a node's value is set: inside the node or at the top level. A default is attributed to the node.
+ */
 export function written(source: ConfigSource, id: string, key: Path): Path {
   const inside = ["nodes", id, ...key];
   return source.has(inside) || !source.has(key) ? inside : key;

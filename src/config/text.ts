@@ -2,15 +2,15 @@ import { existsSync } from "node:fs";
 import { lookUp } from "../core/look_up.js";
 import { readAtMost } from "../tls/files.js";
 
-/** A larger file is no configuration: it was named by mistake. */
+/** A larger file was certainly specified by mistake. */
 const BYTES_MAX = 1_000_000;
 
 export type TextRead =
   | { readonly kind: "read"; readonly text: string }
-  /** `line`: the first line that is not UTF-8; 1 if the file cannot be read at all. */
+  /** `line` is the first line with invalid UTF-8, or 1 if the file could not be read at all. */
   | { readonly kind: "refused"; readonly line: number; readonly message: string };
 
-/** Reads the configuration file as text, or says why it cannot. */
+/** Reads the configuration file as text. */
 export async function readText(file: string): Promise<TextRead> {
   let bytes: Buffer | null;
   try {
@@ -19,25 +19,27 @@ export async function readText(file: string): Promise<TextRead> {
     return { kind: "refused", line: 1, message: unreadable(file, error as NodeJS.ErrnoException) };
   }
   if (bytes === null) {
-    const message = "more than 1 MB, which no configuration has; name the right file with --config";
+    const message =
+      "the file is larger than 1 MB, too large for a configuration file; specify the correct file with --config";
     return { kind: "refused", line: 1, message };
   }
   const text = decoded(bytes);
-  // Without any line feed, the lines end as on old Macs.
+  // A file without line feeds uses classic Mac OS line endings.
   if (text !== null) return { kind: "read", text: text.includes("\n") ? text : text.replaceAll("\r", "\n") };
-  const message = "the file is not UTF-8 text; save it as UTF-8";
+  const message = "the file is not valid UTF-8; save it as UTF-8";
   return { kind: "refused", line: firstForeignLine(bytes), message };
 }
 
 function unreadable(file: string, { code, message }: NodeJS.ErrnoException): string {
-  if (code === "EISDIR") return "this is a directory, not a file; name the file in it, as in DIRECTORY/quorate.yaml";
+  if (code === "EISDIR") return "the path is a directory; specify the file, for example DIRECTORY/quorate.yaml";
   const other = file.endsWith(".yml") ? file.replace(/yml$/, "yaml") : file.replace(/yaml$/, "yml");
-  if (code === "ENOENT" && existsSync(other)) return `the file does not exist, but ${other} does; name that one`;
-  const cause = code === "ENOENT" ? "does not exist" : `cannot be read: ${message}`;
-  return `the file ${cause}; name the right one with --config, or make it readable`;
+  if (code === "ENOENT" && existsSync(other))
+    return `the file does not exist, but ${other} does; specify that file instead`;
+  const cause = code === "ENOENT" ? "does not exist" : `could not be read: ${message}`;
+  return `the file ${cause}; specify the correct file with --config, or check its permissions`;
 }
 
-/** What Windows' editors call Unicode is UTF-16, and begins with one of these pairs. */
+/** Windows editors save "Unicode" as UTF-16 with a byte order mark. */
 function encodingOf(bytes: Uint8Array): string {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return "utf-16le";
   return bytes[0] === 0xfe && bytes[1] === 0xff ? "utf-16be" : "utf-8";
@@ -51,7 +53,7 @@ function decoded(bytes: Uint8Array): string | null {
   }
 }
 
-/** In UTF-8 the byte of a line feed is part of no other character, so lines can be checked one by one. */
+/** In UTF-8 the line feed byte never occurs inside another character, so each line can be checked separately. */
 function firstForeignLine(bytes: Buffer): number {
   let line = 1;
   for (let start = 0; start < bytes.length; line += 1) {
@@ -64,8 +66,9 @@ function firstForeignLine(bytes: Buffer): number {
 }
 
 /**
- * `${NAME}` and `${NAME:-DEFAULT}` in values. Inside `{ }` and `[ ]` YAML would take the braces for its own, so the file is
- * parsed with other characters in their place. These are as long, so each place in the file stays the same.
+ * Support for `${NAME}` and `${NAME:-DEFAULT}` in values. Inside `{ }` and `[ ]`, YAML would treat the braces as
+ * syntax, so they are replaced by these placeholders before parsing. The length is the same, which preserves all
+ * offsets.
  */
 const OPEN = "\uE000";
 const CLOSE = "\uE001";
@@ -77,7 +80,7 @@ export function hideVariables(text: string): string {
   return text.replace(/\$\{([^{}\r\n]*)\}/g, `$$${OPEN}$1${CLOSE}`);
 }
 
-/** The text as it stands in the file. */
+/** Reverses `hideVariables`. */
 export function showVariables(text: string): string {
   return text.replace(/\$\uE000([^\uE000\uE001]*)\uE001/g, "$${$1}");
 }
@@ -85,8 +88,7 @@ export function showVariables(text: string): string {
 export type Expanded = { readonly text: string } | { readonly problem: string };
 
 /**
- * Puts the values of variables into a text as the file has it. What a variable holds is never looked at again, and
- * `$${NAME}` stands for the text `${NAME}`.
+ * Expands environment variables. Their values are not expanded again, and `$${NAME}` yields the literal text `${NAME}`.
  */
 export function expandVariables(written: string, env: Environment): Expanded {
   let problem: string | undefined;
@@ -94,14 +96,14 @@ export function expandVariables(written: string, env: Environment): Expanded {
     if (escaped !== "") return all.slice(1);
     const [, name, fallback] = INNER.exec(inner) ?? [];
     if (name === undefined) {
-      problem ??= `${all} is no variable; write \${NAME} or \${NAME:-DEFAULT}, or $${all} for this very text`;
+      problem ??= `${all} is not a valid variable reference; use \${NAME} or \${NAME:-DEFAULT}, or $${all} for the literal text`;
       return "";
     }
     const value = lookUp(env, name) ?? "";
     if (value !== "") return value;
     if (fallback !== undefined) return fallback;
     const state = lookUp(env, name) === undefined ? "not set" : "empty";
-    problem ??= `the variable ${name} is ${state}; set it where this command runs, or write \${${name}:-DEFAULT}`;
+    problem ??= `environment variable ${name} is ${state}; set it in the environment of this command, or use \${${name}:-DEFAULT}`;
     return "";
   });
   return problem === undefined ? { text } : { problem };

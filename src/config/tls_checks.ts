@@ -6,23 +6,25 @@ import { written } from "./source.js";
 
 const KEYS = ["ca", "cert", "key"] as const;
 
-/** Whether the file has a key of `tls` anywhere. If so, all nodes need one, or the file is refused. */
+/** Whether `tls` is set anywhere in the file. If so, it must be set for all nodes. */
 export function namesTls({ source, nodes }: Pick<CheckInput, "source" | "nodes">): boolean {
   return source.has(["tls"]) || nodes.some(({ id }) => source.has(["nodes", id, "tls"]));
 }
 
-/** All nodes need TLS or none: a node with TLS and one without cannot talk to each other. */
+/** TLS must be enabled on all nodes or on none, because a node with TLS cannot communicate with one without. */
 export function checkTls(input: CheckInput): readonly Problem[] {
   const { source, file, nodes } = input;
   if (!namesTls({ source, nodes })) return [];
   const problems: Problem[] = [];
   if (file.insecure === true) {
-    problems.push(source.problem(["insecure"], "contradicts `tls`, which would not be used; remove one of the two"));
+    problems.push(source.problem(["insecure"], "conflicts with `tls`, which would be ignored; remove one of the two"));
   }
   for (const { id } of nodes) {
     const missing = KEYS.filter((key) => !source.has(["tls", key]) && !source.has(["nodes", id, "tls", key]));
     if (missing.length === 0 || isKeyRefused(input, id, ["tls"])) continue;
-    const message = `${id} has no ${missing.map((key) => `tls.${key}`).join(", ")}; name the file inside ${id}, or at the top for all nodes`;
+    const message =
+      `${id} is missing ${missing.map((key) => `tls.${key}`).join(", ")}; set the path inside ${id}, or at the top ` +
+      "level for all nodes";
     problems.push(source.problem(written(source, id, ["tls"]), message));
   }
   return problems;
@@ -33,10 +35,7 @@ export interface CertificatesFound {
   readonly warnings: readonly Problem[];
 }
 
-/**
- * Checks the certificates on this host as the other end of a connection will: those of `node`, else of every node whose host
- * is in `ownHosts`.
- */
+/** Verifies local certificates as a peer would: those of `node`, or else of every node whose host is in `ownHosts`. */
 export async function checkCertificates(
   { source, file, nodes }: CheckInput,
   node: string | undefined,
@@ -44,7 +43,7 @@ export async function checkCertificates(
 ): Promise<CertificatesFound> {
   const problems: Problem[] = [];
   const warnings: Problem[] = [];
-  // A certificate names its cluster.
+  // A certificate contains the cluster name, so it cannot be verified without one.
   if (file.cluster === undefined) return { problems, warnings };
   const nowMs = Date.now();
   const here = nodes.filter(({ id, host }) => (node === undefined ? isOnThisHost(host, ownHosts) : id === node));

@@ -6,22 +6,22 @@ const UNIT_MS = new Map([
   ...["h", "hour", "hours"].map((unit) => [unit, 3_600_000] as const),
 ]);
 
-/** Reads `1500ms`, `1.5 s` or `1min`; undefined for anything else, a bare number included: its unit would be a guess. */
+/** Parses `1500ms`, `1.5 s` or `1min`. Returns undefined for anything else, including a number without a unit. */
 export function parseDuration(text: string): number | undefined {
   const [, number, unit] = DURATION_TEXT.exec(text) ?? [];
-  // `5M` would rather be months, or millions.
+  // `5M` is ambiguous: it could mean months or millions.
   const factor = unit === "M" ? undefined : UNIT_MS.get(unit?.toLowerCase() ?? "");
   return factor === undefined ? undefined : Math.round(Number(number) * factor);
 }
 
-/** `M` alone may follow the number, and `MB` or `MiB`. Never `Mb`: a rate of 100Mb may mean bits. */
+/** Accepts `M`, `MB` and `MiB`, but not `Mb`, which in a rate could mean megabits. */
 const SIZE_TEXT = /^\s*(\d{1,9}(?:\.\d{1,6})?)\s*(?:([kKMGT])(?:i?B)?|([kmgt]b?))\s*$/;
 const UNIT_KB = { kB: 1, MB: 1024, GB: 1024 ** 2, TB: 1024 ** 3 } as const;
 const UNIT_OF = { k: "kB", m: "MB", g: "GB", t: "TB" } as const;
 
 /**
- * Reads `512kB`, `100 MB`, `1.5GB` or `10G`, in units of 1024 as Postgres has them; undefined for anything else, a bare
- * number included.
+ * Parses `512kB`, `100 MB`, `1.5GB` or `10G`, with multiples of 1024 as in PostgreSQL. Returns undefined for anything
+ * else, including a number without a unit.
  */
 export function parseKilobytes(text: string): number | undefined {
   const [, number, upper, lower] = SIZE_TEXT.exec(text) ?? [];
@@ -30,14 +30,14 @@ export function parseKilobytes(text: string): number | undefined {
   return Math.round(Number(number) * UNIT_KB[UNIT_OF[letter]]);
 }
 
-/** Writes a size in the largest unit that gives a whole number. */
+/** Formats a size in the largest unit that gives an integer. */
 export function kilobytesText(kb: number): string {
   const units = ["TB", "GB", "MB"] as const;
   const unit = units.find((name) => kb >= UNIT_KB[name] && kb % UNIT_KB[name] === 0) ?? "kB";
   return `${kb / UNIT_KB[unit]}${unit}`;
 }
 
-/* Values as people write them. Each reader gives undefined for what has no certain meaning. */
+/** Lenient parsers for scalar values. Each returns undefined for ambiguous input. */
 
 const TRUE = new Set(["true", "yes", "on"]);
 const FALSE = new Set(["false", "no", "off"]);

@@ -4,7 +4,7 @@ import { DETECT_MAX_MS, DETECT_MIN_MS } from "./derive.js";
 import { readHost } from "./hosts.js";
 import { kilobytesText, parseDuration, parseKilobytes, readBoolean, readWhole } from "./units.js";
 
-/** What a file may contain for a type that reads its input itself, so that zod cannot describe it. */
+/** Describes the accepted input of a type with a custom parser, which zod cannot describe itself. */
 export type ValueForm =
   | { readonly kind: "integer"; readonly min: number; readonly max: number }
   | { readonly kind: "duration"; readonly minMs: number; readonly maxMs: number }
@@ -18,9 +18,9 @@ export function withForm<T extends z.ZodType>(form: ValueForm, type: T): T {
   return type;
 }
 
-/** The written value, cut to one line. Never called for a password. */
+/** Formats a value for an error message, truncated to one line. Never called for a password. */
 function shown(value: unknown): string {
-  if (value === null || value === undefined) return "nothing";
+  if (value === null || value === undefined) return "an empty value";
   const text = typeof value === "bigint" ? String(value) : JSON.stringify(value);
   return text.length > 60 ? `${text.slice(0, 57)}...` : text;
 }
@@ -28,7 +28,7 @@ function shown(value: unknown): string {
 export const not = (what: string, todo: string) => (issue: { readonly input?: unknown }) =>
   `${shown(issue.input)} is not ${what}; ${todo}`;
 
-/** A value that `read` takes, else one problem. `valid` is asked about what was read. */
+/** A type that is parsed by `read` and then checked by `valid`. Either failure produces one error. */
 function readable<T>(
   read: (value: unknown) => T | undefined,
   error: Refusal,
@@ -47,13 +47,16 @@ type Refusal = ReturnType<typeof not>;
 export const whole = (what: string, min: number, max: number) =>
   withForm(
     { kind: "integer", min, max },
-    readable(readWhole, not(what, `write a whole number from ${min} to ${max}`), (n) => n >= min && n <= max),
+    readable(readWhole, not(what, `use an integer from ${min} to ${max}`), (n) => n >= min && n <= max),
   );
 
-export const portNumber = whole("a port", 1, 65535);
+export const portNumber = whole("a valid port number", 1, 65535);
 
 export const yesOrNo = (key: string) =>
-  withForm({ kind: "boolean" }, readable(readBoolean, not("true or false", `write \`${key}: true\` or remove it`)));
+  withForm(
+    { kind: "boolean" },
+    readable(readBoolean, not("true or false", `use \`${key}: true\`, or remove this key`)),
+  );
 
 export const nonEmpty = (what: string, todo: string) =>
   z.string({ error: not(what, todo) }).min(1, { error: not(what, todo) });
@@ -61,14 +64,14 @@ export const nonEmpty = (what: string, todo: string) =>
 const readableHost = z.unknown().transform((value, context): string => {
   const read = readHost(value);
   if ("host" in read) return read.host;
-  context.issues.push({ code: "custom", message: not("a host", read.todo)({ input: value }), input: value });
+  context.issues.push({ code: "custom", message: not("a valid host", read.todo)({ input: value }), input: value });
   return z.NEVER;
 });
 
 export const hostName = withForm({ kind: "host" }, readableHost);
 
 export const settingValue = z.union([z.string(), z.number(), z.boolean()], {
-  error: not("a value of a Postgres setting", "write a text, a number or a boolean"),
+  error: not("a valid PostgreSQL parameter value", "use a string, number or boolean"),
 });
 
 const readableDuration = z.unknown().transform((value, context) => {
@@ -79,11 +82,13 @@ const readableDuration = z.unknown().transform((value, context) => {
   };
   const bare = readWhole(value);
   if (bare !== undefined) return refuse(`${bare} has no unit; write ${bare}${bare < DETECT_MIN_MS ? "s" : "ms"}`);
-  if (ms === undefined) return refuse(`${shown(value)} is not a duration; write it like 1500ms or 2s`);
+  if (ms === undefined) return refuse(`${shown(value)} is not a valid duration; use a value such as 1500ms or 2s`);
   if (ms < DETECT_MIN_MS)
-    return refuse(`${String(value)} would take every hiccup for a failure; use ${DETECT_MIN_MS}ms or more`);
+    return refuse(
+      `${String(value)} is too short and would treat brief delays as failures; use ${DETECT_MIN_MS}ms or more`,
+    );
   if (ms > DETECT_MAX_MS)
-    return refuse(`${String(value)} is too long to be of use; use ${DETECT_MAX_MS / 1000}s or less`);
+    return refuse(`${String(value)} is too long for a failure detection timeout; use ${DETECT_MAX_MS / 1000}s or less`);
   return ms;
 });
 
@@ -109,34 +114,34 @@ const readableSize = (bounds: Size) =>
     if (readWhole(value) !== undefined) return refuse(`${String(value)} has no unit; write ${value}MB${or}`);
     const text = typeof value === "string" ? value : "";
     const kb = parseKilobytes(perSecond ? text.replace(/\/s\s*$/, "") : text);
-    if (kb === undefined) return refuse(`${shown(value)} is not a size; write it like 100MB${or}`);
+    if (kb === undefined) return refuse(`${shown(value)} is not a valid size; use a value such as 100MB${or}`);
     if (kb < min || kb > max)
       return refuse(
-        `${String(value)} is out of bounds for ${of}; use ${kilobytesText(min)} to ${kilobytesText(max)}${or}`,
+        `${String(value)} is out of range for ${of}; use ${kilobytesText(min)} to ${kilobytesText(max)}${or}`,
       );
     return kb;
   });
 
 export const size = (bounds: Size) => withForm({ kind: "size", bounds }, readableSize(bounds));
 
-const LOCALE_FORM = "write it like C.UTF-8 or de_DE.UTF-8 (`locale -a` lists those of a host)";
+const LOCALE_FORM = "use a name such as C.UTF-8 or de_DE.UTF-8 (`locale -a` lists the installed locales)";
 
-const WAL_SEGMENT = { min: 1024, max: 2 ** 20, of: "a WAL segment" } as const;
+const WAL_SEGMENT = { min: 1024, max: 2 ** 20, of: "the WAL segment size" } as const;
 export const walSegment = size(WAL_SEGMENT).refine((kb) => kb === null || Number.isInteger(Math.log2(kb)), {
-  error: "a WAL segment has 1, 2, 4, 8 MB and so on; write 4MB or 16MB",
+  error: "the WAL segment size must be a power of two; use a value such as 4MB or 16MB",
 });
 
-/** A new cluster stores UTF-8, and initdb refuses a locale of another encoding. */
+/** A new cluster uses UTF-8, and initdb rejects a locale with another encoding. */
 export const locale = z
   .string({ error: not("a locale", LOCALE_FORM) })
   .regex(/^(C|[A-Za-z][\w@-]*\.(UTF-8|utf-?8)(@\w+)?)$/, {
-    error: not("a locale with UTF-8", LOCALE_FORM),
+    error: not("a UTF-8 locale", LOCALE_FORM),
   });
 
 const LEVELS = ["trace", "debug", "info", "warn", "error"] as const;
 export type LogLevel = (typeof LEVELS)[number];
 
-/** `WARNING` and `Info` are levels of other programs' files. */
+/** Also accepts spellings from other tools, such as `WARNING` and `Info`. */
 function readLevel(value: unknown): LogLevel | undefined {
   const word = typeof value === "string" ? value.trim().toLowerCase() : "";
   return LEVELS.find((level) => level === (word === "warning" ? "warn" : word));
@@ -144,5 +149,5 @@ function readLevel(value: unknown): LogLevel | undefined {
 
 export const logLevel = withForm(
   { kind: "log_level", levels: LEVELS },
-  readable(readLevel, not("a log level", `use one of ${LEVELS.join(", ")}`)),
+  readable(readLevel, not("a valid log level", `use one of ${LEVELS.join(", ")}`)),
 );

@@ -5,7 +5,7 @@ import type { Problem } from "./problems.js";
 import type { FileNode } from "./schema.js";
 import type { Path } from "./source.js";
 
-/** What says nothing of a node without a Postgres. */
+/** Keys that do not apply to a node without PostgreSQL. */
 const OF_A_DATABASE: readonly (readonly [Path, (node: FileNode) => unknown])[] = [
   [["priority"], ({ priority }) => priority],
   [["postgres", "settings"], ({ postgres }) => postgres?.settings],
@@ -21,12 +21,14 @@ export function checkWitnesses({ source, file, nodes }: CheckInput): readonly Pr
     const written = lookUp(file.nodes, id) ?? {};
     const at = (path: Path) => ["nodes", id, ...path];
     const found = OF_A_DATABASE.filter(([, of]) => of(written) !== undefined).map(([path]) =>
-      source.problem(at(path), `${id} is a witness, and has no Postgres; remove it`),
+      source.problem(at(path), `${id} is a witness and does not run PostgreSQL; remove this key`),
     );
     if (written.lead === true)
-      found.push(source.problem(at(["lead"]), `${id} is a witness, and never leads; remove it`));
+      found.push(source.problem(at(["lead"]), `${id} is a witness and cannot become leader; remove this key`));
     if (written.observer === true)
-      found.push(source.problem(at(["observer"]), `${id} is a witness, whose copy counts; remove one of the two`));
+      found.push(
+        source.problem(at(["observer"]), `${id} cannot be both a witness and an observer; remove one of the two keys`),
+      );
     return found;
   });
   const leaders = membersOf(nodes).filter(({ lead }) => lead);
@@ -34,13 +36,14 @@ export function checkWitnesses({ source, file, nodes }: CheckInput): readonly Pr
     problems.push(
       source.problem(
         ["nodes"],
-        `${ids(witnesses)} cannot take over; list at least 2 nodes with a Postgres that may lead, beside ${witnesses.length === 1 ? "the witness" : "witnesses"}`,
+        `${ids(witnesses)} cannot become leader; list at least 2 nodes that run PostgreSQL and may become ` +
+          `leader, in addition to ${witnesses.length === 1 ? "the witness" : "the witnesses"}`,
       ),
     );
   return problems;
 }
 
-/** A commit that waits for the rows to be visible elsewhere waits for ever while only witnesses are there. */
+/** With remote_apply a commit waits for replay on a standby, so it blocks as long as only witnesses are available. */
 export function witnessWarnings({ source, nodes }: Pick<CheckInput, "source" | "nodes">): readonly Problem[] {
   const isPatient = ({ postgres }: NodeConfig) =>
     Object.entries(postgres.settings).some(
@@ -48,7 +51,8 @@ export function witnessWarnings({ source, nodes }: Pick<CheckInput, "source" | "
     );
   if (!nodes.some(({ witness }) => witness) || !nodes.some(isPatient)) return [];
   const message =
-    "synchronous_commit is remote_apply, and a witness applies nothing: while no other node is there, commits wait; write `on`";
+    "synchronous_commit is remote_apply, but a witness does not apply WAL, so commits block while no standby is " +
+    "available; use `on`";
   return [source.problem(["postgres", "settings"], message)];
 }
 

@@ -1,6 +1,6 @@
 /**
- * What `quorate explain` says: why writes wait and which nodes are missing, or which nodes may fail next. It is derived from
- * the answers of all nodes alone: no I/O here.
+ * Builds the output of `quorate explain` from the status of all nodes: why writes are blocked and which nodes are
+ * missing, or which further failures the cluster tolerates. Performs no I/O.
  */
 
 import type { ExplainJson } from "../../api/inspection_schemas.js";
@@ -18,9 +18,9 @@ const RESUME = "quorate resume";
 
 export interface ExplainOptions {
   readonly cluster: string;
-  /** One answer for each node of the configuration. */
+  /** One response per configured node. */
   readonly answers: readonly Answer[];
-  /** The next step if no sidecar answers. */
+  /** The hint to show if no sidecar responds. */
   readonly start: string;
 }
 
@@ -39,7 +39,7 @@ export function explain({ cluster, answers, start }: ExplainOptions): ExplainJso
       leader: null,
       term: null,
       writable: false,
-      summary: "no sidecar answers: whether Postgres takes writes is unknown",
+      summary: "no sidecar is reachable: cannot determine whether PostgreSQL accepts writes",
       reasons: [],
       missing: answers.map(({ id }) => id),
       enough: [],
@@ -49,7 +49,7 @@ export function explain({ cluster, answers, start }: ExplainOptions): ExplainJso
   }
   const { blocked, leader, established, term } = status;
   const writable = leader !== null && established && blocked === null;
-  const paused = status.paused ? ["elections are paused: a leader that dies is not replaced"] : [];
+  const paused = status.paused ? ["automatic failover is paused: a failed leader will not be replaced"] : [];
   const orders = answers.flatMap((answer) => answer.status?.orders ?? []);
   const copies = copiesText(status);
   const disagreements = otherLeaders(status, answers);
@@ -84,18 +84,20 @@ export function explain({ cluster, answers, start }: ExplainOptions): ExplainJso
 
 function summaryOf(status: StatusJson, writable: boolean): string {
   const { leader, term, established, blocked, ruleset, system_identifier } = status;
-  if (writable) return `${leader} leads term ${term}: writes are acknowledged`;
-  if (leader !== null && established) return `${leader} leads term ${term}, but every commit waits`;
+  if (writable) return `${leader} is the leader in term ${term} and accepts writes`;
+  if (leader !== null && established) return `${leader} is the leader in term ${term}, but all commits are blocked`;
   if (leader !== null)
-    return `${leader} was promoted under term ${term}, but is not established yet: it takes no writes`;
-  if (blocked?.code === "founded_already") return "the cluster exists, but no node that is heard has its data";
+    return `${leader} was promoted in term ${term}, but is not established and does not accept writes yet`;
+  if (blocked?.code === "founded_already") return "the cluster exists, but no reachable node has its data";
   if (blocked?.code === "data_not_ready" || (ruleset === null && system_identifier !== null))
-    return "the cluster exists, but the Postgres of no node with its data is ready yet";
-  if (ruleset === null) return "the cluster does not exist yet";
-  return blocked === null ? "no leader is heard; one is being elected" : "no leader is heard, and none can be elected";
+    return "the cluster exists, but PostgreSQL is not ready yet on any node that has its data";
+  if (ruleset === null) return "the cluster has not been bootstrapped yet";
+  return blocked === null
+    ? "no leader is reachable; an election is in progress"
+    : "no leader is reachable, and none can be elected";
 }
 
-/** The problem of each node that has one, in the words of `status`. */
+/** One line per unhealthy node, worded as in `quorate status`. */
 function problemsOf(status: StatusJson): string[] {
   return status.nodes.flatMap((node) => {
     const problem = problemOf(node, status);
@@ -105,13 +107,13 @@ function problemsOf(status: StatusJson): string[] {
 
 function problemOf(node: NodeJson, { leader, term }: StatusJson): string | null {
   if (node.why_not !== null) return node.why_not;
-  if (!node.reachable) return "its sidecar is not heard";
-  if (node.postgres !== "running") return `its Postgres is ${node.postgres ?? "unknown"}${progressOf(node)}`;
-  if (!node.voter && node.role === "observer") return "it is an observer: its copy does not count";
-  if (!node.voter) return "it does not vote until it has caught up";
+  if (!node.reachable) return "sidecar is unreachable";
+  if (node.postgres !== "running") return `PostgreSQL state is ${node.postgres ?? "unknown"}${progressOf(node)}`;
+  if (!node.voter && node.role === "observer") return "observer; does not count toward the quorum";
+  if (!node.voter) return "not a voter until it has caught up";
   if (leader === null || node.id === leader) return null;
-  if (!follows(node) || node.term !== term) return `it does not follow term ${term} yet`;
-  return node.streaming === true ? null : "it follows, but does not stream yet";
+  if (!follows(node) || node.term !== term) return `not following the leader of term ${term} yet`;
+  return node.streaming === true ? null : "following the leader, but not streaming yet";
 }
 
 function progressOf({ rejoin }: NodeJson): string {
@@ -120,28 +122,32 @@ function progressOf({ rejoin }: NodeJson): string {
   return `${typeof percent === "number" ? `, ${percent} %` : ""}${line === null ? "" : ` (${line})`}`;
 }
 
-/** Sidecars that name another leader than the best-informed one does: they are cut off, or a moment behind. */
+/**
+ * Lists sidecars that report a different leader than the most current status does. They are partitioned or briefly out
+ * of date.
+ */
 function otherLeaders(status: StatusJson, answers: readonly Answer[]): string[] {
   return answers.flatMap(({ id, status: told }) => {
     if (told === null || told.leader === null || (told.leader === status.leader && told.term === status.term))
       return [];
-    return [`${id} says that ${told.leader} leads term ${told.term}`];
+    return [`${id} reports ${told.leader} as the leader in term ${told.term}`];
   });
 }
 
 function says({ id, status, reason }: Answer, answers: readonly Answer[]): string {
   if (status === null) {
     const heard = lastHeard(id, answers);
-    return `does not answer (${reason ?? "no reason"})${heard === null ? "" : `; ${heard}`}`;
+    return `not responding (${reason ?? "reason unknown"})${heard === null ? "" : `; ${heard}`}`;
   }
   const own = status.nodes.find((node) => node.id === id);
-  if (own === undefined) return "answers, but does not know its own name: it may run with another configuration file";
+  if (own === undefined)
+    return "responds, but its status does not list this node name; it may be using a different configuration file";
   return [roleOf(own, status), postgresOf(own), own.why_not, blockedOf(status)]
     .filter((part) => part !== null)
     .join("; ");
 }
 
-/** Which of the answering nodes heard a silent node last, and how long ago. */
+/** Describes the most recent contact that any responding node had with an unresponsive one. */
 function lastHeard(id: string, answers: readonly Answer[]): string | null {
   const ages = answers.flatMap((answer) => {
     const ageMs = answer.status?.nodes.find((node) => node.id === id)?.seen_age_ms;
@@ -149,31 +155,34 @@ function lastHeard(id: string, answers: readonly Answer[]): string | null {
   });
   const [last] = ages.sort((a, b) => a.ageMs - b.ageMs);
   if (last === undefined)
-    return answers.some(({ status }) => status !== null) ? "no node that answers has heard it" : null;
-  return `last heard by ${last.by} ${seconds(last.ageMs)} ago`;
+    return answers.some(({ status }) => status !== null) ? "no responding node has had contact with it" : null;
+  return `last contact with ${last.by} ${seconds(last.ageMs)} ago`;
 }
 
 function roleOf(own: NodeJson, status: StatusJson): string {
   switch (own.role) {
     case "leader":
-      return `leads term ${own.term}${status.established && status.leader === own.id ? "" : ", not established yet"}`;
+      return `leader in term ${own.term}${status.established && status.leader === own.id ? "" : ", not established yet"}`;
     case "follower":
-      return `follows${status.leader === null ? "" : ` ${status.leader}`} in term ${own.term}`;
+      return `follower${status.leader === null ? "" : ` of ${status.leader}`} in term ${own.term}`;
     case "observer":
-      return `observes term ${own.term}: its copy does not count`;
+      return `observer in term ${own.term}, does not count toward the quorum`;
     case "witness":
-      return `is a witness: it follows${status.leader === null ? "" : ` ${status.leader}`} in term ${own.term}, and keeps WAL${own.wal_from == null ? "" : ` from ${own.wal_from} on`}`;
+      return (
+        `witness${status.leader === null ? "" : ` following ${status.leader}`} in term ${own.term}, stores ` +
+        `WAL${own.wal_from == null ? "" : ` from ${own.wal_from}`}`
+      );
     case "none":
-      return `knows no leader; has promised term ${own.promise ?? 0}`;
+      return `no known leader; promised term ${own.promise ?? 0}`;
   }
 }
 
 function postgresOf(own: NodeJson): string {
-  const runs = `Postgres ${own.postgres ?? "unknown"}${progressOf(own)}`;
-  if (!hasPostgres(own)) return `${own.streaming === true ? "gets all WAL" : "gets no WAL"}${progressOf(own)}`;
+  const runs = `PostgreSQL ${own.postgres ?? "unknown"}${progressOf(own)}`;
+  if (!hasPostgres(own)) return `${own.streaming === true ? "streaming WAL" : "not streaming WAL"}${progressOf(own)}`;
   if (own.role !== "follower" || own.postgres !== "running") return runs;
-  const behind = own.lag_bytes === null ? "" : `, ${own.lag_bytes} B behind`;
-  return `${runs}, ${own.streaming === true ? `streams${behind}` : "does not stream"}`;
+  const behind = own.lag_bytes === null ? "" : `, lag ${own.lag_bytes} B`;
+  return `${runs}, ${own.streaming === true ? `streaming${behind}` : "not streaming"}`;
 }
 
 function blockedOf({ blocked }: StatusJson): string | null {

@@ -1,4 +1,4 @@
-/** Reads the history of leaders from the sidecars. */
+/** Fetches the leadership history from the sidecars. */
 import { type ExplainJson, type HistoryJson, historyShape } from "../../api/inspection_schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import type { TlsMaterial } from "../../tls/material.js";
@@ -6,7 +6,7 @@ import { fetchHistory } from "../../transport/admin_client.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { readAnswer } from "../sidecars/status_query.js";
 
-/** Longer than for a status: the sidecar reads the history out of Postgres. */
+/** Longer than the status timeout, because the sidecar has to query PostgreSQL. */
 const DEADLINE_MS = 5000;
 
 type Answer =
@@ -26,7 +26,7 @@ export async function askHistory(
       if (!reply.ok) return { kind: reply.refused ? "refused" : "silent", line: `${id}: ${reply.reason}` };
       const parsed = readAnswer(historyShape, reply.json);
       if (parsed.success) return { kind: "told", history: parsed.data };
-      return { kind: "refused", line: `${id}: it answered in a form that this version does not know` };
+      return { kind: "refused", line: `${id}: unrecognized response format` };
     }),
   );
   const newest = newestOf(answers.flatMap((answer) => (answer.kind === "told" ? [answer.history] : [])));
@@ -40,7 +40,7 @@ export async function askHistory(
   );
 }
 
-/** The log with the highest term; among equals the one with more details. */
+/** Returns the history with the highest term. Ties go to the more detailed one. */
 export function newestOf(histories: readonly HistoryJson[]): HistoryJson | null {
   const rank = ({ terms }: HistoryJson) => [
     terms.at(-1)?.term ?? 0,
@@ -56,7 +56,10 @@ export function newestOf(histories: readonly HistoryJson[]): HistoryJson | null 
 
 const HISTORY_WITHIN_MS = 2000;
 
-/** The leader's own log says how it came to lead. If it does not answer, the rest of the explanation is shown. */
+/**
+ * Fetches from the leader how it was elected. Returns null on failure, so that the rest of the explanation is still
+ * shown.
+ */
 export async function electedOf(
   { cluster, nodes }: ClusterConfig,
   { leader, term }: ExplainJson,

@@ -1,4 +1,4 @@
-/** The settings of each node that need a restart, from the status. Sidecars of an earlier version do not report them. */
+/** Formats the pending restarts and problems in a status. Older sidecars do not report them. */
 
 import type { StatusJson } from "../../api/schemas.js";
 import { isOnlyWarning, misroutesClients } from "../../core/status/cluster_state.js";
@@ -14,42 +14,40 @@ export function pendingText(pending: readonly PendingJson[]): string {
   return pending.map(({ name, from, to }) => `${name} ${from} -> ${to}`).join(", ");
 }
 
-/** A line for each node that needs a restart, and for each setting that a restart would not bring into force either. */
+/** One line per node with a pending restart, and one per parameter that even a restart would not apply. */
 export function settingLines(status: StatusJson): string[] {
   return status.nodes.flatMap((node) => {
     const pending = pendingOf(node);
     const waits = pending.length === 0 ? [] : [`${node.id} pending restart: ${pendingText(pending)}`];
     const held = (node.held_settings ?? []).map(
-      ({ name, wanted, runs, why }) => `${node.id} runs with ${name} ${runs}, not ${wanted}: ${why}`,
+      ({ name, wanted, runs, why }) =>
+        `${node.id} is running with ${name} = ${runs} instead of the configured ${wanted}: ${why}`,
     );
     return [...waits, ...held];
   });
 }
 
-/**
- * A line for each trouble of a node, with what to do, or for each that is only a warning. Sidecars of an earlier version
- * report none.
- */
+/** One line, with its hint, per node problem of the given severity. */
 export function troubleLines(status: StatusJson, as: "trouble" | "warning"): string[] {
   return status.nodes.flatMap(({ id, troubles }) =>
     (troubles ?? [])
       .filter((trouble) => isOnlyWarning(trouble) === (as === "warning"))
-      .map(({ text, next }) => `${id}: ${text}; next: ${next}`),
+      .map(({ text, next }) => `${id}: ${text}. Hint: ${next}`),
   );
 }
 
-/** The same for the problems of poolers. */
+/** One line, with its hint, per pooler problem of the given severity. */
 export function poolerLines({ poolers = [] }: StatusJson, as: "trouble" | "warning"): string[] {
   return poolers.flatMap(({ name, problems = [] }) =>
     problems
       .filter((problem) => misroutesClients(problem) === (as === "trouble"))
-      .map(({ text, next }) => `pooler ${name}: ${text}; next: ${next}`.replace(/\p{Cc}/gu, " ")),
+      .map(({ text, next }) => `pooler ${name}: ${text}. Hint: ${next}`.replace(/\p{Cc}/gu, " ")),
   );
 }
 
 /**
- * Followers first: a standby needs max_connections and the like at least as high as the leader that it streams from. And
- * one at a time: while another member is away, a restart may stop the writes.
+ * Suggests the next restart. Followers go first, because a standby needs max_connections and similar parameters at
+ * least as high as its primary. No restart is suggested while a member is down, because it could block writes.
  */
 export function restartNext(status: StatusJson): string | null {
   const waiting = status.nodes.filter((node) => pendingOf(node).length > 0).map(({ id }) => id);
@@ -57,10 +55,13 @@ export function restartNext(status: StatusJson): string | null {
   if (first === undefined) return null;
   const away = awayIn(status);
   if (away.length === 0) return `quorate restart ${waiting.length > 1 ? "--all" : first} --pending`;
-  return `see first what ${away.join(" and ")} ${away.length > 1 ? "lack" : "lacks"}; restart no other node before`;
+  return (
+    `repair ${away.join(" and ")}, which ${away.length > 1 ? "are" : "is"} down or not streaming, before ` +
+    "restarting any other node"
+  );
 }
 
-/** The members whose copy does not count now. */
+/** The members that currently do not count toward the quorum. */
 export function awayIn(status: StatusJson): string[] {
   return status.nodes.filter((node) => isAway(node, status)).map(({ id }) => id);
 }

@@ -1,16 +1,16 @@
 import * as z from "zod";
 import { formatBytes, formatDuration } from "../../platform/format.js";
 
-/** How a returning node gets its data, in the words of `status`, `watch` and `explain`. */
+/** Progress of a rejoining node, as displayed by `status`, `watch` and `explain`. */
 export interface RejoinShown {
   readonly percent: number | null;
-  /** Null while nothing is copied. */
+  /** Null if no clone or rewind is in progress. */
   readonly line: string | null;
 }
 
 const amount = z.number().nonnegative().nullable();
 
-/** Sidecars of the first version send no `work`. */
+/** The oldest sidecars do not send `work`. */
 const rejoinShape = z.looseObject({
   method: z.enum(["stream", "rewind", "clone"]),
   percent: z.number().nullable(),
@@ -47,7 +47,7 @@ function lineOf(method: "stream" | "rewind" | "clone", work: Work): string {
     phase.replaceAll("_", " "),
     ...(bytes === null || bytes === 0 ? [] : [`${formatBytes(bytes)}${of}`]),
     ...(bytes_per_s === null ? [] : [`${formatBytes(bytes_per_s)}/s`]),
-    ...(left_ms === null ? [] : [`${formatDuration(left_ms)} left`]),
+    ...(left_ms === null ? [] : [`${formatDuration(left_ms)} remaining`]),
   ];
   return `${parts.join(", ")}: ${work.reason}`;
 }

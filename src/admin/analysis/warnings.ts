@@ -1,4 +1,4 @@
-/** Things that work today and need attention: files and certificates. */
+/** Warnings about configuration files and certificates that work now but need attention. */
 
 import { existsSync } from "node:fs";
 import type { StatusJson } from "../../api/schemas.js";
@@ -12,7 +12,7 @@ import type { AdminContext } from "../context.js";
 import { ownCommand } from "../context.js";
 import { type Answer, best, silence } from "../sidecars/status_query.js";
 
-/** The best-informed status, or one in which no node answers, with warnings about files and certificates. */
+/** Returns the most current status, or a placeholder if no node responded, with the warnings added. */
 export function shownOf(
   config: ClusterConfig,
   answers: readonly Answer[],
@@ -35,7 +35,7 @@ export function shownOf(
 }
 
 /**
- * Prefers the node's own answer. During a rolling upgrade the best-informed status may come from a 0.1.0 leader, which
+ * Prefers the node's own response. During a rolling upgrade the most current status may come from a 0.1.0 leader, which
  * reports no versions at all.
  */
 function quorateVersionOf(
@@ -46,18 +46,21 @@ function quorateVersionOf(
   return own === undefined ? (quorate_version ?? null) : (own.quorate_version ?? UNREPORTED_VERSION);
 }
 
-/** Without `tls` and `insecure` all nodes are on this machine, and go by the users of their connections. */
+/**
+ * Without `tls` and `insecure`, all nodes are local and authenticate a client by the OS user that owns the connection.
+ */
 function everybodyTrusted({ insecure }: ClusterConfig, platform: NodeJS.Platform): string[] {
   if (platform === "linux" || insecure) return [];
   return [
-    `${platform} does not tell whose a connection is, so every user of this machine may give orders: set \`tls\` (\`quorate tls init\`) if it has other users`,
+    `local clients cannot be authenticated on ${platform}: any local user can run administrative commands. Hint: ` +
+      `if this host has other users, configure \`tls\` (\`quorate tls init\`).`,
   ];
 }
 
 /**
- * Warns of configuration files in which a member is missing. If all nodes of such a file were wiped, they would found a
- * second cluster beside the member that they do not know. A file that names all members, and others, is safe: its nodes
- * found nothing as long as one of them has data.
+ * Warns about configuration files that omit a member. If all nodes in such a file were wiped, they would bootstrap a
+ * second cluster next to the omitted member. A file that lists all members plus other nodes is safe, because its nodes
+ * do not bootstrap while any of them has data.
  */
 function staleFiles({ ruleset, nodes }: StatusJson): string[] {
   if (ruleset === null || !ruleset.decided) return [];
@@ -65,24 +68,30 @@ function staleFiles({ ruleset, nodes }: StatusJson): string[] {
   const stale = nodes.filter(({ founds }) => founds != null && cohort.some((id) => !founds.includes(id)));
   if (stale.length === 0) return [];
   const missing = cohort.filter((id) => stale.some(({ founds }) => founds?.includes(id) === false));
-  const whose = stale.length === 1 ? `the file of ${stale[0]?.id} does` : `the files of ${list(stale)} do`;
-  return [`${whose} not name ${missing.join(", ")}: ${FOUNDED_ADVICE}: ${cohort.join(", ")}`];
+  const whose =
+    stale.length === 1
+      ? `the configuration file of ${stale[0]?.id} does`
+      : `the configuration files of ${list(stale)} do`;
+  return [`${whose} not list ${missing.join(", ")}. Hint: ${FOUNDED_ADVICE}: ${cohort.join(", ")}`];
 }
 
 function list(nodes: readonly { readonly id: string }[]): string {
   return nodes.map(({ id }) => id).join(", ");
 }
 
-/** The members follow it. */
+/** Callers append the list of members. */
 export const FOUNDED_ADVICE =
-  "write `founded: true` into the configuration file of every node, so that wiped nodes found no second cluster, and name all members in it";
+  "set `founded: true` in the configuration file of every node, so that wiped nodes cannot bootstrap a second " +
+  "cluster, and list all members there";
 
 function warningsOf(answers: readonly Answer[], tls: TlsMaterial | null): string[] {
   const own = tls === null ? [] : [{ whose: "this command", untilMs: tls.notAfterMs }];
   const shown = answers.map(({ id, certificateUntilMs }) => ({ whose: id, untilMs: certificateUntilMs }));
   return [...shown, ...own].flatMap(({ whose, untilMs }) => {
     const soon = untilMs === null ? null : expirySoon(untilMs, Date.now());
-    return soon === null ? [] : [`the certificate of ${whose} ${soon}; renew it (\`quorate tls init --renew\`)`];
+    return soon === null
+      ? []
+      : [`the certificate of ${whose} ${soon}. Hint: renew it with \`quorate tls init --renew\`.`];
   });
 }
 
@@ -95,23 +104,37 @@ export interface Silence {
   readonly answers: readonly Answer[];
   /** Names and addresses of this machine. */
   readonly hosts: AdminContext["hosts"];
-  /** Whether systemd runs the sidecar of this machine. */
+  /** Whether this host's sidecar is managed by systemd. */
   readonly isService?: boolean;
 }
 
-/** What to do if no sidecar answers: it depends on where the command runs, and on whether something listens there. */
+/**
+ * The hint to show if no sidecar responds. It depends on where the command runs and on whether the sidecars refused it.
+ */
 export function startAdvice({ config, answers, hosts, isService = UNITS.some((unit) => existsSync(unit)) }: Silence) {
   const refused = answers.filter((answer) => answer.refused === true).map(({ id }) => id);
   if (refused.length > 0)
-    return `${refused.join(" and ")} ${refused.length > 1 ? "run, but do" : "runs, but does"} not answer this command: mend what the reasons above name`;
+    return (
+      `${refused.join(" and ")} ${refused.length > 1 ? "are" : "is"} running but rejected this command: fix the ` +
+      "errors shown above"
+    );
   const here = config.nodes.filter(({ host }) => isOnThisHost(host, hosts));
   const [first, ...others] = here.map(({ id }) => id);
   const elsewhere = config.nodes.filter((node) => !here.includes(node)).map(({ id }) => id);
-  const there = elsewhere.length === 0 ? "" : `; ${elsewhere.join(", ")} likewise, each on its host`;
+  const there = elsewhere.length === 0 ? "" : `; do the same for ${elsewhere.join(", ")}, each on its own host`;
   if (first === undefined)
-    return `look on the hosts of ${elsewhere.join(", ")} whether the sidecars run (systemctl status quorate), and whether this machine reaches their ports`;
+    return (
+      `check that the sidecars are running on the hosts of ${elsewhere.join(", ")} (systemctl status quorate), and ` +
+      "that their ports are reachable from this host"
+    );
   if (isService && !here.every(({ host }) => isLoopback(host)))
-    return `systemctl status quorate says whether the sidecar of this host runs, journalctl -u quorate why it ended; systemctl start quorate starts it${there}`;
-  const more = others.length === 0 ? "" : `; ${others.join(", ")} likewise`;
-  return `start a sidecar (or see in its log why it ended): ${ownCommand()} run -c ${config.file} --node ${first}${more}${there}`;
+    return (
+      "check the local sidecar with systemctl status quorate, read its log with journalctl -u quorate, and start " +
+      `it with systemctl start quorate${there}`
+    );
+  const more = others.length === 0 ? "" : `; do the same for ${others.join(", ")}`;
+  return (
+    `start a sidecar (or check its log for why it exited): ${ownCommand()} run -c ${config.file} --node ` +
+    `${first}${more}${there}`
+  );
 }

@@ -1,4 +1,4 @@
-/** `quorate explain --without`: what the cluster would do if it lost these nodes now. No I/O here. */
+/** `quorate explain --without`: predicts what the cluster would do if the given nodes failed now. Performs no I/O. */
 
 import type { WhatIfJson } from "../../api/inspection_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
@@ -10,7 +10,7 @@ import { readPolicy } from "../../core/ruleset/read_policy.js";
 import { type Member, type NodeId, priorityOf, type Ruleset } from "../../core/ruleset/ruleset.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
 
-/** A node by name, or all nodes of one label value. */
+/** One node, or all nodes with a label value. */
 export type Lost = { readonly node: string } | { readonly label: string; readonly value: string };
 
 export type WhatIf =
@@ -19,7 +19,11 @@ export type WhatIf =
 
 export function whatIf(status: StatusJson, lost: readonly Lost[]): WhatIf {
   const rules = rulesOf(status);
-  if (rules === null) return { ok: false, reason: "the rules in force are not known: no node that answers has them" };
+  if (rules === null)
+    return {
+      ok: false,
+      reason: "could not determine the members and durability policy: no responding node has a ruleset",
+    };
   const members = rules.flatMap(({ cohort }) => cohort);
   const ids = [...new Set(members.map(({ id }) => id))];
   const without = new Set<NodeId>();
@@ -37,23 +41,28 @@ export function whatIf(status: StatusJson, lost: readonly Lost[]): WhatIf {
     const next = status.paused ? [] : electable(rules, others);
     const then =
       next[0] === undefined
-        ? `if ${leader} fails as well, no node can be elected`
-        : `if ${leader} fails as well, ${next[0]} is elected`;
-    return answer({ ...common, writes: "go_on", leader, electable: next }, `writes go on under ${leader}; ${then}`);
+        ? `if ${leader} also fails, no leader can be elected`
+        : `if ${leader} also fails, ${next[0]} is elected`;
+    return answer(
+      { ...common, writes: "go_on", leader, electable: next },
+      `writes continue with ${leader} as leader; ${then}`,
+    );
   }
   const candidates = electable(rules, left).filter((id) => id !== leader);
   const [first] = status.paused ? [] : candidates;
   if (first !== undefined)
     return answer(
       { ...common, writes: "after_failover", leader: first, electable: candidates },
-      `${first} is elected, and writes go on${candidates.length > 1 ? ` (${candidates.slice(1).join(", ")} could lead as well)` : ""}`,
+      `${first} is elected and writes ` +
+        `resume${candidates.length > 1 ? ` (other candidates: ${candidates.slice(1).join(", ")})` : ""}`,
     );
   const paused = status.paused && candidates.length > 0;
   const needed = missingFor(rules, left).filter((set) => set.length > 0);
   const why = paused
-    ? "elections are paused; quorate failover makes the nodes elect once"
-    : `no node can be elected before ${describeSets(needed)} ${needed[0]?.length === 1 ? "is" : "are"} back`;
-  return answer({ ...common, writes: "stop", leader: null, electable: candidates }, `writes stop: ${why}`);
+    ? "automatic failover is paused; run quorate failover to elect a leader manually"
+    : `no leader can be elected until ${describeSets(needed)} ${needed[0]?.length === 1 ? "is" : "are"} available ` +
+      "again";
+  return answer({ ...common, writes: "stop", leader: null, electable: candidates }, `writes are blocked: ${why}`);
 }
 
 type Found = Pick<WhatIfJson, "without" | "away" | "writes" | "leader" | "electable">;
@@ -62,11 +71,11 @@ function answer(found: Found, says: string): WhatIf {
   const away =
     found.away.length === 0
       ? ""
-      : ` (${found.away.join(" and ")} ${found.away.length === 1 ? "is" : "are"} away already)`;
+      : ` (${found.away.join(" and ")} ${found.away.length === 1 ? "is" : "are"} already unavailable)`;
   return { ok: true, answer: { ...found, says: `without ${found.without.join(" and ")}${away}: ${says}` } };
 }
 
-/** Who could lead, the best placed first. All that are there are taken to have the whole log. */
+/** The nodes that could be elected, best candidate first. Assumes that every available node has all WAL. */
 function electable(rules: readonly Ruleset[], left: ReadonlySet<NodeId>): NodeId[] {
   const [newest] = rules;
   if (newest === undefined) return [];
@@ -94,13 +103,16 @@ function isLost({ id, labels }: Member, lost: Lost): boolean {
 
 function unknown(members: readonly Member[], lost: Lost): string {
   if ("node" in lost)
-    return `${lost.node} is no member; members are ${[...new Set(members.map(({ id }) => id))].join(", ")}`;
+    return `node ${lost.node} is not a member; the members are ${[...new Set(members.map(({ id }) => id))].join(", ")}`;
   const values = members.flatMap(({ labels }) => lookUp(labels, lost.label) ?? []);
   const known = [...new Set(values)].sort().join(", ");
-  return `no member has ${lost.label}=${lost.value}${known === "" ? `, and none has the label ${lost.label}` : `; known are ${known}`}`;
+  return (
+    "no member has the label " +
+    `${lost.label}=${lost.value}${known === "" ? ` or any other value for ${lost.label}` : `; the known values are ${known}`}`
+  );
 }
 
-/** The rules in force, the newest first: while they change, the earlier ones bind as well. Null: they are not known. */
+/** The rulesets in effect, newest first, or null if unknown. During a change the earlier rulesets also apply. */
 export function rulesOf({ ruleset, nodes }: StatusJson): readonly Ruleset[] | null {
   if (ruleset === null) return null;
   const all = [ruleset, ...(ruleset.also ?? [])].map((told) => rulesetOf(told, nodes));
@@ -109,7 +121,7 @@ export function rulesOf({ ruleset, nodes }: StatusJson): readonly Ruleset[] | nu
 
 type Told = Pick<NonNullable<StatusJson["ruleset"]>, "policy" | "cohort" | "members">;
 
-/** Sidecars of earlier versions tell the names of the members alone: then the nodes tell their labels. */
+/** Older sidecars report only the member names. The labels then come from the node entries. */
 function rulesetOf(told: Told, nodes: StatusJson["nodes"]): Ruleset | null {
   const read = readPolicy(told.policy);
   if (!read.ok) return null;
@@ -127,7 +139,7 @@ function rulesetOf(told: Told, nodes: StatusJson["nodes"]): Ruleset | null {
   return { policy: read.policy, cohort };
 }
 
-/** Sets of nodes in words: `n1 or n2`, `any 2 of n1, n2, n3`, `n1 and n2, or n3`. */
+/** Formats sets of nodes: `n1 or n2`, `any 2 of n1, n2, n3`, `n1 and n2, or n3`. */
 export function describeSets(sets: readonly (readonly string[])[]): string {
   const size = sets[0]?.length ?? 0;
   const all = [...new Set(sets.flat())].sort();

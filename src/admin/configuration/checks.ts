@@ -1,4 +1,7 @@
-/** What a configuration file says of the rules and the cluster does not do: only orders change its rules. */
+/**
+ * Compares a configuration file with the running cluster. Editing the file does not change the ruleset; only a request
+ * does.
+ */
 
 import type { StatusJson } from "../../api/schemas.js";
 import { type ClusterConfig, membersOf, type NodeConfig } from "../../config/cluster_config.js";
@@ -12,16 +15,16 @@ import type { AdminContext } from "../context.js";
 import { writeLines } from "../context.js";
 import { materialIfAny } from "../sidecars/certificates.js";
 
-/** One sentence for each difference between the file of this command and the rules in force, with the next step. */
+/** One warning, with a hint, per difference between the configuration file and the ruleset in effect. */
 export function differences(
   { file, nodes: configured, policy }: ClusterConfig,
   { ruleset, nodes }: StatusJson,
 ): string[] {
   if (ruleset === null || !ruleset.decided) return [];
   const { cohort, members = [] } = ruleset;
-  // The nodes tell of their own files.
+  // Skip differences that the nodes already report for their own files.
   const isTold = (wanted: string) => nodes.some(({ troubles }) => troubles?.some(({ code }) => code === wanted));
-  const next = `\`quorate policy set ${file}\` puts this file in force`;
+  const next = `apply the file with \`quorate policy set ${file}\``;
   const written = policyWritten(policy);
   const read = readPolicy(ruleset.policy);
   const inForce = read.ok ? policyWritten(read.policy) : JSON.stringify(ruleset.policy);
@@ -33,36 +36,37 @@ export function differences(
     members,
   );
   const extra = named.map(({ id }) => id).filter((id) => !cohort.includes(id));
-  const join = `\`quorate join ${extra[0]}\` makes ${extra.length === 1 ? "it one" : "the first one"}`;
-  const whom = `${extra.join(" and ")}, which ${extra.length === 1 ? "is no member" : "are no members"}`;
+  const join = `add ${extra.length === 1 ? "it" : "the first one"} with \`quorate join ${extra[0]}\``;
+  const whom = `${extra.join(" and ")}, which ${extra.length === 1 ? "is not a member" : "are not members"}`;
   const unnamed = cohort.filter(
     (id) => !configured.some((node) => node.id === id) && nodes.every(({ founds }) => founds?.includes(id) !== false),
   );
   return [
     ...(written === inForce || isTold("policy_ignored")
       ? []
-      : [`${file} says \`policy: ${written}\`, but the policy in force is ${inForce}: ${next}`]),
+      : [`${file} has \`policy: ${written}\`, but the policy in effect is ${inForce}. Hint: ${next}.`]),
     ...(differ === "" || isTold("members_ignored")
       ? []
-      : [`${file} says other things of members than the rules in force: ${differ}: ${next}`]),
-    ...(extra.length === 0 ? [] : [`${file} names ${whom}: ${join}, or take it out of the file`]),
+      : [`member settings in ${file} differ from those in effect: ${differ}. Hint: ${next}.`]),
+    ...(extra.length === 0 ? [] : [`${file} lists ${whom}. Hint: ${join}, or remove it from the file.`]),
     ...(unnamed.length === 0
       ? []
       : [
-          `${file} does not name ${unnamed.join(" and ")}, which the rules in force do: add ${unnamed.length === 1 ? "it" : "them"}`,
+          `${file} does not list all members: missing ${unnamed.join(" and ")}. Hint: add ` +
+            `${unnamed.length === 1 ? "it" : "them"} to the file.`,
         ]),
   ];
 }
 
 /**
- * Reads the certificate with which the returned function asks the sidecar of this machine alone, over loopback: the file is
- * checked on machines that reach no other, too.
+ * Loads the certificate and returns a function that compares the file with the cluster. That function queries only the
+ * local sidecar, over loopback, because files are also checked on hosts that cannot reach the other nodes.
  */
 export async function differencesHere(context: AdminContext, config: ClusterConfig): Promise<() => Promise<string[]>> {
   const own = config.nodes.filter(({ host }) => isOnThisHost(host, context.hosts));
   const tls = own[0] === undefined ? undefined : await materialIfAny(context, config, own[0].id);
   if (tls === undefined) return async () => [];
-  // Not later: once a command of root is Postgres' user, it may not be able to read its own modules.
+  // Import now: after dropping root privileges, the process may be unable to read its own modules.
   const { askNode, best } = await import("../sidecars/status_query.js");
   return async () => {
     const status = best(await Promise.all(own.map((node) => askNode(config, { ...node, host: "127.0.0.1" }, tls))));
@@ -71,8 +75,8 @@ export async function differencesHere(context: AdminContext, config: ClusterConf
 }
 
 /**
- * What this machine and its Postgres refuse of the node's configuration, each with its place in the file. A command of
- * root is Postgres' user afterwards.
+ * Validates the node's configuration against this host and its PostgreSQL, and locates each error in the file. If run
+ * as root, the process switches to the PostgreSQL user.
  */
 export async function refusedByPostgres(
   { tryNode, stderr }: AdminContext,
@@ -80,12 +84,12 @@ export async function refusedByPostgres(
   node: NodeConfig,
 ): Promise<readonly Problem[]> {
   if (tryNode === undefined) return [];
-  // Postgres' user may not be able to read the file.
+  // Read the file first, because the PostgreSQL user may lack permission.
   const problemAt = await placesIn(file);
   const troubles = await tryNode(node).catch((error: unknown) => {
     const reason = explain(error);
-    writeLines(stderr, `not tried with Postgres: ${reason}`);
+    writeLines(stderr, `could not validate the configuration with PostgreSQL: ${reason}`);
     return [];
   });
-  return troubles.map(({ text, next, key }) => problemAt(node.id, key, `${text}; next: ${next}`));
+  return troubles.map(({ text, next, key }) => problemAt(node.id, key, `${text}; ${next}`));
 }

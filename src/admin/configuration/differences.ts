@@ -1,21 +1,21 @@
-/** How the configuration that a sidecar has read differs from a file: no I/O. */
+/** Compares the configuration that a sidecar has loaded with a file. Performs no I/O. */
 
 export type Difference = {
   /** Such as `nodes.n2.postgres.settings.max_connections`. */
   readonly path: string;
-  /** As JSON writes it; null: it is not there. */
+  /** The value as JSON, or null if absent. */
   readonly file: string | null;
   readonly in_force: string | null;
 };
 
-/** A list, since the names of nodes, settings and labels may have dots. */
+/** A list rather than a dotted path, because node, parameter and label names may contain dots. */
 type Keys = readonly string[];
 
 interface Found extends Omit<Difference, "path"> {
   readonly keys: Keys;
 }
 
-/** @param values both as `ClusterConfig` has them, without the file's name. */
+/** Both arguments have the form of `ClusterConfig`, without the file name. */
 export function differencesOf(file: unknown, inForce: unknown): Difference[] {
   const [here, there] = [byId(file), byId(inForce)];
   const found = foundIn(here, there, []);
@@ -29,17 +29,18 @@ export function differencesOf(file: unknown, inForce: unknown): Difference[] {
 const isWholeNode = ({ keys }: Pick<Found, "keys">) => keys.length === 2 && keys[0] === "nodes";
 
 function foundIn(here: unknown, there: unknown, keys: Keys): Found[] {
-  // A policy may be a word here and a map there.
+  // A policy is compared as a whole, because it can be a string on one side and a map on the other.
   if (isObject(here) && isObject(there) && keys[0] !== "policy") {
     const [mine, theirs] = [new Map(Object.entries(here)), new Map(Object.entries(there))];
-    // Of keys that no user has chosen, one side lacks those of another version.
+    // A built-in key that is missing on one side belongs to another Quorate version and is ignored. User-defined keys
+    // are not.
     const isChosen = keys.length === 1 ? keys[0] === "nodes" : keys.length > 2 && CHOSEN_BELOW.has(keys.at(-1) ?? "");
     return [...new Set([...mine.keys(), ...theirs.keys()])]
       .sort()
       .filter((key) => isChosen || (mine.has(key) && theirs.has(key)))
       .flatMap((key) => foundIn(mine.get(key), theirs.get(key), [...keys, key]));
   }
-  // A node that one side lacks is one difference, and not one for each of its values.
+  // A node that is missing on one side is one difference, not one per key.
   const text = (value: unknown) =>
     value === undefined ? null : isWholeNode({ keys }) ? "named" : JSON.stringify(value);
   const [file, in_force] = [text(here), text(there)];
@@ -48,7 +49,7 @@ function foundIn(here: unknown, there: unknown, keys: Keys): Found[] {
 
 const CHOSEN_BELOW: ReadonlySet<string> = new Set(["settings", "labels"]);
 
-/** What the top of a file says holds for every node, and is one difference. */
+/** Merges a difference that all nodes share into one, since it comes from a top-level key. */
 function ofAllNodes(found: readonly Found[], nodes: number): Found[] {
   const same = new Map<string, Found[]>();
   for (const one of found.filter((each) => !isWholeNode(each))) {
@@ -74,7 +75,7 @@ function nodesOf(values: unknown): readonly string[] {
   return isObject(values) && isObject(values.nodes) ? Object.keys(values.nodes) : [];
 }
 
-/** Nodes are told apart by their names, and not by their places in a list. */
+/** Keys the nodes by name, so that their order in the list does not matter. */
 function byId(values: unknown): unknown {
   if (!isObject(values) || !Array.isArray(values.nodes)) return values;
   const nodes = values.nodes.filter(isObject).map(({ id, ...node }) => [String(id), node] as const);

@@ -1,4 +1,4 @@
-/** Asks a sidecar for the configuration that it runs with, and compares a file with it. */
+/** Fetches the configuration that a sidecar is running with and compares it with a file. */
 
 import type * as z from "zod";
 import { type ConfigDiffJson, configurationShape } from "../../api/inspection_schemas.js";
@@ -25,12 +25,13 @@ export async function compareFile(
   if (!reply.ok)
     return { node: node.id, file: null, read_at: null, changed_since: null, differs: [], reason: reply.reason };
   const { file, read_at, changed_since, values: inForce } = reply.told;
-  // The same text means other paths in another folder, as on an administrator's machine.
+  // Resolve relative paths as the sidecar does: the file may be in another directory here, as on an administrator's
+  // host.
   const copied = await loadConfig({ file: config.file, placedAt: file, env, secrets: "skip" });
   if (copied.kind === "refused")
     throw new CommandFailed(EXIT.configuration, "invalid_config", copied.problems.map(formatProblem).join("\n"));
   const { file: _, ...values } = copied.config;
-  // The sidecar has blotted out the passwords in its commands and settings.
+  // The sidecar redacts passwords in commands and parameters, so the local values must be redacted too.
   const own: unknown = JSON.parse(JSON.stringify(values), (_, value) =>
     typeof value === "string" ? redactText(value) : value,
   );
@@ -52,11 +53,9 @@ export async function configurationOf(
   if (!reply.ok) {
     return {
       ok: false,
-      reason: reply.unimplemented ? "it runs a version of Quorate that does not tell its configuration" : reply.reason,
+      reason: reply.unimplemented ? "this node's version of Quorate does not report its configuration" : reply.reason,
     };
   }
   const parsed = readAnswer(configurationShape, reply.json);
-  return parsed.success
-    ? { ok: true, told: parsed.data }
-    : { ok: false, reason: "it answered in a form that this version does not know" };
+  return parsed.success ? { ok: true, told: parsed.data } : { ok: false, reason: "unrecognized response format" };
 }

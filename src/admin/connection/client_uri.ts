@@ -1,4 +1,4 @@
-/** The address that clients connect to: with all members in it, or one node. */
+/** Builds connection URIs for the whole cluster or for one node. */
 import { access } from "node:fs/promises";
 import { join } from "node:path";
 import type { StatusJson } from "../../api/schemas.js";
@@ -13,7 +13,7 @@ import { type Answer, ask, best } from "../sidecars/status_query.js";
 const SOCKET_PATH_BYTES_MAX = 107;
 
 export interface ClientOptions {
-  /** The superuser if absent. */
+  /** Defaults to the superuser. */
   readonly user?: string;
   readonly database: string;
   readonly preferStandby: boolean;
@@ -27,7 +27,7 @@ export async function requireClusterUri(
   return (await requireCluster(context, config, node)).uri;
 }
 
-/** Asks the sidecars who the members are: the file may be older than the cluster's last change. */
+/** Fetches the members from the sidecars, because the file may predate the last membership change. */
 export async function requireCluster(
   context: AdminContext,
   config: ClusterConfig,
@@ -40,27 +40,34 @@ export async function requireCluster(
   const { uri } = known;
   if (uri !== null) return { ...known, uri };
   const why = known.blocked === null ? "" : ` (${known.blocked.reason})`;
-  throw new CommandFailed(EXIT.failed, "not_bootstrapped", `there is no cluster yet${why}; next: quorate status`);
+  throw new CommandFailed(
+    EXIT.failed,
+    "not_bootstrapped",
+    `the cluster has not been bootstrapped yet${why}. Hint: run quorate status.`,
+  );
 }
 
 function silentText(answers: readonly Answer[]): string {
   const reasons = answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
-  return `no sidecar answered: ${reasons}; next: start one, quorate status says how`;
+  return `could not reach any sidecar: ${reasons}. Hint: start a sidecar; quorate status shows how.`;
 }
 
-/** This very node, by the configuration. It needs no sidecar. */
+/** The URI of one node, built from the configuration. Works without a sidecar. */
 function nodeUri({ host, postgres }: NodeConfig, { user, database }: ClientOptions): string {
   const login = encodeURIComponent(user ?? postgres.superuser.user);
   const place = host.includes(":") ? `[${host}]` : host;
   return `postgresql://${login}@${place}:${postgres.port}/${encodeURIComponent(database)}`;
 }
 
-/** The folder with the socket by which the sidecar of a node talks to its Postgres. */
+/** The directory of the Unix-domain socket through which the sidecar connects to PostgreSQL. */
 export function socketFolder({ data_dir }: NodeConfig): string {
   return join(data_dir, "state", "socket");
 }
 
-/** Null if the node is not of this host, if the user may not enter there, or if psql would refuse the path as too long. */
+/**
+ * Returns the socket directory, or null if the node is not local, the user has no access, or the path is too long for
+ * psql.
+ */
 async function socketHere(node: NodeConfig): Promise<string | null> {
   const folder = socketFolder(node);
   const socket = join(folder, `.s.PGSQL.${node.postgres.port}`);
@@ -71,7 +78,9 @@ async function socketHere(node: NodeConfig): Promise<string | null> {
   );
 }
 
-/** This very node by the socket of its sidecar, which asks the superuser for no password. Null as above. */
+/**
+ * The URI of the node's Unix-domain socket, where the superuser needs no password. Null if the socket is not usable.
+ */
 export async function socketUri(
   node: NodeConfig,
   { database }: Pick<ClientOptions, "database">,
@@ -85,17 +94,17 @@ export async function socketUri(
 }
 
 /**
- * The members' address, with the socket of this node before them: a dump may change the superuser's password, and then
- * connect anew. Once another node leads, libpq goes on to the next host.
+ * Prepends the node's socket to the hosts in the URI, because a dump being restored may change the superuser password
+ * and then reconnect. If another node becomes leader, libpq moves on to the next host.
  */
 async function socketFirst(uri: string, node: NodeConfig): Promise<string> {
   const folder = await socketHere(node);
-  // With a comma libpq would take it for two hosts.
+  // libpq would split a path with a comma into two hosts.
   if (folder === null || folder.includes(",")) return uri;
   return uri.replace("@", () => `@${encodeURIComponent(folder)}:${node.postgres.port},`);
 }
 
-/** @param uri as the sidecars form it: superuser, all hosts, database `postgres`, read-write. */
+/** @param uri in the form that the sidecars report: superuser, all hosts, database `postgres`, read-write. */
 export function uriFor(uri: string, { user, database, preferStandby }: ClientOptions): string {
   const [, superuser = "", hosts = ""] = /^postgresql:\/\/([^@/]*)@([^/]*)\//.exec(uri) ?? [];
   const login = user === undefined ? superuser : encodeURIComponent(user);
@@ -107,22 +116,26 @@ interface PsqlTarget extends ClientOptions {
   readonly node?: string;
 }
 
-/** On the host of the leader the superuser needs no password: anybody may have changed it by SQL. */
+/**
+ * Prefers the socket on the leader's host, which needs no password, because the password may have been changed with
+ * SQL.
+ */
 export async function superuserUri(
   { uri, node }: Place,
   options: PsqlTarget,
   password: string | null,
 ): Promise<string> {
   if (node === undefined) return uri;
-  // The superuser of an adopted Postgres may have no password at all, as on Debian.
+  // The superuser of an adopted server may have no password at all, as on Debian.
   if (password === null) return (await socketUri(node, options)) ?? uri;
-  // A node that is named may have its door shut: its socket would show rows that no quorum has.
+  // An explicitly selected node may be rejecting clients. Its socket would bypass that and expose rows that no quorum
+  // has flushed.
   return options.node === undefined ? socketFirst(uri, node) : uri;
 }
 
 interface Place {
   readonly uri: string;
-  /** The one node that is meant, if it is known. */
+  /** The node that the URI leads to, if known. */
   readonly node: NodeConfig | undefined;
 }
 
@@ -133,12 +146,13 @@ export async function placeFor(context: AdminContext, config: ClusterConfig, opt
       throw new CommandFailed(
         EXIT.failed,
         "node_is_witness",
-        `${node.id} is a witness, and has no Postgres; without --node, psql opens on the leader`,
+        `cannot connect to ${node.id}: a witness does not run PostgreSQL. Hint: omit --node to connect to the ` +
+          "leader.",
       );
     return { uri: nodeUri(node, options), node };
   }
   const { uri, leader, established } = await requireCluster(context, config, undefined);
-  // The socket lets the superuser in at any time, and clients may enter only an established leader.
+  // The socket always admits the superuser, but clients may only connect to an established leader.
   const isCertain = established && !options.preferStandby;
   return { uri: uriFor(uri, options), node: isCertain ? config.nodes.find(({ id }) => id === leader) : undefined };
 }

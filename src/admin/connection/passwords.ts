@@ -6,7 +6,7 @@ import { CommandFailed, EXIT } from "../errors.js";
 import { parseJson } from "../sidecars/requests.js";
 import { socketFolder } from "./client_uri.js";
 
-/** What the sidecar of this host keeps (store/credential_file.ts). */
+/** The credentials stored by the local sidecar (store/credential_file.ts). */
 interface Kept {
   readonly path: string;
   readonly superuserPassword: unknown;
@@ -23,35 +23,40 @@ async function keptBy({ readOfNode }: AdminContext, node: NodeConfig): Promise<K
   return { path, superuserPassword, replicationPassword };
 }
 
-/** The password of the superuser. */
+/** Reads the superuser password that the node's sidecar has stored. */
 export async function passwordOf(context: AdminContext, node: NodeConfig): Promise<string> {
   if (node.witness)
     throw new CommandFailed(
       EXIT.failed,
       "node_is_witness",
-      `${node.id} is a witness, which does not know it: ask on the host of a node with a Postgres`,
+      `${node.id} is a witness and does not store the superuser password. Hint: run the command on a node that ` +
+        "runs PostgreSQL.",
     );
   const { path, superuserPassword: password } = await keptBy(context, node);
   if (password === PASSWORD_NOT_KNOWN)
     throw new CommandFailed(
       EXIT.failed,
       "password_not_managed",
-      "the superuser has the password that it had before Quorate adopted this Postgres, if it had one; to set another, name its file in postgres.superuser.password_file, or open sudo quorate psql on the leader's host, which asks for none, and type \\password",
+      "the superuser password is not managed by Quorate: it was left unchanged when this server was adopted, and " +
+        "may be unset. Hint: to set one, use postgres.superuser.password_file, or run sudo quorate psql on the " +
+        "leader's host, which needs no password, and enter \\password.",
     );
   if (typeof password === "string") return password;
   throw new CommandFailed(
     EXIT.failed,
     "password_not_generated",
-    `${path} holds no password of the superuser yet; look again once a leader is there`,
+    `${path} does not contain a superuser password yet. Hint: try again when the cluster has a leader.`,
   );
 }
 
-/** The password of the superuser. Null: this host has no node of the cluster, or the user may not read its file. */
+/**
+ * The superuser password, or null if this host has no node of the cluster or the user cannot read the credentials file.
+ */
 export function passwordHere(context: AdminContext, config: ClusterConfig): Promise<string | null> {
   return firstHere(config, (node) => passwordOf(context, node));
 }
 
-/** The same for the role of the followers. */
+/** Like `passwordHere`, for the replication role. */
 export function replicationPasswordHere(context: AdminContext, config: ClusterConfig): Promise<string | null> {
   return firstHere(config, async (node) => {
     const { replicationPassword } = await keptBy(context, node);
@@ -75,24 +80,27 @@ async function firstHere(
 
 function whyUnreadable({ code, message }: NodeJS.ErrnoException, path: string, id: string): string {
   if (code === "EACCES" || code === "EPERM")
-    return `you may not read ${path}: run the command as root (sudo) or as the user of the sidecar`;
+    return `could not read ${path}: permission denied. Hint: run the command as root (sudo) or as the sidecar's user.`;
   if (code === "ENOENT")
-    return `${path} does not exist: ${id} has not run here yet; run the command on a host of the cluster`;
-  return `${path} cannot be read: ${code ?? message}`;
+    return (
+      `${path} does not exist: node ${id} has never run on this host. Hint: run the command on a host of the ` +
+      "cluster."
+    );
+  return `could not read ${path}: ${code ?? message}`;
 }
 
-/** Where Postgres of this host lets the superuser in without a password. */
+/** The local socket on which PostgreSQL admits the superuser without a password. */
 interface SuperuserPlace {
   readonly socketDir: string;
   readonly port: number;
   readonly superuser: string;
 }
 
-/** What the command needs of Postgres on this host. */
+/** The operations that `quorate password` performs on the local PostgreSQL server. */
 export interface SuperuserLogin {
-  /** False only if Postgres surely refuses the password. @throws if it cannot be asked. */
+  /** Returns false only if PostgreSQL definitely rejects the password. @throws if the server cannot be queried. */
   letsIn(place: SuperuserPlace, password: string): Promise<boolean>;
-  /** False: this Postgres follows. */
+  /** Sets the password. Returns false if the server is a standby. */
   putInForce(place: SuperuserPlace, password: string): Promise<boolean>;
 }
 
@@ -105,14 +113,15 @@ export async function restore(login: SuperuserLogin, node: NodeConfig, password:
     throw new CommandFailed(
       EXIT.failed,
       "password_not_restored",
-      `the password could not be restored: ${error.message}`,
+      `could not restore the superuser password: ${error.message}`,
     );
   });
   if (isDone) return;
   throw new CommandFailed(
     EXIT.refused,
     "not_leader",
-    `${node.id} follows, and only the leader can change a password: run this command on its host, which quorate status names`,
+    `could not restore the superuser password: ${node.id} is not the leader. Hint: run this command on the ` +
+      "leader's host, which quorate status shows.",
   );
 }
 
@@ -122,10 +131,12 @@ export async function warnIfRefused(
   node: NodeConfig,
   password: string,
 ): Promise<void> {
-  // If this Postgres does not run, it says nothing for or against the password.
+  // If PostgreSQL is not running, the password cannot be verified, so do not warn.
   if (await login.letsIn(placeOf(node), password).catch(() => true)) return;
   writeLines(
     stderr,
-    "warning: Postgres refuses this password: the superuser's login was changed by SQL, as a dump of another Postgres does; next: use the new one, or put this one in force again on the leader's host: sudo quorate password --restore",
+    "warning: PostgreSQL rejects this password: the superuser role was changed with SQL, for example by " +
+      "restoring a dump of another server. Hint: use the new password, or restore this one by running sudo quorate " +
+      "password --restore on the leader's host.",
   );
 }

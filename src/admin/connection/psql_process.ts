@@ -6,32 +6,35 @@ import { promisify } from "node:util";
 import { type Gate, openGate } from "./scram_proxy.js";
 
 export interface PsqlRun {
-  /** Options of psql from its user. */
+  /** The user's psql options. */
   readonly args: readonly string[];
   readonly uri: string;
-  /** One that Quorate knows. Null: there is none, or the user has named the role. */
+  /** The stored password. Null if there is none or the user specified a role. */
   readonly password: string | null;
-  /** Where to look for psql beside the PATH. */
+  /** Directories to search for psql after PATH. */
   readonly binDirs: readonly string[];
 }
 
-/** Runs psql in the terminal of this process. Resolves to its exit code, or to null if there is no such program. */
+/** Runs psql on this process's terminal. Resolves to its exit code, or to null if psql was not found. */
 export type RunPsql = (run: PsqlRun) => Promise<number | null>;
 
-/** From this version on psql can be told which proof of a password it may give. */
+/** The first psql version that supports `require_auth`. */
 const REQUIRES_AUTH_FROM = 16;
-/** With these psql itself has to encrypt. */
+/** SSL modes in which psql itself must negotiate TLS. */
 const ENCRYPTS = /^(require|verify-ca|verify-full)$/;
 
-/** The socket of the leader, before the addresses of the nodes. */
+/** Matches the leader's socket at the start of the host list. */
 const SOCKET = /@%2F[^,/]*,/;
 
-/** A login with a password of the user's own, or bound to the encryption, fails where Postgres asks for none. */
+/**
+ * Authentication with the user's own password, or with channel binding, fails on a socket where PostgreSQL requests no
+ * password.
+ */
 function asksForNetwork({ PGPASSWORD, PGCHANNELBINDING }: NodeJS.ProcessEnv): boolean {
   return PGPASSWORD !== undefined || PGCHANNELBINDING === "require";
 }
 
-/** @param environment the user's own, with PGPASSWORD, PGOPTIONS and the like. */
+/** @param environment the user's environment, including PGPASSWORD, PGOPTIONS and so on. */
 export function psqlOf(environment: NodeJS.ProcessEnv): RunPsql {
   return async ({ args, uri: given, password, binDirs }) => {
     const uri = asksForNetwork(environment) ? given.replace(SOCKET, "@") : given;
@@ -42,7 +45,7 @@ export function psqlOf(environment: NodeJS.ProcessEnv): RunPsql {
     const login = own ? { uri, variables: {}, gate: null } : await provenLogin(program, uri, password, environment);
     const env = { ...environment, ...login.variables };
     const child = spawn(program, [...args, "--dbname", login.uri], { stdio: "inherit", env });
-    // The terminal sends Ctrl-C to both processes. In psql it ends a query, and not the session.
+    // The terminal sends Ctrl-C to both processes. In psql it cancels the query and must not end the session.
     const ignore = () => undefined;
     const handOn = (name: NodeJS.Signals) => child.kill(name);
     process.on("SIGINT", ignore).on("SIGTERM", handOn).on("SIGHUP", handOn);
@@ -64,7 +67,9 @@ interface Login {
   readonly gate: Gate | null;
 }
 
-/** Psql proves that it knows the password, and never tells it: another program may answer at the address. */
+/**
+ * Restricts psql to SCRAM, which never reveals the password, because another process could be listening at the address.
+ */
 async function provenLogin(
   program: string,
   uri: string,
@@ -73,13 +78,13 @@ async function provenLogin(
 ): Promise<Login> {
   const variables = { PGPASSWORD: password, PGREQUIREAUTH: "scram-sha-256,none" };
   if ((await majorOf(program)) >= REQUIRES_AUTH_FROM) return { uri, variables, gate: null };
-  // It asks its user for the password: the gate would stand between it and the certificate.
+  // The proxy would hide the server certificate from psql, so let psql prompt for the password instead.
   if (ENCRYPTS.test(PGSSLMODE)) return { uri, variables: {}, gate: null };
   const gate = await openGate(uri);
   return { uri: gate.uri, variables, gate };
 }
 
-/** 0: it does not say. */
+/** The major version of psql, or 0 if unknown. */
 async function majorOf(program: string): Promise<number> {
   const { stdout } = await promisify(execFile)(program, ["--version"]).catch(() => ({ stdout: "" }));
   return Number(/\b(\d+)(\.|devel|beta|rc)/.exec(stdout)?.[1] ?? 0);

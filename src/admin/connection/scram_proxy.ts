@@ -1,6 +1,6 @@
 /**
- * Stands between psql and the nodes while psql logs in, and lets no other proof of a password through than SCRAM. A psql
- * before version 16 has no such setting: it gives the password itself to each server that asks for it.
+ * A local proxy between psql and the nodes that permits no password authentication method other than SCRAM. Before
+ * version 16, psql has no `require_auth` and sends the cleartext password to any server that requests it.
  */
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
@@ -12,23 +12,23 @@ const DIAL_MS = 5_000;
 const SSL_REQUEST = 80877103;
 const GSS_REQUEST = 80877104;
 const AUTHENTICATION = { ok: 0, sasl: 10, saslContinue: 11, saslFinal: 12 };
-/** Longer ones belong to no login. */
+/** No authentication message is longer. */
 const MESSAGE_MAX = 1 << 20;
-/** With this code libpq tries the next host. */
+/** This SQLSTATE makes libpq try the next host. */
 const CANNOT_CONNECT_NOW = "57P03";
 const NOT_AUTHORIZED = "28000";
 
 export interface Gate {
-  /** The same address through the gate. */
+  /** The original URI, routed through the proxy. */
   readonly uri: string;
   close(): void;
 }
 
-/** A folder with a socket: Postgres asks for no password there, and no other program can listen. */
+/** A socket directory needs no proxy: PostgreSQL requests no password there, and no other process can listen on it. */
 const SOCKET = /^%2F/;
 const URI = /^(postgresql:\/\/[^@/]*@)([^/]+)(\/.*)$/;
 
-/** @param uri with the host and port of each node, as `uriFor` forms it. */
+/** @param uri with the host and port of each node, as built by `uriFor`. */
 export async function openGate(uri: string): Promise<Gate> {
   const [, login = "", hosts = "", database = ""] = URI.exec(uri) ?? [];
   const servers: Server[] = [];
@@ -87,13 +87,21 @@ async function passage(psql: Socket, place: string, open: () => Promise<Socket>)
     }
     psql.unpipe(postgres);
     postgres.destroy();
-    const advice = "it gets only SCRAM; check the address, or write scram-sha-256 into its pg_hba.conf";
-    psql.end(refusal(NOT_AUTHORIZED, `${place} asks for the password itself, or a weak proof of it: ${advice}`));
+    const advice = "only SCRAM is allowed. Hint: check the address, or use scram-sha-256 in that server's pg_hba.conf.";
+    psql.end(
+      refusal(
+        NOT_AUTHORIZED,
+        `server ${place} requested a cleartext password or another weak authentication method: ${advice}`,
+      ),
+    );
   };
   postgres.on("data", look);
 }
 
-/** What psql sends first, but for its wish to encrypt: the gate does that itself. Null: psql has gone. */
+/**
+ * Reads psql's startup packet. Declines encryption requests, because the proxy negotiates TLS itself. Null if psql
+ * disconnected.
+ */
 async function firstPacket(psql: Socket): Promise<Buffer | null> {
   let received: Buffer = Buffer.alloc(0);
   for await (const chunk of psql.iterator({ destroyOnReturn: false })) {
@@ -107,7 +115,9 @@ async function firstPacket(psql: Socket): Promise<Buffer | null> {
   return null;
 }
 
-/** Encrypted if Postgres can do it, and without a look at its certificate: as psql does by default. */
+/**
+ * Connects with TLS if the server supports it, without verifying the certificate, like psql's default sslmode=prefer.
+ */
 async function dial(host: string, port: number): Promise<Socket> {
   const signal = AbortSignal.timeout(DIAL_MS);
   const socket = connect({ host, port });
@@ -129,14 +139,14 @@ async function dial(host: string, port: number): Promise<Socket> {
 }
 
 interface Seen {
-  /** For psql. */
+  /** The messages to forward to psql. */
   readonly passes: Buffer;
-  /** An incomplete message, or what follows the login. */
+  /** An incomplete message, or the data that follows authentication. */
   readonly rest: Buffer;
   readonly state: "pending" | "in" | "refused";
 }
 
-/** Looks at what Postgres sends until it lets psql in. */
+/** Inspects the server's messages until authentication completes. */
 export function login(received: Buffer): Seen {
   const passes: Buffer[] = [];
   for (let rest = received; ; ) {
@@ -153,7 +163,7 @@ export function login(received: Buffer): Seen {
   }
 }
 
-/** Without the variant that is bound to the encryption: psql has none with the gate. */
+/** Offers SCRAM without channel binding, because the connection between psql and the proxy is not encrypted. */
 const SCRAM_ALONE = message("R", Buffer.from([0, 0, 0, AUTHENTICATION.sasl]), Buffer.from("SCRAM-SHA-256\0\0"));
 
 function refusal(code: string, text: string): Buffer {

@@ -1,4 +1,4 @@
-/** Makes an existing primary the first leader. */
+/** Adopts an existing primary as the first leader. */
 
 import type { AdoptJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
@@ -12,7 +12,7 @@ import { causeOf, orderTo } from "../sidecars/requests.js";
 import { ask } from "../sidecars/status_query.js";
 import { outcomeOf, whoLeadsNow } from "./handover.js";
 
-/** After its deadline, the sidecar still waits for a leader to be established. This is longer. */
+/** Exceeds the time that the sidecar may still wait after its deadline for a leader to be established. */
 const ANSWER_MARGIN_MS = 30_000;
 const PLAN_WITHIN_MS = 10_000;
 
@@ -23,11 +23,11 @@ interface AdoptionAsked {
   readonly waitForClones?: boolean;
   readonly deadlineMs: number;
   readonly reason: string;
-  /** Called before the confirmation. */
+  /** Called before the confirmation prompt. */
   readonly showPlan: (plan: AdoptionPlan) => void;
 }
 
-/** Null after a Ctrl-C. */
+/** Returns null if interrupted by Ctrl-C. */
 export async function adopt(
   context: AdminContext,
   { config, tls }: Cluster,
@@ -41,7 +41,8 @@ export async function adopt(
     throw new CommandFailed(
       EXIT.nobodyAnswered,
       "no_sidecar_answered",
-      `no sidecar answered: ${answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}; start quorate run on every node first`,
+      `could not reach any sidecar: ${answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}. Hint: ` +
+        "start quorate run on every node first.",
     );
   const cause = causeOf(context, options.reason);
   const accepted = { emptyUnlogged: options.emptyUnlogged === true, waitForClones: options.waitForClones === true };
@@ -56,7 +57,7 @@ export async function adopt(
   if (head.dry_run) return { ...told, ...NOTHING, ok: true };
   await mustAgree(options, person.answerer);
   const to = { ...orderTo(config, node, tls), deadlineMs: deadlineMs + ANSWER_MARGIN_MS };
-  writeLines(context.stderr, `${node.id} stops its Postgres, and starts it again as the leader`);
+  writeLines(context.stderr, `stopping PostgreSQL on ${node.id} and restarting it as the leader`);
   const startedMs = performance.now();
   const reply = await replyUnlessInterrupted({
     context,
@@ -74,26 +75,26 @@ const NOTHING = { ok: false, leader: null, term: null, refusal: null, reason: nu
 
 const adopted = (result: AdoptResult) =>
   result.kind === "planned"
-    ? { ...NOTHING, reason: "nothing was done: this is the answer to a dry run" }
+    ? { ...NOTHING, reason: "nothing was changed: the sidecar responded with a dry-run plan" }
     : outcomeOf(result);
 
 type Planned =
   | { readonly kind: "planned"; readonly plan: AdoptionPlan; readonly node: NodeConfig }
-  /** With a plan if all that is in the way leaves it as it is. */
+  /** Includes the plan if resolving the blockers would not change it. */
   | {
       readonly kind: "answered";
       readonly outcome: ReturnType<typeof outcomeOf>;
       readonly plan: AdoptionPlan | null;
     };
 
-/** The plan of the node with the primary. Any other node names that one. */
+/** Requests the plan from the node that runs the primary. Any other node redirects to that one. */
 async function planned(
   config: ClusterConfig,
   tls: TlsMaterial | null,
   there: readonly string[],
   request: AdoptRequest,
 ): Promise<Planned> {
-  let last: OrderReply<AdoptResult> = { ok: false, reason: "no node was asked" };
+  let last: OrderReply<AdoptResult> = { ok: false, reason: "the request was not sent to any node" };
   const waiting = [...there];
   const done = new Set<string>();
   for (let id = waiting.shift(); id !== undefined; id = waiting.shift()) {
@@ -111,9 +112,9 @@ async function planned(
     return { kind: "answered", outcome: adopted(last.result), plan };
   }
   const reason = last.unimplemented
-    ? "the sidecars are of an earlier version, which adopts nothing: upgrade them"
+    ? "the sidecars run an older version of Quorate that does not support adoption. Hint: upgrade them."
     : last.reason;
-  return { kind: "answered", outcome: { ...NOTHING, reason: `nothing was touched: ${reason}` }, plan: null };
+  return { kind: "answered", outcome: { ...NOTHING, reason: `nothing was changed: ${reason}` }, plan: null };
 }
 
 function jsonOf({ leader, systemIdentifier, term, nodes, toDo = [] }: AdoptionPlan): NonNullable<AdoptJson["plan"]> {
@@ -121,15 +122,15 @@ function jsonOf({ leader, systemIdentifier, term, nodes, toDo = [] }: AdoptionPl
   return { leader, system_identifier: systemIdentifier, term: Number(term), nodes: [...nodes], to_do };
 }
 
-/** @throws unless the person agrees, or has said --yes. */
+/** @throws unless the user confirms or has passed --yes. */
 async function mustAgree({ yes }: AdoptionAsked, answerer: Answerer): Promise<void> {
   if (yes === true) return;
   if (!answerer.isTty)
     throw new CommandFailed(
       EXIT.usage,
       "confirmation_required",
-      "nothing was touched: without a terminal to ask, add --yes",
+      "confirmation required, but there is no terminal; nothing was changed. Hint: add --yes.",
     );
-  if (await answerer.yes("stop this Postgres now, and start it again as the leader of the cluster?")) return;
-  throw new CommandFailed(EXIT.refused, "not_confirmed", "nothing was touched");
+  if (await answerer.yes("stop this PostgreSQL server now and restart it as the leader of the cluster?")) return;
+  throw new CommandFailed(EXIT.refused, "not_confirmed", "not confirmed; nothing was changed");
 }

@@ -13,10 +13,10 @@ import { ask } from "../sidecars/status_query.js";
 import { type GiveUpPlan, planGiveUp } from "./force_removal_plan.js";
 import { outcomeOf, whoLeadsNow } from "./handover.js";
 
-/** After its deadline, the sidecar still waits for a leader to be established. This is longer. */
+/** Exceeds the time that the sidecar may still wait after its deadline for a leader to be established. */
 const ANSWER_MARGIN_MS = 30_000;
 
-/** The person at the terminal: the one of the process, or a test's. */
+/** The user's terminal, or a test's substitute. */
 export interface Person {
   readonly interrupts: Interrupts;
   readonly answerer: TypedAnswerer;
@@ -25,17 +25,17 @@ export interface Person {
 interface ForceRemovalAsked {
   readonly nodes: readonly string[];
   readonly policy: Policy | null;
-  /** The node whose sidecar to ask. */
+  /** The node that receives the request. */
   readonly node?: string;
   readonly deadlineMs: number;
   readonly reason: string;
   readonly dryRun?: boolean;
   readonly yes?: boolean;
-  /** Called before the confirmation. */
+  /** Called before the confirmation prompt. */
   readonly showPlan: (plan: GiveUpPlan) => void;
 }
 
-/** Null after a Ctrl-C. */
+/** Returns null if interrupted by Ctrl-C. */
 export async function forceRemove(
   context: AdminContext,
   { config, tls }: Cluster,
@@ -48,7 +48,8 @@ export async function forceRemove(
     throw new CommandFailed(
       EXIT.nobodyAnswered,
       "no_sidecar_answered",
-      `no sidecar of another node answered: ${answers.map(({ id, reason }) => `${id}: ${reason ?? "it is named"}`).join("; ")}`,
+      "could not reach the sidecar of any remaining node: " +
+        `${answers.map(({ id, reason }) => `${id}: ${reason ?? "is to be force-removed"}`).join("; ")}`,
     );
   mustBeKnown(
     config,
@@ -94,36 +95,45 @@ const NOTHING = { ok: false, leader: null, term: null, refusal: null, reason: nu
 function nodeToAsk(config: ClusterConfig, id: string) {
   const found = config.nodes.find((node) => node.id === id);
   if (found === undefined)
-    throw new CommandFailed(EXIT.usage, "unknown_node", `${config.file} does not say where ${id} is; add it`);
+    throw new CommandFailed(
+      EXIT.usage,
+      "unknown_node",
+      `node ${id} is not listed in ${config.file}. Hint: add it to the file.`,
+    );
   return found;
 }
 
-/** @throws unless the person types the names once more, or has said --yes. */
+/** @throws unless the user retypes the node names or has passed --yes. */
 async function mustAgree({ yes }: ForceRemovalAsked, answerer: TypedAnswerer, nodes: readonly string[]): Promise<void> {
   if (yes === true) return;
   if (!answerer.isTty)
     throw new CommandFailed(
       EXIT.usage,
       "confirmation_required",
-      "nothing was done: without a terminal to ask, add --yes",
+      "confirmation required, but there is no terminal; nothing was changed. Hint: add --yes.",
     );
-  const said = await answerer.said(`if these nodes never run again, type their names once more (${nodes.join(" ")}):`);
+  const said = await answerer.said(
+    `to confirm that these nodes will never run again, type their names (${nodes.join(" ")}):`,
+  );
   const typed = said.split(/[\s,]+/).filter((word) => word !== "");
   if ([...new Set(typed)].sort().join() !== [...new Set(nodes)].sort().join())
-    throw new CommandFailed(EXIT.refused, "not_confirmed", "nothing was done: these are not the same names");
+    throw new CommandFailed(EXIT.refused, "not_confirmed", "the node names do not match; nothing was changed");
 }
 
 function earlier(id: string): NonNullable<GiveUpJson["refusal"]> {
   return {
     code: "earlier_version",
-    reason: `${id} runs an earlier version of Quorate, which gives up no nodes`,
+    reason: `${id} runs an older version of Quorate that does not support force-removal`,
     missing: [],
-    next_step: "upgrade the remaining nodes, then ask again",
+    next_step: "upgrade the remaining nodes, then try again",
   };
 }
 
 function whatNext({ gone, json }: GiveUpPlan): string {
   const names = gone.join(" and ");
-  const copies = json.remaining.length === 1 ? "a second copy first: " : "";
-  return `${copies}start new nodes and quorate join them; never start ${names} with the old directories, and take them out of all configuration files`;
+  const copies = json.remaining.length === 1 ? "only one copy of the data remains, so act now: " : "";
+  return (
+    `${copies}start new nodes and add them with quorate join; never start ${names} with the old data directories, ` +
+    "and remove them from all configuration files"
+  );
 }

@@ -1,4 +1,4 @@
-/** What is proven before nodes are given up, and what may be lost with them. No I/O here. */
+/** Checks the preconditions of a force-removal and determines which commits may be lost. Performs no I/O. */
 
 import type { GiveUpJson } from "../../api/operation_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
@@ -18,9 +18,9 @@ type PlanJson = NonNullable<GiveUpJson["plan"]>;
 type NodeJson = StatusJson["nodes"][number];
 
 export interface GiveUpPlan {
-  /** The members among the nodes that the operator names. */
+  /** The specified nodes that are members. */
   readonly gone: readonly NodeId[];
-  /** The remaining member with the newest log. */
+  /** The remaining member with the most recent WAL. */
   readonly asked: NodeId;
   readonly rules: Ruleset;
   readonly json: PlanJson;
@@ -33,25 +33,36 @@ export type Planned =
 export interface Named {
   readonly nodes: readonly NodeId[];
   readonly policy: Policy | null;
-  /** The members that the configuration file names. */
+  /** The members listed in the configuration file. */
   readonly configured: readonly NodeId[];
-  /** Their copies never count, but one of them may have the newest log. */
+  /** Observers do not count toward the quorum, but one of them may have the most recent WAL. */
   readonly observers: readonly NodeId[];
 }
 
-/** @param answers of all nodes of the file; at least one node that is not named has answered. */
+/** @param answers from all configured nodes. At least one node that is not being removed must have responded. */
 export function planGiveUp(answers: readonly Answer[], { nodes, policy, configured, observers }: Named): Planned {
   const told = answers
     .filter(({ id }) => !nodes.includes(id))
     .flatMap(({ status }) => (status === null ? [] : [status]));
   const heard = told.flatMap((status) => status.nodes).filter((node) => nodes.includes(node.id) && isThere(node));
-  if (heard.length > 0) return refused("not_gone", `${names(heard.map(({ id }) => id))} runs`, [], ONLY_GONE);
+  if (heard.length > 0)
+    return refused(
+      "not_gone",
+      `cannot force-remove a running node: ${names(heard.map(({ id }) => id))}`,
+      [],
+      ONLY_GONE,
+    );
   const left = answers.filter(({ id }) => !nodes.includes(id));
   const newest = newestLog(left, (node) => node.member !== false || observers.includes(node.id));
   const rules = newest === null ? null : rulesOf(newest.status);
   const [present] = rules ?? [];
   if (newest === null || rules === null || present === undefined)
-    return refused("no_cluster", "no node that answers knows the rules in force", [], "start a node that has the data");
+    return refused(
+      "no_cluster",
+      "no responding node has a ruleset (members and durability policy)",
+      [],
+      "start a node that has the cluster's data",
+    );
   const members = [...new Set(rules.flatMap(({ cohort }) => cohort.map(({ id }) => id)))].sort();
   const silent = [...new Set([...members, ...configured])].filter(
     (id) => !nodes.includes(id) && answers.find((answer) => answer.id === id)?.status == null,
@@ -59,13 +70,18 @@ export function planGiveUp(answers: readonly Answer[], { nodes, policy, configur
   if (silent.length > 0)
     return refused(
       "not_possible",
-      `${names(silent)} would remain, and does not answer`,
+      `no response from ${names(silent)}, which would remain in the cluster`,
       silent,
-      `bring ${names(silent)} back; if it is gone for good as well, name it too`,
+      `start ${names(silent)}, or add any node that is also permanently lost to the command`,
     );
   const gone = members.filter((id) => nodes.includes(id));
   if (gone.length === 0)
-    return refused("target_unknown", `${names(nodes)} is no member; members are ${members.join(", ")}`, [], ONLY_GONE);
+    return refused(
+      "target_unknown",
+      `not a member: ${names(nodes)}; the members are ${members.join(", ")}`,
+      [],
+      ONLY_GONE,
+    );
   const made = rulesWithout(
     present,
     gone.map((id) => ({ id, incarnation: "" })),
@@ -84,13 +100,13 @@ export function planGiveUp(answers: readonly Answer[], { nodes, policy, configur
   return { ok: true, plan: { gone, asked, rules: made.ruleset, json } };
 }
 
-const ONLY_GONE = "name only members that never run again";
+const ONLY_GONE = "specify only members that are permanently lost";
 
 function refused(code: string, reason: string, missing: readonly NodeId[], next_step: string): Planned {
   return { ok: false, refusal: { code, reason, missing: [...missing], next_step } };
 }
 
-/** A node that was wiped runs under its old name as another one: the member that it was is gone. */
+/** A wiped node that runs under its old name is a new incarnation, so the former member still counts as lost. */
 function isThere({ reachable, member }: NodeJson): boolean {
   return reachable && member !== false;
 }
@@ -124,7 +140,7 @@ function lsnOf({ flush_lsn }: Pick<NodeJson, "flush_lsn">): bigint {
   return flush_lsn === null ? 0n : parseLsn(flush_lsn);
 }
 
-/** The smallest sets of nodes out of these that may have had an acknowledged commit alone. */
+/** The minimal sets of removed nodes that form a quorum, and so may hold the only copies of an acknowledged commit. */
 function quorumsWithin(ruleset: Ruleset, gone: readonly NodeId[]): NodeId[][] {
   const leaders = ruleset.cohort.filter(({ id, eligible }) => eligible && gone.includes(id)).map(({ id }) => id);
   return setsThatPass("smallest", kindsOf([ruleset], gone), (set) =>
@@ -132,7 +148,7 @@ function quorumsWithin(ruleset: Ruleset, gone: readonly NodeId[]): NodeId[][] {
   );
 }
 
-/** What the nodes that answer remember of the last status of a node that is gone. */
+/** The last WAL position of a lost node, as recorded by the responding nodes. */
 function lastHeard(told: readonly StatusJson[], id: NodeId, newest: NodeJson): PlanJson["last_heard"][number] {
   const seen = told.flatMap(({ nodes }) => nodes).filter((node) => node.id === id && node.flush_lsn !== null);
   const last = seen.reduce<NodeJson | null>((a, b) => (a !== null && !isNewer(b, a) ? a : b), null);
@@ -150,27 +166,30 @@ function lastHeard(told: readonly StatusJson[], id: NodeId, newest: NodeJson): P
 
 export function planText({ gone, rules, json }: GiveUpPlan): string {
   const { remaining, lost_with, newest, last_heard } = json;
-  const left = remaining.length === 1 ? `${remaining[0]} goes on alone` : `${names(remaining)} go on`;
+  const left = remaining.length === 1 ? `${remaining[0]} continues alone` : `${names(remaining)} continue`;
   return [
-    `${names(gone)} never run again, and ${left}, with the policy ${policyWritten(rules.policy)}: ${outlookText(rules)}`,
+    `${names(gone)} will be removed permanently, and ${left} with the policy ${policyWritten(rules.policy)}: ` +
+      `${outlookText(rules)}`,
     lost_with.length === 0
-      ? "nothing can be missing: every acknowledged commit has a copy on a node that remains"
-      : `lost is every acknowledged commit that no remaining node has. A commit was safe on ${describeSets(lost_with)} alone`,
-    `the newest log that remains: ${newest.node}, timeline ${newest.timeline ?? "?"}, up to ${newest.flush_lsn ?? "?"}${remaining.includes(newest.node) ? "" : " (an observer: the next leader takes it from there)"}`,
+      ? "no data loss: every acknowledged commit is on a remaining node"
+      : "possible data loss: acknowledged commits that no remaining node has will be lost. A commit could be " +
+        `acknowledged by ${describeSets(lost_with)} alone`,
+    `most recent remaining WAL: ${newest.node}, timeline ${newest.timeline ?? "?"}, up to ` +
+      `${newest.flush_lsn ?? "?"}${remaining.includes(newest.node) ? "" : " (an observer: the next leader fetches the WAL from it)"}`,
     ...last_heard.map(heardText),
   ].join("\n");
 }
 
 function heardText({ node, timeline, flush_lsn, seen_age_ms, ahead_bytes }: PlanJson["last_heard"][number]): string {
-  if (flush_lsn === null) return `${node}: no node that answers remembers where its log ended`;
+  if (flush_lsn === null) return `${node}: last WAL position is unknown to all responding nodes`;
   const age = seen_age_ms === null ? "some time" : `${Math.round(seen_age_ms / 1000)} s`;
   const more =
     ahead_bytes === null
       ? `on timeline ${timeline}`
       : ahead_bytes === 0
-        ? "no further"
-        : `${ahead_bytes} bytes further`;
-  return `${node}: last heard ${age} ago, at ${flush_lsn}, ${more}; what it wrote after that is not known`;
+        ? "not ahead of the remaining WAL"
+        : `${ahead_bytes} bytes ahead of the remaining WAL`;
+  return `${node}: last contact ${age} ago, at ${flush_lsn}, ${more}; any later writes are unknown`;
 }
 
 function names(ids: readonly NodeId[]): string {

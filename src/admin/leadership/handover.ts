@@ -15,7 +15,7 @@ import { causeOf, orderTo, refusalJson, withNextStep } from "../sidecars/request
 import { type Answer, ask, askNode, best } from "../sidecars/status_query.js";
 
 const LOOK_EVERY_MS = 100;
-/** A node that needs a clone takes much longer: nobody waits for that. */
+/** Does not cover a clone, which takes too long to wait for. */
 const WITHIN_MS = 15_000;
 
 export interface Changed {
@@ -27,9 +27,10 @@ export interface Changed {
 }
 
 /**
- * After a change of leader the cluster is weaker for a moment: the rules are not decided in the new term, and the old
- * leader is not back. A sidecar that is restarted then costs another failover. So the command returns once that is over.
- * Waits until the new leader is as well served as the old one was. @returns what is still under way; null if nothing is.
+ * Waits until the new leader has the same streaming members as the old one had. Right after a leader change, the
+ * ruleset is not yet decided in the new term and the old leader has not rejoined, so restarting a sidecar would cause
+ * another failover.
+ * @returns what is still in progress, or null if nothing is.
  */
 export async function settled(changed: Changed, withinMs = WITHIN_MS): Promise<string | null> {
   const deadline = deadlineAfter(withinMs);
@@ -41,46 +42,47 @@ export async function settled(changed: Changed, withinMs = WITHIN_MS): Promise<s
 }
 
 export function underWay({ before, leader, term }: Omit<Changed, "config" | "tls">, now: StatusJson | null) {
-  if (now === null) return "no sidecar answers";
-  if ((now.term ?? 0) > term) return `there is a newer leader: ${now.leader ?? "none yet"}, term ${now.term}`;
-  if (now.leader !== leader || !now.established) return `${leader} is not known as the leader everywhere`;
-  if (now.ruleset?.decided === false) return "the rules are not decided in the new term";
+  if (now === null) return "no sidecar is reachable";
+  if ((now.term ?? 0) > term)
+    return `a newer term has begun: term ${now.term}, leader ${now.leader ?? "not elected yet"}`;
+  if (now.leader !== leader || !now.established) return `not all nodes recognize ${leader} as the leader yet`;
+  if (now.ruleset?.decided === false) return "the ruleset is not decided in the new term yet";
   const late = serving(before).filter((id) => !serving(now).includes(id));
-  return late.length === 0 ? null : `${late.join(" and ")} ${late.length > 1 ? "do" : "does"} not stream yet`;
+  return late.length === 0 ? null : `${late.join(" and ")} ${late.length > 1 ? "are" : "is"} not streaming yet`;
 }
 
-/** The nodes whose copy counts now. */
+/** The nodes that currently count toward the quorum. */
 function serving({ nodes, leader }: StatusJson): string[] {
   const there = nodes.filter((n) => n.reachable && n.voter && (n.id === leader || n.streaming === true));
   return there.map(({ id }) => id);
 }
 
-/** Says what a leader loses that stops leading: its unlogged tables are on no other node, and each start empties them. */
+/** Warns that the leader's unlogged tables will be lost: they are not replicated, and every start empties them. */
 export function tellOfUnlogged({ stderr }: AdminContext, { nodes, leader }: StatusJson): void {
   const tables = nodes.find(({ id }) => id === leader)?.unlogged_tables ?? 0;
   if (tables === 0) return;
   const what = tables === 1 ? "1 unlogged table" : `${tables} unlogged tables`;
-  stderr.write(`${leader} has ${what} with rows, which will be gone: no other node has them\n`);
+  stderr.write(`${leader} has ${what} with rows that will be lost: unlogged tables are not replicated\n`);
 }
 
-/** After its deadline, the sidecar still waits for a leader to be established. This is longer. */
+/** Exceeds the time that the sidecar may still wait after its deadline for a leader to be established. */
 const ANSWER_MARGIN_MS = 30_000;
 const LOOK_AGAIN_MS = 200;
 const WHO_LEADS_MS = 10_000;
-/** The node that failed to answer a request may be down: do not wait long for its status. */
+/** A node that did not respond to a request may be down, so do not wait long for its status. */
 const SUSPECT_STATUS_MS = 500;
 
 interface HandoverAsked {
   readonly kind: LeaderTransfer["kind"];
   readonly to?: string;
-  /** The node whose sidecar carries out a failover. */
+  /** The node that coordinates a failover. */
   readonly node?: string;
   readonly deadlineMs: number;
   readonly force?: boolean;
   readonly reason: string;
 }
 
-/** Null after a Ctrl-C. */
+/** Returns null if interrupted by Ctrl-C. */
 export async function handOver(
   context: AdminContext,
   { config, tls }: Cluster,
@@ -92,8 +94,8 @@ export async function handOver(
   const before = best(answers);
   if (before === null) throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", silent(answers));
   const asked = whomToAsk(config, options, answers, before);
-  const goal = options.to ?? "the best-placed node";
-  context.stderr.write(`asking ${asked.id} for a ${kind} from ${before.leader ?? "no leader"} to ${goal}\n`);
+  const goal = options.to ?? "the best candidate";
+  context.stderr.write(`requesting a ${kind} from ${before.leader ?? "no leader"} to ${goal}, via ${asked.id}\n`);
   tellOfUnlogged(context, before);
   const startedMs = performance.now();
   const { id } = asked;
@@ -121,7 +123,7 @@ export async function handOver(
   return { ...head, ...outcome, ...(known ? { under_way: waits } : {}) };
 }
 
-/** The leader carries out a switchover; another node a failover, preferably the one that is to lead. */
+/** A switchover is sent to the leader. A failover is sent to another node, preferably the target. */
 function whomToAsk(
   config: ClusterConfig,
   { kind, to, node }: HandoverAsked,
@@ -138,14 +140,15 @@ function whomToAsk(
     throw new CommandFailed(
       EXIT.refused,
       "no_leader",
-      `there is no leader${term === null ? "" : ` in term ${term}`} that could hand over; next: quorate explain says why, quorate failover elects one`,
+      `cannot switch over: there is no leader${term === null ? "" : ` in term ${term}`}. Hint: run quorate ` +
+        "explain to see why, or quorate failover to elect one.",
     );
   const found = config.nodes.find(({ id }) => id === wanted);
   if (found === undefined)
     throw new CommandFailed(
       EXIT.failed,
       "leader_not_in_config",
-      `${wanted} leads, but ${config.file} does not say where it is; add it`,
+      `leader ${wanted} is not listed in ${config.file}. Hint: add it to the file.`,
     );
   return found;
 }
@@ -166,7 +169,9 @@ export function outcomeOf(result: HandoverResult): Outcome {
   }
 }
 
-/** The sidecar that was asked did not answer: the other nodes show the outcome. */
+/**
+ * Determines the outcome from the status of all nodes, after the sidecar that received the request failed to respond.
+ */
 export async function whoLeadsNow(
   config: ClusterConfig,
   tls: TlsMaterial | null,
@@ -182,7 +187,7 @@ export async function whoLeadsNow(
       ),
     );
     seen = best(answers);
-    // The other nodes report a dead leader until their own timeout expires.
+    // The other nodes keep reporting a failed leader until their own timeout expires.
     if (seen?.leader === asked && !answers.some(({ id, status }) => id === asked && status !== null)) seen = null;
     if ((seen?.leader != null && seen.established) || deadline.hasPassed()) break;
     await sleep(LOOK_AGAIN_MS);
@@ -193,5 +198,5 @@ export async function whoLeadsNow(
 }
 
 function silent(answers: readonly Answer[]): string {
-  return `no sidecar answered: ${answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}`;
+  return `could not reach any sidecar: ${answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}`;
 }

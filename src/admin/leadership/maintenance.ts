@@ -1,4 +1,4 @@
-/** Makes a node ineligible as leader for a maintenance, and eligible again afterwards. */
+/** Maintenance mode: makes a node ineligible as leader, and eligible again afterwards. */
 
 import type { StatusJson } from "../../api/schemas.js";
 import { membersOf, type NodeConfig } from "../../config/cluster_config.js";
@@ -13,7 +13,7 @@ import { causeOf, orderTo } from "../sidecars/requests.js";
 import { outcomeOf } from "./handover.js";
 
 const WAIT_MS = 10_000;
-/** A leader's handover still takes some time to be answered after its deadline. */
+/** The leader may respond to a switchover some time after its deadline. */
 const ANSWER_MARGIN_MS = 30_000;
 
 export interface MaintenanceSettings {
@@ -22,7 +22,7 @@ export interface MaintenanceSettings {
   readonly reason: string;
 }
 
-/** Resolves to null after a Ctrl-C. `done` describes a success. */
+/** Resolves to null if interrupted by Ctrl-C. `done` holds the lines to print on success. */
 type Step = (
   context: AdminContext,
   cluster: Cluster,
@@ -35,7 +35,7 @@ export const beginMaintenance: Step = async (context, cluster, node, options, pe
   const { leader, status } = await findLeader(cluster);
   const without = withoutNode(status, node.id);
   if (without.writes === "stop" && options.force !== true) {
-    const next = "bring the other nodes back first (quorate status), or use --force";
+    const next = "restore the other nodes first (see quorate status), or use --force";
     return { outcome: refused(leader.id, "writes_would_stop", without.says, next), done: [] };
   }
   if (leader.id === node.id) {
@@ -48,10 +48,13 @@ export const beginMaintenance: Step = async (context, cluster, node, options, pe
   const says = withoutNode((await findLeader(cluster)).status, node.id).says;
   const done = mayEverLead(cluster, node)
     ? [
-        `${node.id} does not lead until the end of its maintenance; ${says}`,
-        `next: do the work, then quorate maintenance ${node.id} --end`,
+        `${node.id} is in maintenance mode and cannot become leader; ${says}`,
+        `Hint: when the work is done, run quorate maintenance ${node.id} --end`,
       ]
-    : [`${node.id} never leads; ${says}`, "next: do the work; this maintenance needs no end"];
+    : [
+        `${node.id} is configured never to become leader; ${says}`,
+        "Hint: you can start the work now; this node does not need --end afterwards.",
+      ];
   return { outcome, done };
 };
 
@@ -61,18 +64,22 @@ function mayEverLead({ config }: Cluster, { id }: NodeConfig): boolean {
 
 export const endMaintenance: Step = async (context, cluster, node, options, person) => {
   if (!mayEverLead(cluster, node)) {
-    const reason = `${cluster.config.file} lets ${node.id} never lead`;
-    const next = "nothing: its maintenance needs no end";
+    const reason = `${node.id} is configured in ${cluster.config.file} never to become leader`;
+    const next = "no action is needed; this node does not need --end";
     return { outcome: refused(node.id, "never_leads", reason, next), done: [] };
   }
   const outcome = await mayLead(context, cluster, node, { ...options, eligible: true }, person);
-  return outcome === null ? null : { outcome, done: [`${node.id} may lead again`] };
+  return outcome === null ? null : { outcome, done: [`${node.id} is eligible as leader again`] };
 };
 
 function withoutNode(status: StatusJson, id: string) {
   const found = whatIf(status, [{ node: id }]);
   if (!found.ok)
-    throw new CommandFailed(EXIT.refused, "maintenance_refused", `refused, nothing was changed: ${found.reason}`);
+    throw new CommandFailed(
+      EXIT.refused,
+      "maintenance_refused",
+      `request refused, nothing was changed: ${found.reason}`,
+    );
   return found.answer;
 }
 
@@ -80,7 +87,7 @@ function refused(asked: string, code: string, reason: string, next_step: string)
   return { ...NOTHING, asked, took_ms: 0, refusal: { code, reason, missing: [], next_step } };
 }
 
-/** Null: another node leads. Else why none does. */
+/** Switches over to another node. Returns null on success, otherwise the failure. */
 async function handOver(
   context: AdminContext,
   { config, tls }: Cluster,
@@ -89,7 +96,7 @@ async function handOver(
   { interrupts }: Person,
 ): Promise<Outcome | "interrupted" | null> {
   const { id } = node;
-  context.stderr.write(`${id} leads: it hands over to the best-placed node first\n`);
+  context.stderr.write(`${id} is the leader: switching over to the best candidate first\n`);
   const to = { ...orderTo(config, node, tls), deadlineMs: WAIT_MS + ANSWER_MARGIN_MS };
   const cause = `maintenance of ${id}: ${causeOf(context, reason)}`;
   const ends = force === true ? { force } : {};
@@ -102,15 +109,16 @@ async function handOver(
   });
   if (reply === null) return "interrupted";
   const failed = (why: string): Outcome => ({ ...NOTHING, asked: id, took_ms: 0, reason: why });
-  if (!reply.ok) return failed(`${id} did not say who leads: ${reply.reason}; next: see quorate status`);
+  if (!reply.ok)
+    return failed(`${id} did not report the outcome of the switchover: ${reply.reason}. Hint: run quorate status.`);
   const { ok, leader, refusal, reason: why } = outcomeOf(reply.result);
   if (refusal !== null)
-    return refused(id, refusal.code, `${id} leads, and cannot hand over: ${refusal.reason}`, refusal.next_step);
+    return refused(id, refusal.code, `could not switch over from leader ${id}: ${refusal.reason}`, refusal.next_step);
   if (ok && leader !== id) return null;
-  return failed(`${id} leads still: ${why ?? "no other node took over"}; next: repeat the command`);
+  return failed(`${id} is still the leader: ${why ?? "no other node was elected"}. Hint: run the command again.`);
 }
 
-/** Null after a Ctrl-C. */
+/** Returns null if interrupted by Ctrl-C. */
 async function mayLead(
   context: AdminContext,
   { config, tls }: Cluster,
@@ -129,7 +137,7 @@ async function mayLead(
     cause,
     dryRun: false,
   };
-  const what = `let ${id} ${eligible ? "lead again" : "lead no more"}`;
+  const what = `make ${id} ${eligible ? "eligible as leader again" : "ineligible as leader"}`;
   const asked = { config, tls, what, cause, waitMs: WAIT_MS, joins: null };
   const ordered = await askLeader(
     context,

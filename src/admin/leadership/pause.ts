@@ -13,10 +13,13 @@ import { orderTo } from "../sidecars/requests.js";
 import { type Answer, ask } from "../sidecars/status_query.js";
 
 const ORDER_MS = 5000;
-/** Longer than an order needs to reach all nodes and their disks. */
+/** Longer than the pause state needs to reach all nodes and be persisted. */
 const SPREAD_MS = 5000;
 const LOOK_AGAIN_MS = 100;
-/** By then the order has spread, unless the node that took it is no member: members believe only members. */
+/**
+ * After this time, send the request to each node directly. It has propagated by then unless the first recipient is not
+ * a member, because members accept the pause state only from members.
+ */
 const TELL_EACH_MS = 2000;
 
 export async function setPause(
@@ -46,7 +49,7 @@ export async function setPause(
   }
 }
 
-/** Gives the order to the first sidecar that takes it; the sidecars tell each other. */
+/** Sends the request to the first sidecar that accepts it. The sidecars propagate it to each other. */
 async function give(
   context: AdminContext,
   config: ClusterConfig,
@@ -61,7 +64,9 @@ async function give(
     const to = { ...orderTo(config, node, tls), deadlineMs: ORDER_MS };
     const reply = await giveOrder(to, ORDERS.setPause, paused);
     if (reply.ok) {
-      context.stderr.write(`${id} keeps the order (no. ${reply.result.pause.number}), and tells the others\n`);
+      context.stderr.write(
+        `${id} stored the request (no. ${reply.result.pause.number}) and is propagating it to the other nodes\n`,
+      );
       return reply.result.pause.number;
     }
     reasons.push(`${id}: ${reply.reason}`);
@@ -69,7 +74,7 @@ async function give(
   throw new CommandFailed(
     EXIT.nobodyAnswered,
     "no_sidecar_answered",
-    `no sidecar took the order: ${reasons.join("; ")}`,
+    `no sidecar accepted the request: ${reasons.join("; ")}`,
   );
 }
 

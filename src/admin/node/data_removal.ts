@@ -1,4 +1,4 @@
-/** The directory of a node of this host, and how its data is removed. */
+/** Removes the data of a local node. */
 import { existsSync, lstatSync } from "node:fs";
 import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -8,57 +8,66 @@ import type { NodeConfig } from "../../config/cluster_config.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import { CommandFailed, EXIT } from "../errors.js";
 
-/** What the command needs to know of sidecars and Postgres. main.ts hands it in. */
+/** The sidecar and PostgreSQL operations that the command needs. Injected by main.ts. */
 export interface NodeDataPorts {
-  /** A command of root becomes Postgres' user for good: it follows no link of this user's as root. */
+  /**
+   * Switches permanently from root to the PostgreSQL user, so that symbolic links owned by that user are never followed
+   * as root.
+   */
   readonly leaveRoot: (node: NodeConfig) => Promise<void>;
-  /** Keeps every sidecar away from the state directory. */
+  /** Locks the state directory, so that no sidecar can start. */
   readonly lock: (
     stateDir: string,
   ) => Promise<
     | { readonly kind: "locked"; readonly lock: { release(): Promise<void> } }
     | { readonly kind: "refused"; readonly ownerPid: number | null; readonly message: string }
   >;
-  /** The system that a sidecar of this node has made or taken over; null: none is known. */
+  /** The system identifier of the data that this node's sidecar created or adopted, or null if none is recorded. */
   readonly knownSystem: (stateDir: string) => Promise<bigint | null>;
   readonly findPostmaster: (dataDir: string) => Promise<{ readonly pid: number } | null>;
-  /** Tablespaces, and WAL on a disk of its own. */
+  /** Finds tablespaces and WAL stored outside the data directory. */
   readonly outsideParts: (dataDir: string) => Promise<readonly { readonly path: string }[]>;
 }
 
-/** All that a sidecar keeps of its data. What it has put aside for people, such as `pgdata.kept-…`, stays. */
+/**
+ * All data directories that a sidecar manages. Those preserved for the operator, such as `pgdata.kept-…`, are not
+ * removed.
+ */
 const DATA = ["pgdata", "pgdata.clone", "pgdata.old", "pgdata.swap"];
-/** A witness keeps a log instead. */
+/** The directories of a witness, which stores only WAL. */
 const LOG = ["wal", "wal.new", "wal.old"];
-/** The name of `pgdata` while it is removed. */
+/** The name of `pgdata` while it is being removed. */
 const GOING = "pgdata.removed";
 const STATE = "state";
-/** The fuse stops a Postgres without a sidecar after four to six times `detect`. */
+/** Without a sidecar, the fencing watchdog stops PostgreSQL after four to six times `detect`. */
 const POSTGRES_ENDS_MS = 30_000;
 const EVERY_MS = 100;
 
-/** Whether the node has lived here. A `pgdata` without a state may be of another program. */
+/** Whether the node has run on this host. A `pgdata` without a state directory may belong to another application. */
 export function isHere({ data_dir }: NodeConfig): boolean {
   return existsSync(join(data_dir, STATE));
 }
 
-/** Why the data cannot be removed by removing `data_dir`; null: it can. */
+/** Returns why the data cannot be removed by deleting it from `data_dir`, or null if it can. */
 export async function whyNotWhole({ data_dir, postgres }: NodeConfig, ports: NodeDataPorts): Promise<string | null> {
-  if (postgres.data_dir !== null) return `its data is in ${postgres.data_dir}`;
+  if (postgres.data_dir !== null) return `the node's data directory is ${postgres.data_dir}, set by postgres.data_dir`;
   const dataDir = join(data_dir, "pgdata");
   if (existsSync(join(dataDir, "PG_VERSION")) && (await ports.knownSystem(join(data_dir, STATE))) === null)
-    return `the state file does not know the data in ${dataDir}, which may be the only copy`;
-  if (lstatSync(dataDir, { throwIfNoEntry: false })?.isSymbolicLink()) return `${dataDir} is a link`;
+    return `the state file has no record of the data in ${dataDir}, which may be the only copy`;
+  if (lstatSync(dataDir, { throwIfNoEntry: false })?.isSymbolicLink()) return `${dataDir} is a symbolic link`;
   const outside = await ports.outsideParts(dataDir);
-  return outside.length === 0 ? null : `some of its data is in ${outside.map(({ path }) => path).join(" and ")}`;
+  return outside.length === 0
+    ? null
+    : `part of the node's data is stored in ${outside.map(({ path }) => path).join(" and ")}`;
 }
 
 export type Removed = { readonly removed: readonly string[]; readonly refusal: null } | { readonly refusal: Refusal };
 
 /**
- * Removes data and state, while no sidecar can start. `pgdata` goes by a rename, so that Postgres never starts on half of it. The
- * state goes last: a sidecar that finds a state without data touches nothing, and this command can be repeated.
- * @param stillUnsafe looks once more, when nothing of the node runs.
+ * Removes the data and state while holding the lock that keeps sidecars from starting. `pgdata` is renamed first, so
+ * that PostgreSQL never starts on a partial directory. The state is removed last: a sidecar that finds state without
+ * data changes nothing, and the command can be repeated.
+ * @param stillUnsafe repeats the safety check once all processes of the node have exited.
  */
 export async function removeData(
   { data_dir, witness }: NodeConfig,
@@ -67,12 +76,16 @@ export async function removeData(
 ): Promise<Removed> {
   const at = (name: string) => join(data_dir, name);
   const locked = await ports.lock(at(STATE));
-  if (locked.kind === "refused") return { refusal: no("sidecar_runs", locked.message, "ask again") };
+  if (locked.kind === "refused") return { refusal: no("sidecar_runs", locked.message, "try again") };
   try {
     const pid = await lastPostmaster(at("pgdata"), ports);
     if (pid !== null)
       return {
-        refusal: no("postgres_runs", `its Postgres still runs (process ${pid})`, "ask again once it has ended"),
+        refusal: no(
+          "postgres_runs",
+          `PostgreSQL is still running on this node (PID ${pid})`,
+          "try again after it has stopped",
+        ),
       };
     const refusal = await stillUnsafe();
     if (refusal !== null) return { refusal };
@@ -85,7 +98,8 @@ export async function removeData(
     throw new CommandFailed(
       EXIT.failed,
       "data_partly_removed",
-      `${data_dir} is removed in part: ${message}; mend that, and run the command again`,
+      `could not completely remove the data in ${data_dir}: ${message}. Hint: fix the error and run the command ` +
+        "again.",
     );
   } finally {
     await locked.lock.release();
@@ -96,7 +110,7 @@ function no(code: string, reason: string, next_step: string): Refusal {
   return { code, reason, missing: [], next_step };
 }
 
-/** Waits until Postgres has ended. Returns its process id if that takes too long. */
+/** Waits for PostgreSQL to exit. Returns the postmaster's PID on timeout. */
 async function lastPostmaster(dataDir: string, { findPostmaster }: NodeDataPorts): Promise<number | null> {
   const deadline = deadlineAfter(POSTGRES_ENDS_MS);
   for (; ; await sleep(EVERY_MS)) {

@@ -1,4 +1,4 @@
-/** Turns the node of this host into a plain PostgreSQL server, if that is safe for the cluster. */
+/** Converts the local node into a standalone PostgreSQL server, if that is safe for the cluster. */
 
 import type { LeaveJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
@@ -10,7 +10,7 @@ import { CommandFailed, codeOf, EXIT } from "../errors.js";
 import { requireMaterial } from "../sidecars/certificates.js";
 import { type Answer, ask, best } from "../sidecars/status_query.js";
 
-/** What another sidecar says, as the proof needs it. */
+/** The part of another sidecar's status that the safety check needs. */
 interface Heard {
   readonly id: string;
   readonly member: boolean;
@@ -30,7 +30,7 @@ interface Refused {
   readonly next_step: string;
 }
 
-/** What the command needs of Postgres; main.ts hands it in. */
+/** The PostgreSQL operation behind the command. Injected by main.ts. */
 export type LeaveCluster = (order: {
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
@@ -47,12 +47,12 @@ export type LeaveCluster = (order: {
       readonly refusal: null;
     }
   | { readonly left: null; readonly refusal: Refused }
-  /** The answer to a dry run. */
+  /** The result of a dry run. */
   | { readonly left: null; readonly refusal: null; readonly would: readonly string[] }
 >;
 
 export interface LeaveSettings {
-  /** True: without a value. */
+  /** A connection string, or true if the option was given without a value. */
   readonly standby?: string | true;
   readonly dryRun?: boolean;
   readonly yes?: boolean;
@@ -74,7 +74,8 @@ export async function leaveNode(
     throw new CommandFailed(
       EXIT.refused,
       "node_is_witness",
-      `nothing was done: ${node.id} is a witness, and has no data that could become a plain Postgres; next: stop its sidecar once the others have left`,
+      `cannot convert ${node.id} to a standalone server: a witness has no data; nothing was changed. Hint: stop ` +
+        "its sidecar after the other nodes have left.",
     );
   const tls = await requireMaterial(context, config, node.id);
   const others = (await ask({ ...config, nodes: config.nodes.filter(({ id }) => id !== node.id) }, tls)).filter(
@@ -92,7 +93,7 @@ export async function leaveNode(
     throw new CommandFailed(
       EXIT.failed,
       codeOf(error, "leave_failed"),
-      `${error.message}; mend that, and run the command again`,
+      `${error.message}. Hint: fix the error and run the command again.`,
     );
   });
   return { ...common, ...toldOf(outcome), took_ms: Math.round(performance.now() - startedMs) };
@@ -108,12 +109,12 @@ function heardOf({ id, status }: Answer): Heard[] {
   if (status === null || own === undefined) return [];
   const { timeline, flush_lsn: lsn, promise, member } = own;
   const position = timeline === null || lsn === null ? null : { timeline: BigInt(timeline), lsn: parseLsn(lsn) };
-  // Without a position or a promise nothing is proven.
+  // A node without a position or a promise cannot contribute to the safety check.
   const proves = member !== false && position !== null && promise !== null;
   return [{ id, member: proves, paused: status.paused, promise: BigInt(promise ?? 0), position }];
 }
 
-/** A member that leaves takes its copy and its vote with it. */
+/** Refuses if the cluster still needs the node for its commit quorum or for an election. */
 function stillNeeded(others: readonly Answer[], node: string): Refused | null {
   const status = best(others);
   if (status === null) return null;
@@ -123,15 +124,17 @@ function stillNeeded(others: readonly Answer[], node: string): Refused | null {
     return {
       code: "member",
       missing: [],
-      reason: `${leader} leads, and its commits count on the copy of ${node}`,
-      next_step: `to go on without ${node}: quorate remove ${node}. To end the cluster, begin with ${leader}: docs/installation/uninstall.md says how`,
+      reason: `${node} still counts toward the commit quorum of leader ${leader}`,
+      next_step:
+        `to keep the cluster running without ${node}, run quorate remove ${node}. To dissolve the cluster, start ` +
+        `with ${leader}; see docs/installation/uninstall.md`,
     };
   if (leads || paused) return null;
   return {
     code: "not_paused",
     missing: [],
-    reason: `the others elect a leader, and may need ${node} for that`,
-    next_step: "quorate pause, then ask again",
+    reason: `the other nodes are electing a leader and may need the vote of ${node}`,
+    next_step: "run quorate pause, then try again",
   };
 }
 
@@ -159,9 +162,9 @@ async function mustAgree(
     throw new CommandFailed(
       EXIT.usage,
       "confirmation_required",
-      "nothing was done: without a terminal to ask, add --yes",
+      "confirmation required, but there is no terminal; nothing was changed. Hint: add --yes.",
     );
-  const end = kind === "primary" ? "The cluster ends with that" : "It takes part in no election any more";
-  if (await answerer.yes(`make a plain ${kind} of ${id}? ${end}.`)) return;
-  throw new CommandFailed(EXIT.refused, "not_confirmed", "nothing was done");
+  const end = kind === "primary" ? "This dissolves the cluster" : "The node will no longer take part in elections";
+  if (await answerer.yes(`convert ${id} to a standalone ${kind}? ${end}.`)) return;
+  throw new CommandFailed(EXIT.refused, "not_confirmed", "not confirmed; nothing was changed");
 }

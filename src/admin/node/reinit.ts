@@ -1,4 +1,4 @@
-/** Removes the data of the node of this host, so that it is cloned from the leader again. */
+/** Reinitializes the local node: removes its data so that it is cloned from the leader again. */
 
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -14,8 +14,7 @@ import { isHere, type NodeDataPorts, removeData, whyNotWhole } from "./data_remo
 import { mayRemoveData, type Removable } from "./reinit_safety.js";
 import type { SidecarUnit } from "./systemd_unit.js";
 
-const BY_HAND =
-  'see "Reinitialize a node" in docs/operations/nodes.md#reinitialize-a-node, which says how to rebuild such a node';
+const BY_HAND = "reinitialize the node manually, as described in docs/operations/nodes.md#reinitialize-a-node";
 const LOOK_EVERY_MS = 500;
 
 interface Asked {
@@ -42,7 +41,7 @@ export async function reinit(asked: Asked, answerer: Answerer): Promise<Outcome>
     throw new CommandFailed(
       EXIT.usage,
       "data_dir_not_local",
-      `${node.data_dir} of ${node.id} is not on this host; run the command on ${node.host}, as root`,
+      `data_dir ${node.data_dir} of ${node.id} is not on this host. Hint: run the command as root on ${node.host}.`,
     );
   const judged = await judge(asked);
   if (judged.refusal !== null) return refused(judged.refusal);
@@ -53,12 +52,14 @@ export async function reinit(asked: Asked, answerer: Answerer): Promise<Outcome>
   if (unit !== null && "reason" in unit) return refused(unit);
   if (options.dryRun === true) return { ...DONE, leader: judged.leader };
   if (options.yes !== true) await mustAgree(answerer, node, judged.leader);
-  // Ctrl-C would leave the node stopped.
+  // Ignore Ctrl-C, which would leave the node stopped.
   const ignore = () => undefined;
   process.on("SIGINT", ignore);
   const outcome = await replace(asked, judged.leader, unit).finally(() => process.off("SIGINT", ignore));
   if (!outcome.ok || unit === null || !options.wait) return outcome;
-  context.stderr.write(`${node.id} copies from ${judged.leader}; Ctrl-C ends the waiting alone\n`);
+  context.stderr.write(
+    `${node.id} is cloning from ${judged.leader}; Ctrl-C stops waiting but does not cancel the clone\n`,
+  );
   await untilStreams(asked);
   return { ...outcome, streams: true, next_step: null };
 }
@@ -66,17 +67,20 @@ export async function reinit(asked: Asked, answerer: Answerer): Promise<Outcome>
 async function judge({ config, node, tls }: Asked): Promise<Removable> {
   const answers = await ask(config, tls);
   if (answers.every(({ id, status }) => id === node.id || status === null)) {
-    const reasons = answers.map(({ id, reason }) => `${id}: ${reason ?? "it answers, and is the node to copy anew"}`);
+    const reasons = answers.map(({ id, reason }) => `${id}: ${reason ?? "reachable, but is the node to reinitialize"}`);
     throw new CommandFailed(
       EXIT.nobodyAnswered,
       "no_sidecar_answered",
-      `no sidecar of another node answered: ${reasons.join("; ")}`,
+      `could not reach the sidecar of any other node: ${reasons.join("; ")}`,
     );
   }
   return mayRemoveData(answers, node.id);
 }
 
-/** The unit that runs the sidecar of this node; null: no sidecar runs. A sidecar that systemd does not run is a refusal. */
+/**
+ * Returns the unit that runs the node's sidecar, null if no sidecar is running, or a refusal if it runs outside that
+ * unit.
+ */
 async function unitToStop({ node, ports, unit }: Asked): Promise<SidecarUnit | null | Refusal> {
   const held = await ports.lock(join(node.data_dir, "state"));
   if (held.kind === "locked") {
@@ -85,12 +89,12 @@ async function unitToStop({ node, ports, unit }: Asked): Promise<SidecarUnit | n
   }
   if (held.ownerPid !== null && held.ownerPid === (await unit.pid())) return unit;
   const pid = held.ownerPid ?? "unknown";
-  const how = node.witness ? `kill -TERM ${pid}` : `kill -HUP ${pid} stops its Postgres as well`;
+  const how = node.witness ? `kill -TERM ${pid}` : `kill -HUP ${pid} also stops PostgreSQL`;
   return {
     code: "sidecar_runs",
     missing: [],
-    reason: `the sidecar of ${node.id} runs (process ${pid}), and not as the unit ${unit.name}`,
-    next_step: `name its unit with --unit, or stop it as you started it (${how}), and run this command again`,
+    reason: `the sidecar of ${node.id} is running (PID ${pid}), but not under the systemd unit ${unit.name}`,
+    next_step: `specify its unit with --unit, or stop it manually (${how}), and run this command again`,
   };
 }
 
@@ -99,16 +103,16 @@ async function mustAgree(answerer: Answerer, { id, data_dir }: NodeConfig, leade
     throw new CommandFailed(
       EXIT.usage,
       "confirmation_required",
-      "nothing was done: without a terminal to ask, add --yes",
+      "confirmation required, but there is no terminal; nothing was changed. Hint: add --yes.",
     );
-  if (await answerer.yes(`remove the data of ${id} in ${data_dir}, and copy it anew from ${leader}?`)) return;
-  throw new CommandFailed(EXIT.refused, "not_confirmed", "nothing was done");
+  if (await answerer.yes(`delete the data of ${id} in ${data_dir} and clone it again from ${leader}?`)) return;
+  throw new CommandFailed(EXIT.refused, "not_confirmed", "not confirmed; nothing was changed");
 }
 
 async function replace(asked: Asked, leader: string, unit: SidecarUnit | null): Promise<Outcome> {
   const { context, config, node, ports } = asked;
   if (unit !== null) {
-    context.stderr.write(`stopping ${unit.name}${node.witness ? "" : `, and the Postgres of ${node.id}`}\n`);
+    context.stderr.write(`stopping ${unit.name}${node.witness ? "" : ` and PostgreSQL on ${node.id}`}\n`);
     await unit.stop();
   }
   const answer = await removeData(node, ports, async () => (await judge(asked)).refusal);
@@ -117,12 +121,12 @@ async function replace(asked: Asked, leader: string, unit: SidecarUnit | null): 
   const start = `${ownCommand()} run -c ${config.file} --node ${node.id}`;
   const next_step =
     unit === null
-      ? `start its sidecar as you did before, such as: ${start}`
-      : "quorate status shows how far the copy is";
+      ? `start the sidecar the usual way, for example: ${start}`
+      : "run quorate status to follow the progress of the clone";
   return { ...DONE, leader, removed: [...answer.removed], next_step };
 }
 
-/** Prints how far the copy is, each time that this changes. */
+/** Waits until the node is streaming, and prints the progress of the clone when it changes. */
 async function untilStreams({ context, config, node, tls }: Asked): Promise<void> {
   for (let shown = ""; ; await sleep(LOOK_EVERY_MS)) {
     const { status } = await askNode(config, node, tls);
@@ -130,8 +134,8 @@ async function untilStreams({ context, config, node, tls }: Asked): Promise<void
     if (row === undefined) continue;
     if (row.streaming === true && row.voter) return;
     const { line, percent } = rejoinShown(row.rejoin);
-    const now = `${node.id}: ${line ?? row.why_not ?? `Postgres ${row.postgres ?? "unknown"}`}`;
-    // Bytes and speed change with each look.
+    const now = `${node.id}: ${line ?? row.why_not ?? `PostgreSQL ${row.postgres ?? "unknown"}`}`;
+    // Print in steps of 10%, because the byte count and rate change on every poll.
     const step = `${Math.floor((percent ?? 0) / 10)} ${row.postgres}`;
     if (step !== shown) context.stderr.write(`${now}\n`);
     shown = step;

@@ -5,12 +5,14 @@ import { join } from "node:path";
 import type { NodeConfig } from "../../config/cluster_config.js";
 import { shellWord } from "../../platform/shell_word.js";
 
-/** Other users may enter and not list: Postgres runs as one of them if the sidecar is root. */
+/**
+ * Other users may traverse but not list the directory, because PostgreSQL runs as another user if the sidecar is root.
+ */
 const PASSABLE = 0o711;
 
 /**
- * Creates the node's data directory and the state directory in it. Returns null if this user may write there, else the
- * problem and the command that solves it: below /var/lib, the default, only root may create a directory.
+ * Creates the node's `data_dir` and its state directory. Returns null if they are writable, otherwise an error message
+ * with the command that fixes it. The default is under /var/lib, where only root can create directories.
  */
 export async function dataDirTrouble({ id, data_dir }: NodeConfig, file: string): Promise<string | null> {
   try {
@@ -21,12 +23,18 @@ export async function dataDirTrouble({ id, data_dir }: NodeConfig, file: string)
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code !== "EACCES" && code !== "EPERM")
-      return `data_dir: ${data_dir} of ${id} cannot be used: ${message}; name another folder as data_dir of ${id} in ${file}`;
+      return (
+        `data_dir: could not use ${data_dir} for ${id}: ${message}; set data_dir of ${id} to another directory in ` +
+        `${file}`
+      );
     const { name, uid } = whoRuns();
-    const what = `data_dir: ${data_dir} of ${id} cannot be made or written by ${name} (user id ${uid}), who runs this command`;
-    const another = `name a folder of ${name} as data_dir of ${id} in ${file}`;
+    const what = `data_dir: could not create or write to ${data_dir} for ${id} as user ${name} (UID ${uid})`;
+    const another = `set data_dir of ${id} in ${file} to a directory owned by ${name}`;
     if (await holdsSomething(data_dir))
-      return `${what}, and it is not empty or cannot be read; run as its owner, give it to ${name} with \`sudo chown -R ${name} ${shellWord(data_dir)}\`, or ${another}`;
+      return (
+        `${what}, and the directory is not empty or not readable; run as its owner, change the owner to ${name} ` +
+        `with \`sudo chown -R ${name} ${shellWord(data_dir)}\`, or ${another}`
+      );
     return `${what}; create it with \`sudo install -d -o ${name} ${shellWord(data_dir)}\`, or ${another}`;
   }
 }
@@ -36,12 +44,12 @@ function whoRuns(): { readonly name: string; readonly uid: number } {
   try {
     return { name: userInfo().username, uid };
   } catch {
-    // A user id without an entry in the passwd database, as in a container: install and chown take the number too.
+    // The UID has no passwd entry, as is common in containers. install and chown also accept a number.
     return { name: String(uid), uid };
   }
 }
 
-/** A directory that cannot be read counts as not empty: the advice must not be to create it anew. */
+/** An unreadable directory counts as not empty, so that the hint does not suggest creating it. */
 async function holdsSomething(path: string): Promise<boolean> {
   return readdir(path).then(
     (entries) => entries.length > 0,
@@ -49,16 +57,19 @@ async function holdsSomething(path: string): Promise<boolean> {
   );
 }
 
-/** What a container runs only to hand on signals. Each ends when its child does. There may be two: Docker's own, and the image's. */
+/**
+ * Container init processes, which only forward signals and exit with their child. There can be two: Docker's and the
+ * image's.
+ */
 const INITS: readonly string[] = ["tini", "docker-init", "dumb-init", "catatonit"];
 
 export interface Parent {
   readonly name: string;
-  /** 0: its parent is outside of the container, and has no number there. */
+  /** 0 if the parent is outside the container's PID namespace. */
   readonly ppid: number;
 }
 
-/** Whether this process is the main one of a container, so that every other process there dies with it. */
+/** Whether this is the main process of a container, so that its exit kills all other processes there. */
 export function endsItsContainer(ppid = process.ppid, parentWith = readParent): boolean {
   for (let pid = ppid; pid !== 0; ) {
     const parent = parentWith(pid);
@@ -73,7 +84,7 @@ function readParent(pid: number): Parent | null {
     const [, name = "", ppid = ""] = /\((.*)\) \S (\d+)/s.exec(readFileSync(`/proc/${pid}/stat`, "utf8")) ?? [];
     return { name, ppid: Number(ppid) };
   } catch {
-    // Only Linux has /proc, and containers.
+    // Only Linux has /proc, and only Linux has containers.
     return null;
   }
 }

@@ -1,10 +1,10 @@
 /**
- * The systemd unit that runs the sidecar of this host. The commands that use it become Postgres' user before they touch the
- * data, and a small `sh` stays root for them: it knows the name of the unit, and takes four words.
+ * Controls the systemd unit of the local sidecar. Commands switch to the PostgreSQL user before they touch data, so a
+ * small shell keeps root privileges for them. It is bound to one unit and accepts only four commands.
  */
 import { RootShell } from "../../platform/root_shell.js";
 
-/** By `stop` alone, Postgres would run on until its fuse stops it. */
+/** `stop` sends SIGHUP first. Otherwise PostgreSQL would keep running until the fencing watchdog expires. */
 const SCRIPT = `
 while read -r order; do
   case $order in
@@ -21,7 +21,7 @@ export class SidecarUnit {
   readonly name: string;
   private readonly shell: RootShell;
 
-  /** Must be called before the command leaves root. */
+  /** Must be called before the process drops root privileges. */
   constructor(name: string) {
     this.name = name;
     this.shell = new RootShell({
@@ -29,22 +29,22 @@ export class SidecarUnit {
       script: SCRIPT,
       args: [name],
       env: process.env,
-      ended: "the process that gives orders to systemd has ended; run the command again",
+      ended: "the helper process that runs systemctl has exited. Hint: run the command again.",
     });
   }
 
-  /** The process of the unit; null if it does not run, or if there is no systemd. */
+  /** The main PID of the unit, or null if it is not running or systemd is not available. */
   async pid(): Promise<number | null> {
     const pid = Number(await this.order("pid").catch(() => ""));
     return Number.isInteger(pid) && pid > 0 ? pid : null;
   }
 
-  /** Stops the sidecar, and Postgres in order. */
+  /** Stops the sidecar and shuts PostgreSQL down cleanly. */
   async stop(): Promise<void> {
     await this.order("stop");
   }
 
-  /** Postgres runs on meanwhile. */
+  /** Restarts the sidecar. PostgreSQL keeps running. */
   async restart(): Promise<void> {
     await this.order("restart");
   }
@@ -58,6 +58,6 @@ export class SidecarUnit {
     const end = answer.lastIndexOf("\n");
     const said = answer.slice(0, end).trim();
     if (answer.slice(end + 1) === "0") return said;
-    throw new Error(`systemctl could not ${word} ${this.name}: ${said}`);
+    throw new Error(`could not run systemctl action "${word}" for unit ${this.name}: ${said}`);
   }
 }

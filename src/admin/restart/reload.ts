@@ -1,4 +1,4 @@
-/** Reloads the configuration of the node of this host by restarting its sidecar. */
+/** Reloads the configuration of the local node by restarting its sidecar. */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Refusal, ReloadJson } from "../../api/operation_schemas.js";
@@ -26,14 +26,14 @@ interface Asked {
   readonly unit: SidecarUnit;
 }
 
-/** Postgres itself has the word on its settings. A command of root is Postgres' user afterwards. */
+/** Has PostgreSQL validate its parameters. If run as root, the process switches to the PostgreSQL user. */
 export async function mustBeTaken(context: AdminContext, config: ClusterConfig, node: NodeConfig): Promise<void> {
   const problems = await refusedByPostgres(context, config, node);
   if (problems.length === 0) return;
   throw new CommandFailed(
     EXIT.configuration,
     "invalid_config",
-    [...problems.map(formatProblem), "nothing was done"].join("\n"),
+    [...problems.map(formatProblem), "nothing was changed"].join("\n"),
   );
 }
 
@@ -48,7 +48,8 @@ export async function reload(
     throw new CommandFailed(
       EXIT.nobodyAnswered,
       "no_sidecar_answered",
-      `the sidecar of ${node.id} does not answer; it reads the file when it starts: systemctl start ${options.unit}`,
+      `could not reach the sidecar of ${node.id}. Hint: it reads the configuration file at startup; run ` +
+        `systemctl start ${options.unit}.`,
     );
   const refusal =
     (options.force === true ? null : whyNotNow(answers, node.id, await whyStartsAnew(node))) ??
@@ -74,7 +75,10 @@ export async function reload(
     leader: after.leader,
     took_ms: Math.round(performance.now() - startedMs),
     refusal: null,
-    reason: row === null ? `${node.id} is not back after ${BACK_WITHIN_MS / 1000} s; see quorate status` : null,
+    reason:
+      row === null
+        ? `${node.id} did not become ready within ${BACK_WITHIN_MS / 1000} s. Hint: run quorate status.`
+        : null,
   };
 }
 
@@ -82,7 +86,7 @@ function rowOf(answers: readonly Answer[], id: string): NodeJson | undefined {
   return answers.find((answer) => answer.id === id)?.status?.nodes.find((node) => node.id === id);
 }
 
-/** Only a leader's restart can cost writes. */
+/** Only restarting the leader's sidecar can interrupt writes. */
 export function whyNotNow(answers: readonly Answer[], id: string, anew: string | null): Refusal | null {
   const status = best(answers);
   const refusal = status === null ? null : whyNotReload(status, id, anew);
@@ -94,26 +98,28 @@ async function notOfUnit({ id, sidecar_pid }: NodeJson, unit: SidecarUnit): Prom
   return {
     code: "not_the_unit",
     missing: [],
-    reason: `the sidecar of ${id} (process ${sidecar_pid}) is not that of the unit ${unit.name} on this host`,
-    next_step: `name its unit with --unit, or restart it as you started it: kill -TERM ${sidecar_pid}, then start it again within some seconds`,
+    reason: `the sidecar of ${id} (PID ${sidecar_pid}) does not run under the systemd unit ${unit.name} on this host`,
+    next_step:
+      `specify its unit with --unit, or restart it manually: kill -TERM ${sidecar_pid}, then start it again within ` +
+      "a few seconds",
   };
 }
 
 export const BACK_WITHIN_MS = 60_000;
 const LOOK_EVERY_MS = 300;
-/** A sidecar looks at the settings of its Postgres every two seconds. */
+/** A sidecar checks the PostgreSQL parameters every two seconds. */
 const LOOKED_WITHIN_MS = 5_000;
 
 export interface ServesAgain {
-  /** Null: it is not back in time. */
+  /** Null on timeout. */
   readonly row: NodeJson | null;
   readonly leader: string | null;
 }
 
 /**
- * Waits until the next sidecar of a node serves as the one before did, and has looked which settings wait.
- * @param before the status of the one before.
- * @param isNext whether this status is of the next one.
+ * Waits until the restarted sidecar is back in service and has checked for parameters with a pending restart.
+ * @param before the status before the restart.
+ * @param isNext whether a status comes from the new sidecar process.
  */
 export async function servesAgain(
   config: ClusterConfig,
@@ -130,11 +136,11 @@ export async function servesAgain(
     const leads = status?.leader === node.id && status.established;
     const serves = row?.postgres === "running" && (leads || row.streaming === true);
     const leader = status?.leader ?? null;
-    // It has no Postgres of its own yet, as before an adoption, so there is nothing to wait for.
+    // The node manages no PostgreSQL server yet, as before an adoption, so there is nothing to wait for.
     if (row !== undefined && before?.ruleset === null && (await isNext(row))) return { row, leader };
     if (row !== undefined && serves && (await isNext(row))) {
       servesSinceMs ??= performance.now();
-      // No setting that waits, and none that was looked at yet, are the same in the status.
+      // The status does not distinguish "no pending restart" from "not checked yet".
       if (pendingOf(row).length > 0 || performance.now() - servesSinceMs > LOOKED_WITHIN_MS) return { row, leader };
     }
     if (deadline.hasPassed()) return { row: null, leader };

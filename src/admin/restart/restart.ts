@@ -16,7 +16,7 @@ import { causeOf, orderTo, refusalJson, withNextStep } from "../sidecars/request
 import { pause } from "../sidecars/status_polling.js";
 import { ask, askNode, best } from "../sidecars/status_query.js";
 
-/** After its deadline, a leader's handover still takes some time to be answered. This is longer. */
+/** Exceeds the time that the leader may take after its deadline to respond to a switchover. */
 const ANSWER_MARGIN_MS = 30_000;
 const LOOK_EVERY_MS = 300;
 
@@ -28,7 +28,7 @@ export interface Asked {
   readonly interrupts: Interrupts;
 }
 
-/** Null after a Ctrl-C. */
+/** Returns null if interrupted by Ctrl-C. */
 export async function restartOne(asked: Asked, node: NodeConfig): Promise<RestartJson | null> {
   const { context, config, options, deadlineMs, interrupts } = asked;
   const tls = await requireMaterial(context, config, node.id);
@@ -38,14 +38,16 @@ export async function restartOne(asked: Asked, node: NodeConfig): Promise<Restar
     throw new CommandFailed(
       EXIT.nobodyAnswered,
       "no_sidecar_answered",
-      `${node.id} does not answer: ${own?.reason ?? "no reason"}`,
+      `could not reach the sidecar of ${node.id}: ${own?.reason ?? "reason unknown"}`,
     );
   const pending = pendingOf(own.status.nodes.find(({ id }) => id === node.id));
   const leads = best(answers)?.leader === node.id;
   const waits = pending.length === 0 ? "" : ` (pending: ${pendingText(pending)})`;
-  context.stderr.write(`asking ${node.id} to restart its Postgres${waits}\n`);
+  context.stderr.write(`requesting a restart of PostgreSQL on ${node.id}${waits}\n`);
   if (leads)
-    context.stderr.write(`${node.id} leads: it hands over to another node first, and comes back as a follower\n`);
+    context.stderr.write(
+      `${node.id} is the leader: it will switch over to another node first and rejoin as a follower\n`,
+    );
   if (leads) tellOfUnlogged(context, own.status);
   const startedMs = performance.now();
   const to = orderTo(config, node, tls);
@@ -75,7 +77,7 @@ export async function restartOne(asked: Asked, node: NodeConfig): Promise<Restar
   return { schema: "quorate.restart/1", node: node.id, ...outcome, pending, took_ms };
 }
 
-/** Prints each change of the node's Postgres to stderr. */
+/** Prints each state change of the node's PostgreSQL server to stderr. */
 async function showProgress(
   context: AdminContext,
   config: ClusterConfig,
@@ -87,9 +89,11 @@ async function showProgress(
   while (!signal.aborted) {
     const { status } = await askNode(config, node, tls, signal);
     const row = status?.nodes.find(({ id }) => id === node.id);
-    const streams = row?.role === "leader" ? "leads" : row?.streaming === true ? "streams" : "does not stream";
+    const streams = row?.role === "leader" ? "leader" : row?.streaming === true ? "streaming" : "not streaming";
     const line =
-      row === undefined || !hasPostgres(row) ? shown : `${node.id}: Postgres ${row.postgres ?? "unknown"}, ${streams}`;
+      row === undefined || !hasPostgres(row)
+        ? shown
+        : `${node.id}: PostgreSQL ${row.postgres ?? "unknown"}, ${streams}`;
     if (line !== shown && !signal.aborted) context.stderr.write(`${line}\n`);
     shown = line;
     await pause(LOOK_EVERY_MS, signal);
@@ -115,7 +119,7 @@ function toJson(result: RestartResult): Outcome {
       return { ...NOTHING, ok: true, restarted: true, handed_over: handedOver, leader, term: Number(term) };
     }
     case "not_needed":
-      return { ...NOTHING, ok: true, reason: "no setting needs a restart" };
+      return { ...NOTHING, ok: true, reason: "no parameter change requires a restart" };
     case "unknown":
       return { ...NOTHING, restarted: null, reason: withNextStep(result) };
     case "refused":

@@ -1,4 +1,4 @@
-/** Lets every sidecar read its own configuration again, one after the other. */
+/** Reloads the configuration of every sidecar, one at a time. Each reads its own file. */
 
 import type { ReloadAllJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
@@ -13,33 +13,33 @@ import { orderTo, refusalJson } from "../sidecars/requests.js";
 import { ask, askNode, best } from "../sidecars/status_query.js";
 import { BACK_WITHIN_MS, servesAgain } from "./reload.js";
 
-/** Postgres tries all settings before the answer. */
+/** The sidecar responds only after PostgreSQL has validated all parameters. */
 const ANSWER_WITHIN_MS = 60_000;
-/** The others may take so long to stream again before the leader's turn. */
+/** How long to wait for the followers to stream again before reloading the leader. */
 const SETTLE_MS = 20_000;
 const LOOK_EVERY_MS = 300;
 
 export interface ReloadAsked {
   readonly config: ClusterConfig;
   readonly tls: TlsMaterial | null;
-  /** Null: all nodes. */
+  /** Null for all nodes. */
   readonly only: string | null;
   readonly force: boolean;
   readonly cause: string;
-  /** What this does now, for the person who waits. */
+  /** Prints a progress message. */
   readonly tell: (line: string) => void;
 }
 
 export type Reloaded = ReloadAllJson["nodes"][number];
 
-/** The leader comes last: it needs the others to vouch for it meanwhile. */
+/** The leader goes last, because it depends on the followers while its sidecar restarts. */
 export async function reloadAll(asked: ReloadAsked): Promise<ReloadAllJson> {
   const { config, tls, tell } = asked;
   const answers = await ask(config, tls);
   const status = best(answers);
   if (status === null) {
     const reasons = answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
-    throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", `no sidecar answered: ${reasons}`);
+    throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", `could not reach any sidecar: ${reasons}`);
   }
   const isLeader = ({ id }: NodeConfig) => id === status.leader;
   const nodes: Reloaded[] = [];
@@ -47,14 +47,14 @@ export async function reloadAll(asked: ReloadAsked): Promise<ReloadAllJson> {
   for (const node of [...named.filter((one) => !isLeader(one)), ...named.filter(isLeader)]) {
     const silence = answers.find(({ id }) => id === node.id)?.reason ?? null;
     if (isLeader(node) && awayIn(status).length === 0) await othersStream(asked);
-    if (silence === null) tell(`${node.id} reads its file and tries it`);
+    if (silence === null) tell(`${node.id}: reading and validating the configuration file`);
     nodes.push(silence === null ? await reloadOne(asked, node) : { ...nothing(node), reason: silence });
   }
   return { schema: "quorate.reload_all/1", ok: nodes.every(({ ok }) => ok), nodes };
 }
 
 async function othersStream({ config, tls, tell }: ReloadAsked): Promise<void> {
-  tell("waits until the others follow again: the leader needs them while its sidecar restarts");
+  tell("waiting for the followers to stream again: the leader needs them while its sidecar restarts");
   await pollUntil(deadlineAfter(SETTLE_MS), LOOK_EVERY_MS, async () => {
     const status = best(await ask(config, tls));
     return status !== null && awayIn(status).length === 0;
@@ -75,7 +75,7 @@ async function reloadOne({ config, tls, force, cause, tell }: ReloadAsked, node:
   if (!reply.ok) return { ...nothing(node), reason: reply.unimplemented ? older(node) : reply.reason };
   if (reply.result.kind === "refused") return { ...nothing(node), refusal: refusalJson(reply.result.refusal) };
   if (!before.ok) return { ...nothing(node), reason: before.reason };
-  tell(`${id} takes the file, and its sidecar restarts; its Postgres runs on`);
+  tell(`${id}: configuration accepted; restarting the sidecar while PostgreSQL keeps running`);
   const { read_at, reload_failed, values } = before.told;
   let after = before.told;
   const { row } = await servesAgain(config, node, tls, status, async () => {
@@ -84,7 +84,10 @@ async function reloadOne({ config, tls, force, cause, tell }: ReloadAsked, node:
     return after.read_at !== read_at || after.reload_failed?.at !== reload_failed?.at;
   });
   if (row === null)
-    return { ...nothing(node), reason: `${id} is not back after ${BACK_WITHIN_MS / 1000} s; see quorate status` };
+    return {
+      ...nothing(node),
+      reason: `${id} did not become ready within ${BACK_WITHIN_MS / 1000} s. Hint: run quorate status.`,
+    };
   const pending = [...pendingOf(row)];
   const waits = new Set(pending.map(({ name }) => `postgres.settings.${name}`));
   const changed = differencesOf(after.values, values)
@@ -98,10 +101,14 @@ async function reloadOne({ config, tls, force, cause, tell }: ReloadAsked, node:
     pending,
     postgres_restarted: row.postmaster_pid !== pidBefore,
     refusal: null,
-    reason: failed === null ? null : `its old configuration is in force again, since the new one failed: ${failed}`,
+    reason:
+      failed === null ? null : `could not apply the new configuration, so the previous one was restored: ${failed}`,
   };
 }
 
 function older({ id, host }: NodeConfig): string {
-  return `its sidecar is of an earlier version, which takes this order on its own host alone; next: on ${host}: sudo quorate reload --node ${id}`;
+  return (
+    `the sidecar runs an older version of Quorate that can only be reloaded locally. Hint: on ${host}, run sudo ` +
+    `quorate reload --node ${id}`
+  );
 }

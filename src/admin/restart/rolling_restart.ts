@@ -1,4 +1,4 @@
-/** Restarts the Postgres of every node, one after the other, while writes go on. */
+/** Restarts PostgreSQL on every node, one at a time, while writes continue. */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Refusal, RestartAllJson, RestartJson } from "../../api/operation_schemas.js";
@@ -16,20 +16,20 @@ const LOOK_EVERY_MS = 500;
 export interface AllAsked {
   readonly config: ClusterConfig;
   readonly tls: TlsMaterial | null;
-  /** Only nodes with a setting that waits for a restart. */
+  /** Restart only nodes with a pending restart. */
   readonly pendingOnly: boolean;
   readonly force: boolean;
-  /** How long the others may take to stream again after each restart. */
+  /** How long to wait after each restart for all members to stream again. */
   readonly settleMs: number;
-  /** What this waits for, for the person who waits. */
+  /** Prints a progress message. */
   readonly tell: (line: string) => void;
-  /** Null after a Ctrl-C. */
+  /** Returns null if interrupted by Ctrl-C. */
   readonly restart: (node: NodeConfig) => Promise<RestartJson | null>;
 }
 
 /**
- * Followers first: a standby needs max_connections and the like at least as high as its leader. The leader comes last, and hands
- * over to a node that runs with its new settings already.
+ * Followers go first, because a standby needs max_connections and similar parameters at least as high as its primary.
+ * The leader goes last and switches over to a node that already runs with the new parameters.
  */
 export async function restartAll(asked: AllAsked): Promise<RestartAllJson> {
   const done: RestartJson[] = [];
@@ -53,14 +53,16 @@ export async function restartAll(asked: AllAsked): Promise<RestartAllJson> {
         .filter((node) => hasPostgres(node) && !node.reachable && !restarted.has(node.id))
         .map(({ id }) => id);
       if (unheard.length === 0) return answer(true, []);
-      const reason = `it is not known whether a setting waits there: no sidecar hears ${unheard.join(", ")}; next: quorate status`;
+      const reason =
+        `could not determine whether a restart is pending on unreachable nodes: ${unheard.join(", ")}. Hint: run ` +
+        "quorate status.";
       return answer(false, unheard, { reason });
     }
     const refusal = asked.force ? null : whyNotNow(status, next);
     if (refusal !== null) return answer(false, left, { refusal });
     const node = asked.config.nodes.find(({ id }) => id === next);
     if (node === undefined)
-      return answer(false, left, { reason: `${asked.config.file} does not say where ${next} is` });
+      return answer(false, left, { reason: `node ${next} is not listed in ${asked.config.file}` });
     const json = await asked.restart(node);
     if (json === null) return answer(false, left, { interrupted: true, reason: "interrupted" });
     done.push(json);
@@ -70,8 +72,8 @@ export async function restartAll(asked: AllAsked): Promise<RestartAllJson> {
 }
 
 /**
- * The status as soon as all members stream, or after a while. Before the first restart it waits only for a Postgres that is
- * starting, as after a Ctrl-C.
+ * Returns the status once all members are streaming, or on timeout. Before the first restart it waits only if a
+ * PostgreSQL server is starting, as after an interrupted run.
  */
 async function settled({ config, tls, settleMs, tell }: AllAsked, afterRestart: boolean): Promise<StatusJson> {
   const deadline = deadlineAfter(settleMs);
@@ -82,12 +84,13 @@ async function settled({ config, tls, settleMs, tell }: AllAsked, afterRestart: 
     const status = best(answers);
     if (status === null) {
       const reasons = answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
-      throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", `no sidecar answered: ${reasons}`);
+      throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", `could not reach any sidecar: ${reasons}`);
     }
     const isReady = status.leader !== null && status.established && awayIn(status).length === 0;
     mayWait ||= status.nodes.some(({ postgres, reachable }) => reachable && postgres === "starting");
     if (isReady || !mayWait || deadline.hasPassed()) return status;
-    if (!told) tell(`waits up to ${Math.ceil(settleMs / 1000)} s until a node leads and all others stream`);
+    if (!told)
+      tell(`waiting up to ${Math.ceil(settleMs / 1000)} s until there is a leader and all followers are streaming`);
     told = true;
     await sleep(LOOK_EVERY_MS);
   }
@@ -104,12 +107,14 @@ function whyNotNow(status: StatusJson, next: string): Refusal | null {
   const away = awayIn(status);
   if (status.leader === null || away.length > 0) {
     const who =
-      away.length === 0 ? "no node leads" : `${away.join(" and ")} ${away.length === 1 ? "does" : "do"} not stream`;
+      away.length === 0
+        ? "there is no leader"
+        : `${away.join(" and ")} ${away.length === 1 ? "is" : "are"} not streaming`;
     return {
       code: "nodes_away",
-      reason: `${who}, so the restart of ${next} could stop the writes`,
+      reason: `${who}, so restarting ${next} could block writes`,
       missing: away,
-      next_step: "quorate status says what they lack; then the same command goes on where it stopped",
+      next_step: "find the cause with quorate status and fix it, then run the same command again to continue",
     };
   }
   return null;

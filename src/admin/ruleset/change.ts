@@ -1,4 +1,4 @@
-/** An order that changes the rules: finds the leader, shows how far it is, and says what became of it. */
+/** Sends a ruleset change to the leader, prints its progress, and returns the outcome. */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { CohortJson } from "../../api/ruleset_schemas.js";
@@ -15,17 +15,17 @@ import { orderTo, refusalJson, refusedText, withNextStep } from "../sidecars/req
 import { pause } from "../sidecars/status_polling.js";
 import { ask, best } from "../sidecars/status_query.js";
 
-/** Longer than a leader needs to finish a change that can no longer be undone. */
+/** Longer than a leader needs to finish a change that can no longer be rolled back. */
 const ANSWER_MARGIN_MS = 120_000;
 const LEADER_WITHIN_MS = 10_000;
 const LOOK_AGAIN_MS = 500;
 
 export interface RulesAsked extends Cluster {
-  /** What the leader is asked to do, for the person who waits; null: nothing is said. */
+  /** Describes the change in the progress message. Null suppresses the message. */
   readonly what: string | null;
   readonly waitMs: number;
   readonly cause: string;
-  /** The node whose clone the progress tells of. */
+  /** The joining node, whose clone progress is printed. */
   readonly joins: string | null;
   readonly order: (to: OrderTo, signal: AbortSignal) => Promise<OrderReply<ChangeResult>>;
 }
@@ -34,13 +34,13 @@ export type Outcome = Pick<CohortJson, "ok" | "asked" | "number" | "took_ms" | "
 
 interface Ordered {
   readonly outcome: Outcome;
-  /** The answer to a dry run. */
+  /** The result of a dry run. */
   readonly plan: RulesPlan | null;
 }
 
 /**
- * Asks the leader. If it was replaced since it was found, it has done nothing: then its successor is asked. Null if the
- * person at the terminal has interrupted it.
+ * Sends the request to the leader. A node that lost leadership in the meantime changes nothing, so the request is
+ * retried on its successor. Returns null if interrupted by Ctrl-C.
  */
 export async function askLeader(
   context: AdminContext,
@@ -50,7 +50,7 @@ export async function askLeader(
   const startedMs = performance.now();
   for (;;) {
     const { leader } = await findLeader(asked);
-    if (asked.what !== null) context.stderr.write(`asking the leader, ${leader.id}, to ${asked.what}\n`);
+    if (asked.what !== null) context.stderr.write(`requesting leader ${leader.id} to ${asked.what}\n`);
     const reply = await watched(context, asked, leader, interrupts);
     if (reply === null) return null;
     const moved = reply.ok && reply.result.kind === "refused" && reply.result.refusal.code === "not_leader";
@@ -70,7 +70,7 @@ export async function findLeader({ config, tls }: Cluster): Promise<{ leader: No
     const seen = best(answers);
     if (seen === null) {
       const reasons = answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
-      throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", `no sidecar answered: ${reasons}`);
+      throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", `could not reach any sidecar: ${reasons}`);
     }
     if (seen.leader !== null && seen.established) {
       const found = config.nodes.find(({ id }) => id === seen.leader);
@@ -78,20 +78,23 @@ export async function findLeader({ config, tls }: Cluster): Promise<{ leader: No
       throw new CommandFailed(
         EXIT.failed,
         "leader_not_in_config",
-        `${seen.leader} leads, but ${config.file} does not say where it is; add it`,
+        `leader ${seen.leader} is not listed in ${config.file}. Hint: add it to the file.`,
       );
     }
     if (deadline.hasPassed())
       throw new CommandFailed(
         EXIT.refused,
         "no_leader",
-        "there is no leader, and only a leader can change the rules; next: quorate explain says why there is none",
+        "cannot change the members or the policy: there is no leader. Hint: run quorate explain to see why.",
       );
     await sleep(LOOK_AGAIN_MS);
   }
 }
 
-/** Waits for the leader's answer, and prints the progress of the change to stderr. Null after a Ctrl-C. */
+/**
+ * Waits for the leader's response and prints the progress of the change to stderr. Returns null if interrupted by
+ * Ctrl-C.
+ */
 async function watched(
   context: AdminContext,
   { config, tls, waitMs, cause, joins, order }: RulesAsked,
@@ -132,11 +135,11 @@ export const NOTHING = { ok: false, number: null, refusal: null, reason: null };
 function outcomeOf(reply: OrderReply<ChangeResult>): Omit<Outcome, "asked" | "took_ms"> {
   const refusal = reply.ok ? null : refusedByEarlier(reply);
   if (refusal !== null) return { ...NOTHING, refusal };
-  if (!reply.ok) return { ...NOTHING, reason: `the leader did not report the outcome: ${reply.reason}; ${LOOK}` };
+  if (!reply.ok) return { ...NOTHING, reason: `the leader did not report the outcome: ${reply.reason}. ${LOOK}` };
   return { ...NOTHING, ...resultOf(reply.result) };
 }
 
-const LOOK = "next: see in quorate status whether the rules have changed, and repeat the command if not";
+const LOOK = "Hint: check with quorate status whether the change was applied, and run the command again if not.";
 
 function resultOf(result: ChangeResult): Partial<Outcome> {
   switch (result.kind) {
@@ -155,14 +158,14 @@ function resultOf(result: ChangeResult): Partial<Outcome> {
   }
 }
 
-/** Why the order changed nothing, or what is known of it. */
+/** Describes a change that was refused, failed, or has an unknown outcome. */
 export function whyNotDone({ refusal, reason }: Pick<Outcome, "refusal" | "reason">): string {
   return refusal === null ? (reason ?? "") : refusedText(refusal, "nothing was changed");
 }
 
 /**
- * A leader of an earlier version does not know the order for another policy, and cannot read one that names a node as that
- * version does not know it. The command has checked the name, so this is the only cause.
+ * Recognizes the errors of a leader that runs an older version: it does not implement policy changes, and it rejects
+ * node names that only newer versions allow. The command has already validated the name, so there is no other cause.
  */
 export function refusedByEarlier({
   reason,
@@ -171,17 +174,17 @@ export function refusedByEarlier({
   if (unimplemented)
     return {
       code: "earlier_version",
-      reason: "the leader runs an earlier version of Quorate, which cannot change the policy",
+      reason: "the leader runs an older version of Quorate that does not support policy changes",
       missing: [],
-      next_step: "upgrade all nodes, then ask again",
+      next_step: "upgrade all nodes, then try again",
     };
   // This matches the error text of 0.1.0 sidecars, which send no code. Do not reword the pattern.
   const name = /(?:join|remove)\[\d+\] is no node id: "(.*)"/.exec(reason)?.[1];
   if (name === undefined) return null;
   return {
     code: "invalid_ruleset",
-    reason: `the leader runs an earlier version of Quorate, which takes no node named ${name}`,
+    reason: `the leader runs an older version of Quorate that does not allow the node name ${name}`,
     missing: [],
-    next_step: "upgrade all nodes, then ask again",
+    next_step: "upgrade all nodes, then try again",
   };
 }

@@ -13,19 +13,26 @@ import { CommandFailed, EXIT } from "../errors.js";
 import { ask, best } from "../sidecars/status_query.js";
 import { askLeader, findLeader, NOTHING, type Outcome } from "./change.js";
 
-/** A name that is in no file, and that no node has heard of, is a mistake: to wait for it would keep other orders away. */
+/**
+ * Refuses a name that is neither configured nor known to any node. It is probably a typo, and waiting for it would
+ * block other requests.
+ */
 function unknownNode(config: ClusterConfig, status: StatusJson, id: string): CohortJson["refusal"] {
   const known = [...new Set([...status.nodes, ...config.nodes].map((node) => node.id))].sort();
   if (known.includes(id)) return null;
   return {
     code: "member_unknown",
-    reason: `${id} is not in ${config.file}, and no node has heard of it; known are ${known.join(", ")}`,
+    reason:
+      `unknown node ${id}: not listed in ${config.file} and not known to any sidecar; the known nodes are ` +
+      `${known.join(", ")}`,
     missing: [id],
-    next_step: `check the name; a new node is named in its own configuration file: start its sidecar first, or name ${id} in ${config.file}`,
+    next_step:
+      "check the name. For a new node, start its sidecar first with a configuration file that lists it, or add " +
+      `${id} to ${config.file}`,
   };
 }
 
-/** @throws with exit code 64 for the first name that is in no file, and that no node has heard of. */
+/** @throws with exit code 64 for the first name that is neither configured nor known to any node. */
 export function mustBeKnown(config: ClusterConfig, statuses: readonly StatusJson[], ids: readonly string[]): void {
   const nodes = [...config.nodes, ...statuses.flatMap((status) => status.nodes)];
   const known = [...new Set(nodes.map(({ id }) => id))].sort();
@@ -34,21 +41,23 @@ export function mustBeKnown(config: ClusterConfig, statuses: readonly StatusJson
   throw new CommandFailed(
     EXIT.usage,
     "unknown_node",
-    `nothing was changed: ${unknown} is not in ${config.file}, and no node has heard of it; choose one of ${known.join(", ")}`,
+    `unknown node ${unknown}: not listed in ${config.file} and not known to any sidecar; nothing was changed. ` +
+      `Hint: use one of ${known.join(", ")}.`,
   );
 }
 
-/** What a person should know before the removal; nothing for a node that is no member. */
+/** The consequences to show before the confirmation prompt. Empty if the node is not a member. */
 function consequencesOfRemoval(status: StatusJson, id: string): string[] {
   const { ruleset, leader } = status;
   if (ruleset === null || !ruleset.cohort.includes(id)) return [];
   const left = ruleset.cohort.filter((member) => member !== id);
   const rules = rulesShown(status, id);
   const outlook = rules === null ? null : (faultOfRules(rules)?.reason ?? outlookText(rules));
-  const leaves = id === leader ? [`${id} leads: its clients are cut off, and another member is elected`] : [];
+  const leaves =
+    id === leader ? [`${id} is the leader: its clients will be disconnected and another member will be elected`] : [];
   return [
     ...leaves,
-    `${left.join(" and ")} ${left.length === 1 ? "is" : "are"} left${outlook === null ? "" : `: ${outlook}`}`,
+    `${left.join(" and ")} ${left.length === 1 ? "remains" : "remain"}${outlook === null ? "" : `: ${outlook}`}`,
   ];
 }
 
@@ -65,7 +74,7 @@ export interface Asked extends Cluster {
   readonly cause: string;
 }
 
-/** Null after a Ctrl-C. */
+/** Returns null if interrupted by Ctrl-C. */
 export async function changeMembership(
   context: AdminContext,
   asked: Asked,
@@ -78,15 +87,15 @@ export async function changeMembership(
   const nothing = { ...NOTHING, asked: leader.id, took_ms: 0, next_step: null };
   if (unknown !== null) return { ...nothing, refusal: unknown };
   const agreed = verb === "join" || confirmed || (await mayRemove(person, status, node));
-  if (!agreed) throw new CommandFailed(EXIT.refused, "not_confirmed", "nothing was changed");
+  if (!agreed) throw new CommandFailed(EXIT.refused, "not_confirmed", "not confirmed; nothing was changed");
   const outcome = await orderCohortOf(context, asked, person.interrupts);
   if (outcome === null) return null;
   if (verb === "remove" && outcome.ok && !isMember(status, node))
-    context.stderr.write(`${node} was no member: nothing was changed\n`);
+    context.stderr.write(`${node} was not a member; nothing was changed\n`);
   return outcome;
 }
 
-/** A script, which has no terminal, is not asked: it knows what it does. */
+/** Without a terminal, as in a script, no confirmation is required. */
 async function mayRemove({ answerer }: Person, status: StatusJson, node: string): Promise<boolean> {
   if (!answerer.isTty || !isMember(status, node)) return true;
   return answerer.yes([...consequencesOfRemoval(status, node), `remove ${node} from the cluster?`].join("\n"));
@@ -94,7 +103,7 @@ async function mayRemove({ answerer }: Person, status: StatusJson, node: string)
 
 export type Reported = Outcome & Pick<CohortJson, "next_step">;
 
-/** Null if the person at the terminal has interrupted it. */
+/** Returns null if interrupted by Ctrl-C. */
 async function orderCohortOf(context: AdminContext, asked: Asked, interrupts: Interrupts): Promise<Reported | null> {
   const { verb, node, waitMs, cause } = asked;
   const request = { join: [], remove: [], [verb]: [node], waitMs, cause };
@@ -113,7 +122,7 @@ async function orderCohortOf(context: AdminContext, asked: Asked, interrupts: In
   return { ...outcome, next_step: outcome.ok ? await whatToWrite(asked) : null };
 }
 
-/** No sidecar edits a configuration file, and wiped nodes with stale files could found a second cluster. */
+/** Sidecars never edit configuration files, and wiped nodes with stale files could bootstrap a second cluster. */
 async function whatToWrite({ config, tls }: Asked): Promise<string> {
   const status = best(await ask(config, tls));
   const cohort = status?.ruleset?.cohort ?? [];

@@ -1,4 +1,7 @@
-/** While a cluster follows another one, a failover to a node that lacks the last rows would lose them without a word. */
+/**
+ * Prevents failover in a cluster that subscribes to another one, where promoting a node that lacks the latest rows
+ * would silently lose them.
+ */
 
 import type { StatusJson } from "../../api/schemas.js";
 import type { RulesOrder } from "../../core/messages/operators.js";
@@ -10,12 +13,12 @@ import { askLeader, findLeader, whyNotDone } from "./change.js";
 
 const WAIT_MS = 10_000;
 
-/** A node that was removed or given up may still stand in the configuration, and in the notes of a move. */
+/** A removed or force-removed node may still be listed in the configuration and in the migration state. */
 function membersAmong(nodes: readonly string[], { ruleset }: StatusJson): readonly string[] {
   return nodes.filter((id) => ruleset?.cohort.includes(id));
 }
 
-/** The nodes that could take over from today's leader. */
+/** The members that could replace the current leader. */
 export async function successors(cluster: Cluster): Promise<readonly string[]> {
   const { leader, status } = await findLeader(cluster);
   const others = status.nodes.filter(({ id, eligible }) => id !== leader.id && eligible).map(({ id }) => id);
@@ -31,9 +34,11 @@ export async function letLead(
   const nodes = named.length === 0 ? [] : membersAmong(named, (await findLeader(cluster)).status);
   if (nodes.length === 0) return;
   const members = nodes.map((id) => ({ id, eligible, labels: null, priority: null }));
-  const cause = causeOf(context, eligible ? "a move of databases is over" : "a move of databases begins");
+  const cause = causeOf(context, eligible ? "online migration finished" : "online migration started");
   const request: RulesOrder = { policy: null, members, join: [], remove: [], waitMs: WAIT_MS, cause, dryRun: false };
-  const what = `let ${nodes.join(" and ")} ${eligible ? "lead again" : "not lead, until the move is over"}`;
+  const what =
+    `make ${nodes.join(" and ")} ` +
+    `${eligible ? "eligible as leader again" : "ineligible as leader until the migration ends"}`;
   const asked = { ...cluster, what, cause, waitMs: WAIT_MS, joins: null };
   const ordered = await askLeader(
     context,

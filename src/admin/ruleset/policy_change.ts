@@ -9,14 +9,14 @@ import { askLeader, findLeader, type Outcome, type RulesAsked } from "./change.j
 import { mustBeKnown } from "./membership.js";
 
 interface PolicyChange extends Pick<RulesOrder, "policy" | "join" | "remove" | "waitMs" | "dryRun"> {
-  /** The configuration file from which the settings of the members are taken. */
+  /** The configuration file that supplies the member settings. */
   readonly file: ClusterConfig | null;
-  /** The policy or the file as the user wrote it, for messages and the history. */
+  /** The policy or file name as the user typed it, for messages and the history. */
   readonly argument: string;
   readonly reason: string;
 }
 
-/** Null after a Ctrl-C. */
+/** Returns null if interrupted by Ctrl-C. */
 export async function setPolicy(
   context: AdminContext,
   { config, tls }: Cluster,
@@ -49,9 +49,7 @@ export async function setPolicy(
   });
   const planned = await askLeader(context, order(null, { ...request, dryRun: true, waitMs: 0 }), interrupts);
   const ordered =
-    dryRun || planned === null
-      ? planned
-      : await askLeader(context, order(`put ${argument} in force`, request), interrupts);
+    dryRun || planned === null ? planned : await askLeader(context, order(`apply ${argument}`, request), interrupts);
   if (planned === null || ordered === null) return null;
   return { outcome: ordered.outcome, plan: planned.plan };
 }
@@ -62,13 +60,17 @@ function membersIn(file: ClusterConfig, cohort: readonly string[]): MemberOrder[
     .map(({ id, labels, lead, priority }) => ({ id, labels, eligible: lead, priority }));
 }
 
-/** Who is a member is ordered by name: a file that lacks a node must not remove it. */
+/** Membership changes must be explicit: omitting a node from the file must not remove it. */
 function nodesThatDiffer({ file, nodes }: ClusterConfig, cohort: readonly string[]): string[] {
   const named = membersOf(nodes).map(({ id }) => id);
   const extra = named.filter((id) => !cohort.includes(id));
   const unnamed = cohort.filter((id) => !named.includes(id));
   return [
-    ...extra.map((id) => `${file} names ${id}, which is no member and stays none: --join ${id} makes it one`),
-    ...unnamed.map((id) => `${file} does not name ${id}, which stays a member: --remove ${id} removes it`),
+    ...extra.map(
+      (id) => `${file} lists ${id}, which is not a member and will not be added. Hint: use --join ${id} to add it.`,
+    ),
+    ...unnamed.map(
+      (id) => `${file} does not list ${id}, which will remain a member. Hint: use --remove ${id} to remove it.`,
+    ),
   ];
 }

@@ -1,4 +1,4 @@
-/** Ctrl-C while an order is under way: takes the order back, or says that it goes on. */
+/** Cancels requests in progress, on Ctrl-C or with `quorate cancel`. */
 
 import type { CancelJson } from "../../api/operation_schemas.js";
 import type { CancelResult } from "../../core/messages/operators.js";
@@ -10,21 +10,23 @@ import { orderTo } from "./requests.js";
 import { type Answer, ask } from "./status_query.js";
 
 const TAKEN_BACK_WITHIN_MS = 5000;
-/** The node answers the order itself once it was taken back. A change of the rules needs a moment for that. */
+/**
+ * After a cancellation the node still responds to the original request. Rolling back a ruleset change takes a moment.
+ */
 const ANSWERED_WITHIN_MS = 5000;
 
-/** An order that was given, and the answer that is waited for. */
+/** A request that Ctrl-C can cancel. */
 export interface Given<T> {
   readonly context: AdminContext;
   readonly interrupts: Interrupts;
   readonly to: Omit<OrderTo, "deadlineMs">;
-  /** The cause that the order was given with: it tells it from those of others. */
+  /** The cause sent with the request, which distinguishes it from other users' requests. */
   readonly cause: string;
-  /** Gives the order. The signal ends the waiting. */
+  /** Sends the request. The signal stops waiting for the response. */
   readonly order: (signal: AbortSignal) => Promise<OrderReply<T>>;
 }
 
-/** Null after a Ctrl-C: then all is said. A second Ctrl-C ends the command at once. */
+/** Returns null on Ctrl-C, after printing the result of the cancellation. A second Ctrl-C exits immediately. */
 export async function replyUnlessInterrupted<T>(given: Given<T>): Promise<OrderReply<T> | null> {
   const { interrupts, order } = given;
   const over = new AbortController();
@@ -46,30 +48,30 @@ async function takeBack<T>({ context, to, cause }: Given<T>, reply: Promise<Orde
   const goesOn = whyItGoesOn(said);
   if (goesOn === null) {
     const ended = (await withTimeout(reply, ANSWERED_WITHIN_MS, () => null, { ref: false })) !== null;
-    const now = ended ? "nothing was changed" : "its changes are being undone; next: quorate status";
-    context.stderr.write(`interrupted: the order was taken back: ${now}\n`);
+    const now = ended ? "nothing was changed" : "its changes are being rolled back. Hint: run quorate status.";
+    context.stderr.write(`interrupted: the request was canceled; ${now}\n`);
     return;
   }
-  context.stderr.write(`interrupted: ${to.id} goes on with the order${goesOn}; next: quorate status\n`);
+  context.stderr.write(`interrupted: ${to.id} is still executing the request${goesOn}. Hint: run quorate status.\n`);
 }
 
 function whyItGoesOn(said: OrderReply<CancelResult>): string | null {
-  if (!said.ok) return ` (it could not be taken back: ${said.reason})`;
+  if (!said.ok) return ` (could not cancel it: ${said.reason})`;
   const [order] = said.result.orders;
-  if (order === undefined) return ", or is done with it";
+  if (order === undefined) return " or has already completed it";
   return order.takenBack ? null : `: ${order.reason}`;
 }
 
 const DEADLINE_MS = 5000;
 
-/** @param only undefined: all nodes. */
+/** @param only one node, or undefined for all nodes. */
 export async function cancelOrders({ config, tls }: Cluster, only: string | undefined): Promise<CancelJson> {
   const answers = await ask(config, tls);
   if (answers.every(({ status }) => status === null))
     throw new CommandFailed(
       EXIT.nobodyAnswered,
       "no_sidecar_answered",
-      `no sidecar answered: ${answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}`,
+      `could not reach any sidecar: ${answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}`,
     );
   const asked = config.nodes.filter(
     ({ id }) => (only ?? id) === id && mayHaveOrders(answers.find((answer) => answer.id === id)),
@@ -94,7 +96,7 @@ export async function cancelOrders({ config, tls }: Cluster, only: string | unde
   return { schema: "quorate.cancel/1", ok: failed.length === 0, orders, failed };
 }
 
-/** A sidecar of an earlier version shows no orders, and cannot take one back. It is asked if it changes the members. */
+/** An older sidecar neither reports nor cancels requests. It is contacted anyway if it is changing the membership. */
 function mayHaveOrders(answer: Answer | undefined): boolean {
   const status = answer?.status;
   if (status == null) return false;

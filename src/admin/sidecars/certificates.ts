@@ -7,21 +7,21 @@ import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 
 /**
- * The certificate that a command shows to the sidecars: a node's on this host, or an administrator's where the
- * configuration names one. Null if the configuration has no TLS.
- * @throws CommandFailed when no certificate can be used.
+ * Loads the client certificate that a command presents to the sidecars: that of a local node, or the administrator's.
+ * Returns null if TLS is not configured.
+ * @throws CommandFailed if no certificate is usable.
  */
 export async function requireMaterial(
   context: AdminContext,
   config: ClusterConfig,
   node: string | undefined,
-  needs = "A command needs a certificate as well: run it as the sidecar's user on a node, or with the folder `admin` that `quorate tls init` makes.",
+  needs = "Hint: commands need a client certificate. Run this one as the sidecar's user on a node, or use the `admin` directory that `quorate tls init` creates.",
 ): Promise<TlsMaterial | null> {
-  // The certificate of a witness cannot run administrative commands, so any other goes first.
+  // A witness certificate cannot run administrative commands, so prefer any other.
   const named = config.nodes.find(({ id, witness }) => id === node && !witness)?.id;
   const ofNodes = candidatesOf(config, named, context.hosts);
-  // Where `quorate tls init` has left it, on the machine of the administrator. It goes first: a node that was removed has a
-  // certificate as well, and the members take no order from it.
+  // `quorate tls init` writes the administrator's certificate here. It is preferred because a removed node still has a
+  // certificate, but the members reject its requests.
   const admin = ofNodes.length > 0 ? [pathsIn(join(dirname(config.file), "quorate-tls", "admin"))] : [];
   const candidates = named === undefined ? [...admin, ...ofNodes] : [...ofNodes, ...admin];
   let refusal: string | null = null;
@@ -33,11 +33,15 @@ export async function requireMaterial(
   }
   if (refusal === null) return null;
   const installed = installedInstead(config.file);
-  if (installed !== null) refusal += `\n${config.file} was read. This host also has ${installed}: add -c ${installed}`;
+  if (installed !== null)
+    refusal += `\nThe configuration file in use is ${config.file}. This host also has ${installed}; to use it, add -c ${installed}`;
   throw new CommandFailed(EXIT.configuration, "no_usable_certificate", `${refusal}\n${needs}`);
 }
 
-/** The same for `--node`, before anything is done. Who names a node that is not there may have meant the order for it. */
+/**
+ * Like `requireMaterial`, but validates `--node` first. If that node does not exist, the request must not go to another
+ * one.
+ */
 export async function requireMaterialOf(
   context: AdminContext,
   config: ClusterConfig,
@@ -46,7 +50,7 @@ export async function requireMaterialOf(
   return requireMaterial(context, config, flag === undefined ? undefined : nodeNamed(config, flag).id);
 }
 
-/** The files to try, each once: those of the named node first, then of this host's nodes, then of the others, and witnesses last. */
+/** The distinct certificates to try, in order: the specified node, local nodes, other nodes, witnesses. */
 function candidatesOf(config: ClusterConfig, node: string | undefined, hosts: readonly string[]): TlsPaths[] {
   const rank = ({ id, host, witness }: NodeConfig) =>
     id === node ? 0 : witness ? 3 : isOnThisHost(host, hosts) ? 1 : 2;
@@ -63,7 +67,7 @@ function pathsIn(folder: string): TlsPaths {
   return { ca: join(folder, "ca.crt"), cert: join(folder, "tls.crt"), key: join(folder, "tls.key") };
 }
 
-/** The same for a command that can do without an answer: undefined if no certificate can be used. */
+/** Like `requireMaterial`, but returns undefined if no certificate is usable. */
 export async function materialIfAny(
   context: AdminContext,
   config: ClusterConfig,

@@ -1,4 +1,4 @@
-/** What all requests to a sidecar share: the address, the cause, and how the outcome is reported. */
+/** Helpers shared by all administrative requests: addressing, the cause, and reporting the outcome. */
 
 import { hostname } from "node:os";
 import type { Refusal } from "../../api/operation_schemas.js";
@@ -18,10 +18,10 @@ export function orderTo(
   return { id, host, port, dataDir, cluster, tls, detectMs: timings.detect_ms };
 }
 
-/** What `--reason` is if nobody gives one. */
+/** The default of `--reason`. */
 export const NO_REASON = "by hand";
 
-/** The cause of an order, with the person who gives it: others see it in `status`, in the logs and in the history. */
+/** Builds the cause of a request, including the user who sent it. It appears in `status`, the logs and the history. */
 export function causeOf({ env }: AdminContext, reason: string): string {
   const user = env.SUDO_USER ?? env.USER ?? env.LOGNAME;
   if (user === undefined || user === "") return reason;
@@ -37,16 +37,16 @@ export function refusalJson({ code, reason, missing, nextStep }: OrderRefusal): 
   return { code, reason, missing: [...missing], next_step: nextStep };
 }
 
-/** @param untouched What did not happen to the cluster. */
-export function refusedText({ reason, next_step }: Refusal, untouched = "nothing was done"): string {
-  return `refused, ${untouched}: ${reason}; next: ${next_step}`;
+/** @param untouched states that the cluster is unchanged. */
+export function refusedText({ reason, next_step }: Refusal, untouched = "nothing was changed"): string {
+  return `request refused, ${untouched}: ${reason}. Hint: ${next_step}`;
 }
 
 export function withNextStep({ reason, nextStep }: { readonly reason: string; readonly nextStep: string }): string {
-  return `${reason}; next: ${nextStep}`;
+  return `${reason}. Hint: ${nextStep}`;
 }
 
-/** Parses text from the network. Undefined, which no schema accepts, if it is not JSON. */
+/** Parses text from the network. Returns undefined, which no schema accepts, for invalid JSON. */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -1,4 +1,4 @@
-/** Asks the sidecars how they see the cluster, and picks the answer that knows most. */
+/** Fetches the cluster status from the sidecars and selects the most current one. */
 import type * as z from "zod";
 import { type StatusJson, statusShape } from "../../api/schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
@@ -12,9 +12,9 @@ export interface Answer {
   readonly id: string;
   readonly status: StatusJson | null;
   readonly reason: string | null;
-  /** The node is there, and did not answer this command: certificates, or another cluster. */
+  /** The node is reachable but rejected the command, because of a certificate error or a different cluster name. */
   readonly refused?: boolean;
-  /** When the node's certificate expires, in ms since 1970; null without TLS, or if the node did not answer. */
+  /** Expiry of the node's certificate, in Unix milliseconds. Null without TLS or if the node did not respond. */
   readonly certificateUntilMs: number | null;
 }
 
@@ -36,10 +36,10 @@ export async function askNode(
   const parsed = readAnswer(statusShape, reply.json);
   return parsed.success
     ? { id, status: parsed.data, reason: null, certificateUntilMs }
-    : { id, status: null, reason: "it answered in a form that this version does not know", certificateUntilMs };
+    : { id, status: null, reason: "unrecognized response format", certificateUntilMs };
 }
 
-/** The status with the highest term; among equals the leader's, which knows most. */
+/** Returns the status with the highest term. Ties go to the leader's, which is the most complete. */
 export function best(answers: readonly Answer[]): StatusJson | null {
   const given = answers.filter((a): a is Answer & { readonly status: StatusJson } => a.status !== null);
   const rank = (a: (typeof given)[number]) =>
@@ -51,7 +51,7 @@ export function best(answers: readonly Answer[]): StatusJson | null {
   return given[0]?.status ?? null;
 }
 
-/** What is known if no node answers. */
+/** A placeholder status, built from the configuration, for when no node responds. */
 export function silence(config: ClusterConfig, answers: readonly Answer[]): StatusJson {
   return {
     schema: "quorate.status/1",
@@ -84,7 +84,7 @@ export function silence(config: ClusterConfig, answers: readonly Answer[]): Stat
       seen_age_ms: null,
       voter: false,
       eligible: true,
-      why_not: answers.find(({ id }) => id === n.id)?.reason ?? "its sidecar does not answer",
+      why_not: answers.find(({ id }) => id === n.id)?.reason ?? "sidecar is not responding",
       sidecar_pid: null,
       postmaster_pid: null,
       data_dir: n.data_dir,
@@ -95,7 +95,7 @@ export function silence(config: ClusterConfig, answers: readonly Answer[]): Stat
   };
 }
 
-/** Reads what a sidecar answered. A command does so a few times, and code that the library wrote for the shape would cost more. */
+/** Parses a sidecar's response. A command parses only a few, so compiling the schema would cost more than it saves. */
 export function readAnswer<Shape extends z.ZodType>(shape: Shape, json: string): z.ZodSafeParseResult<z.output<Shape>> {
   return shape.safeParse(parseJson(json), { jitless: true });
 }

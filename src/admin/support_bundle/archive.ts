@@ -8,7 +8,7 @@ import { open } from "node:fs/promises";
 import { CommandFailed, EXIT } from "../errors.js";
 
 export interface ArchiveFile {
-  /** ASCII, at most 100 letters. */
+  /** ASCII, at most 100 characters. */
   readonly path: string;
   readonly text: string;
 }
@@ -17,19 +17,19 @@ const BLOCK = 512;
 const PATH_MAX = 100;
 const FOLDER_MAX = 155;
 
-/** @param folder in which all files are, so that they spill into no other one: ASCII, at most 155 letters. */
+/** @param folder the top-level directory that contains all files: ASCII, at most 155 characters. */
 export function tarOf(folder: string, files: readonly ArchiveFile[], atMs: number): Buffer {
   const parts = files.flatMap(({ path, text }) => {
     const body = Buffer.from(text);
     return [headerOf(folder, path, body.length, atMs), body, Buffer.alloc(-body.length & (BLOCK - 1))];
   });
-  // Two empty blocks are the end.
+  // Two zero blocks mark the end of the archive.
   return Buffer.concat([...parts, Buffer.alloc(2 * BLOCK)]);
 }
 
 function headerOf(folder: string, path: string, bytes: number, atMs: number): Buffer {
   if (path.length > PATH_MAX || folder.length > FOLDER_MAX)
-    throw new Error(`${folder}/${path} is too long for an archive`);
+    throw new Error(`path ${folder}/${path} is too long for a tar archive`);
   const header = Buffer.alloc(BLOCK);
   const octal = (value: number, digits: number) => `${Math.floor(value).toString(8).padStart(digits, "0")}\0`;
   header.write(path, 0);
@@ -38,7 +38,7 @@ function headerOf(folder: string, path: string, bytes: number, atMs: number): Bu
   header.write(octal(0, 7), 116);
   header.write(octal(bytes, 11), 124);
   header.write(octal(atMs / 1000, 11), 136);
-  // The sum is computed as if its own field held blanks.
+  // The checksum is computed with its own field set to spaces.
   header.write("        ", 148);
   header.write("0", 156);
   header.write("ustar\x0000", 257);
@@ -48,13 +48,13 @@ function headerOf(folder: string, path: string, bytes: number, atMs: number): Bu
   return header;
 }
 
-/** Of the archive, and of the folder in it. */
+/** The name of the archive and of its top-level directory. */
 export function nameOf(cluster: string | null, atMs: number): string {
   const date = new Date(atMs).toISOString().slice(0, 19).replace("T", "-").replaceAll(":", "");
   return `quorate-report-${cluster ?? "unknown"}-${date}`;
 }
 
-/** Root writes into folders of others, so it follows no link, and replaces no file. */
+/** Never follows a symbolic link or overwrites a file, because root may be writing to another user's directory. */
 export async function write(path: string, bytes: Buffer): Promise<void> {
   const { O_CREAT, O_EXCL, O_WRONLY } = constants;
   try {
@@ -62,7 +62,7 @@ export async function write(path: string, bytes: Buffer): Promise<void> {
     try {
       await file.writeFile(bytes);
       const { SUDO_UID, SUDO_GID } = process.env;
-      // The user who typed `sudo` is to send it.
+      // The user who ran `sudo` must be able to read and send the file.
       if (process.geteuid?.() === 0 && SUDO_UID !== undefined)
         await file.chown(Number(SUDO_UID), Number(SUDO_GID ?? 0));
     } finally {
@@ -70,11 +70,11 @@ export async function write(path: string, bytes: Buffer): Promise<void> {
     }
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    const why = code === "EEXIST" ? `${path} is there already` : message;
+    const why = code === "EEXIST" ? `${path} already exists` : message;
     throw new CommandFailed(
       EXIT.failed,
       code === "EEXIST" ? "file_exists" : "report_not_written",
-      `the report was not written: ${why}; name another file with --output FILE`,
+      `could not write the support bundle: ${why}. Hint: specify another file with --output FILE.`,
     );
   }
 }

@@ -1,4 +1,7 @@
-/** Gathers all parts of a report. None of them ends the work: what cannot be had is named, with the reason. */
+/**
+ * Collects the contents of a support bundle. A part that cannot be collected is listed with the reason and does not
+ * fail the command.
+ */
 
 import type { ExplainJson } from "../../api/inspection_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
@@ -22,11 +25,11 @@ import { askAll, type NodeTold } from "./node_reports.js";
 export interface Gathered {
   readonly atMs: number;
   readonly version: string;
-  /** Null: the file was refused, and no node is known. */
+  /** Null if the configuration file is invalid, in which case no nodes are known. */
   readonly cluster: string | null;
   readonly status: StatusJson | null;
   readonly explanation: ExplainJson | null;
-  /** What of this machine's file may be shown. */
+  /** The local configuration, redacted. */
   readonly configuration: unknown;
   readonly nodes: readonly NodeTold[];
   readonly here: { readonly machine: Machine; readonly nodes: readonly string[]; readonly log: OwnLog };
@@ -35,7 +38,7 @@ export interface Gathered {
 
 export interface Wanted {
   readonly config: ClusterConfig | null;
-  /** The certificate of this node; undefined: any that fits. */
+  /** The node whose certificate to use, or undefined for any usable one. */
   readonly node: string | undefined;
   readonly logged: WhereLogged;
   readonly missing: readonly Missing[];
@@ -44,7 +47,7 @@ export interface Wanted {
 export async function gather(context: AdminContext, { config, node, logged, missing }: Wanted): Promise<Gathered> {
   const atMs = Date.now();
   const here = (config?.nodes ?? []).filter(
-    // In a container the name of the host is not that of the node.
+    // In a container, the host name differs from the node's host.
     ({ id, host }) => id === context.env.QUORATE_NODE || isOnThisHost(host, context.hosts),
   );
   const [told, log, machine, passwords] = await Promise.all([
@@ -94,12 +97,12 @@ async function askSidecars(context: AdminContext, config: ClusterConfig, node: s
     return {
       ...judged(answers, null),
       nodes: [],
-      missing: [{ what: "all that the sidecars know", reason, next: null }],
+      missing: [{ what: "all data from the sidecars", reason, next: null }],
     };
   }
 }
 
-/** Without the configuration it is not known which words of a log are secret. */
+/** Without the configuration the secrets are unknown, so the log cannot be redacted and is omitted. */
 const UNREAD: OwnLog = { lines: [], reason: null };
 
 interface Logs {
@@ -109,7 +112,10 @@ interface Logs {
   readonly log: OwnLog;
 }
 
-/** A sidecar that is down, or has started within the hour, tells of no earlier time. Its host does. */
+/**
+ * Lists the missing logs. If a sidecar is down or started within the last hour, its earlier log is only available on
+ * its host.
+ */
 function logsMissing({ config, told, here, log }: Logs): Missing[] {
   return (config?.nodes ?? []).flatMap(({ id, host }) => {
     const isHere = here.some((node) => node.id === id);
@@ -120,20 +126,23 @@ function logsMissing({ config, told, here, log }: Logs): Missing[] {
     const there = `/tmp/quorate-${id}.tar.gz`;
     return [
       {
-        what: since === null ? `${id}: its log` : `${id}: its log before ${since}`,
-        reason: isHere ? (log.reason ?? "nothing of it was found") : "it is on another host",
+        what: since === null ? `${id}: sidecar log` : `${id}: sidecar log before ${since}`,
+        reason: isHere ? (log.reason ?? "no log lines found") : "the log is on another host",
         next: isHere
-          ? "quorate report --log FILE, if its log is a file"
+          ? "quorate report --log FILE, if the sidecar logs to a file"
           : `ssh -t ${host} sudo quorate report --output ${there} && scp ${host}:${there} .`,
       },
     ];
   });
 }
 
-/** Of a variable that is named like a secret: a switch, such as `1`, is none. */
+/** Shorter values of variables with secret-like names are flags, such as `1`, and not secrets. */
 const GIVEN_MIN = 6;
 
-/** Only to blot them out. A file that cannot be read has told nothing to this command either. */
+/**
+ * Collects passwords only to redact them. Unreadable files are skipped, since this command has not seen their contents
+ * either.
+ */
 async function passwordsOf({ env }: AdminContext, { file }: ClusterConfig, here: readonly NodeConfig[]) {
   const read = await Promise.all(here.map(({ id }) => loadConfig({ file, env, secrets: "read", node: id })));
   const configured = read.flatMap((one) =>
@@ -147,7 +156,9 @@ async function passwordsOf({ env }: AdminContext, { file }: ClusterConfig, here:
   return [...configured.filter((password) => password !== null), ...given];
 }
 
-/** What no configuration shows turns up nowhere else either: not in a log, nor in the trouble of a node. */
+/**
+ * A value that is withheld from the configuration is also redacted everywhere else, including logs and problem reports.
+ */
 function withoutSecrets(all: Gathered, config: ClusterConfig | null, passwords: readonly string[]): Gathered {
   const { file: _, ...values } = config ?? { file: "" };
   const own = shownConfiguration(JSON.parse(JSON.stringify(values)));

@@ -1,4 +1,4 @@
-/** The last hour of a sidecar's log on this host: of the journal, or of the files that the command line names. */
+/** Reads the last hour of the local sidecar's log, from the journal or from the files given on the command line. */
 import { spawn } from "node:child_process";
 import { open } from "node:fs/promises";
 import { parse } from "node:path";
@@ -13,22 +13,22 @@ const JOURNAL_WITHIN_MS = 20_000;
 
 export interface OwnLog {
   readonly lines: readonly OwnLine[];
-  /** Why there is none. */
+  /** Why the log could not be read. */
   readonly reason: string | null;
 }
 
 export interface OwnLine extends LogLine {
-  /** The node that wrote it; null: the line does not tell. */
+  /** The node that wrote the line, or null if unknown. */
   readonly node: string | null;
 }
 
 export interface WhereLogged {
   readonly files: readonly string[];
-  /** Undefined: the units that may run this configuration. */
+  /** If undefined, the units are derived from the name of the configuration file. */
   readonly unit: string | undefined;
 }
 
-/** Lines of other clusters on this host are left out: their secrets are unknown here, so they could not be redacted. */
+/** Omits lines from other clusters on this host, because their secrets are unknown and could not be redacted. */
 export async function ownLog(
   { files, unit }: WhereLogged,
   { cluster, file }: Pick<ClusterConfig, "cluster" | "file">,
@@ -41,11 +41,13 @@ export async function ownLog(
   if (lines.length > 0 || reasons.length > 0) return { lines, reason: reasons.join("; ") || null };
   return {
     lines,
-    reason: `${files.length > 0 ? files.join(", ") : `the journal of ${units.join(" and ")}`} has no line of cluster ${cluster} from the last hour`,
+    reason:
+      `no log lines of cluster ${cluster} from the last hour in ` +
+      `${files.length > 0 ? files.join(", ") : `the journal of ${units.join(" and ")}`}`,
   };
 }
 
-/** `quorate@NAME` runs `NAME.yaml`. */
+/** The unit `quorate@NAME` uses `NAME.yaml`. */
 function unitsOf(configFile: string): readonly string[] {
   const { name } = parse(configFile);
   return name !== "quorate" && /^[\w.-]+$/.test(name) ? ["quorate", `quorate@${name}`] : ["quorate"];
@@ -68,11 +70,11 @@ async function endOf(path: string): Promise<Read> {
       await file.close();
     }
   } catch (error) {
-    return { text: "", reason: `${path} cannot be read: ${(error as Error).message}` };
+    return { text: "", reason: `could not read ${path}: ${(error as Error).message}` };
   }
 }
 
-/** Keeps the end of a long journal: the newest lines matter most. */
+/** Keeps only the end of a long journal, since the newest lines matter most. */
 function journalOf(unit: string): Promise<Read> {
   const args = ["-u", unit, "--since", "1 hour ago", "-o", "cat", "--no-pager", "-q"];
   const child = spawn("journalctl", args, { stdio: ["ignore", "pipe", "pipe"] });
@@ -84,9 +86,9 @@ function journalOf(unit: string): Promise<Read> {
       resolve({ text: text(), reason: why === null ? null : `journalctl -u ${unit}: ${why}` });
     };
     child.once("error", (error: NodeJS.ErrnoException) =>
-      end(error.code === "ENOENT" ? "this host has no journal" : error.message),
+      end(error.code === "ENOENT" ? "journalctl is not installed on this host" : error.message),
     );
-    child.once("close", (code, signal) => end(code === 0 ? null : errors().trim() || `ended with ${signal ?? code}`));
+    child.once("close", (code, signal) => end(code === 0 ? null : errors().trim() || `exited with ${signal ?? code}`));
   });
 }
 
@@ -102,7 +104,7 @@ function tailOf(stream: Readable): () => string {
   return () => Buffer.concat(chunks).toString("utf8");
 }
 
-/** A line without a cluster or a time, such as the stack trace of a crash, belongs to the line before it. */
+/** A line without a cluster name or timestamp, such as a stack trace, belongs to the preceding line. */
 function linesOf(text: string, cluster: string, nowMs: number): OwnLine[] {
   const lines: OwnLine[] = [];
   let writer = cluster;

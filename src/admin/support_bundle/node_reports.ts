@@ -1,4 +1,4 @@
-/** Asks each sidecar for all that it tells. A part that is not told is one more line of what is missing. */
+/** Fetches the status, history, configuration and report of a sidecar. Each part that fails is listed as missing. */
 import type * as z from "zod";
 import { configurationShape, type HistoryJson, historyShape } from "../../api/inspection_schemas.js";
 import { type Missing, type NodeReportJson, nodeReportShape } from "../../api/support_bundle_schemas.js";
@@ -14,7 +14,7 @@ import {
 import { parseJson } from "../sidecars/requests.js";
 import { type Answer, askNode } from "../sidecars/status_query.js";
 
-/** A report is often wanted of machines that are slow. */
+/** Generous, because support bundles are often collected from slow hosts. */
 const DEADLINE_MS = 10_000;
 
 export interface NodeTold {
@@ -23,7 +23,7 @@ export interface NodeTold {
   readonly history: HistoryJson | null;
   readonly configuration: z.infer<typeof configurationShape> | null;
   readonly report: NodeReportJson | null;
-  /** How far its clock is ahead of the one of this machine, in ms; null: it did not tell. */
+  /** How far the node's clock is ahead of the local clock, in ms. Null if unknown. */
   readonly clockAheadMs: number | null;
   readonly missing: readonly Missing[];
 }
@@ -39,15 +39,15 @@ export async function askAll(config: ClusterConfig, node: NodeConfig, tls: TlsMa
     askFor(fetchReport, question, nodeReportShape),
   ]);
   const parts = {
-    "its status": answer,
-    "its history": history,
-    "its configuration": configuration,
-    "its log, machine and versions": report,
+    status: answer,
+    history: history,
+    configuration: configuration,
+    "log, host information and versions": report,
   };
   const lacks = Object.entries(parts).flatMap(([what, { reason }]) =>
     reason === null ? [] : [{ what: `${id}: ${what}`, reason, next: null }],
   );
-  const silent = { what: `${id}: all that its sidecar knows`, reason: answer.reason ?? "", next: null };
+  const silent = { what: `${id}: all data from the sidecar`, reason: answer.reason ?? "", next: null };
   return {
     id,
     answer,
@@ -65,7 +65,7 @@ interface Part<T> {
   readonly atMs: number;
 }
 
-/** A witness has no table of its leaders. */
+/** A witness has no leadership history table. */
 const NOTHING_TO_TELL: Part<never> = { value: null, reason: null, atMs: 0 };
 
 async function askFor<T>(
@@ -78,16 +78,16 @@ async function askFor<T>(
   if (!reply.ok) {
     return {
       value: null,
-      reason: reply.unimplemented ? "its version of Quorate does not tell it" : reply.reason,
+      reason: reply.unimplemented ? "not supported by this node's version of Quorate" : reply.reason,
       atMs,
     };
   }
   const parsed = shape.safeParse(parseJson(reply.json));
   if (parsed.success) return { value: parsed.data, reason: null, atMs };
-  return { value: null, reason: "it answered in a form that this version does not know", atMs };
+  return { value: null, reason: "unrecognized response format", atMs };
 }
 
-/** The clock was read at some moment between question and answer: within that time nothing is known. */
+/** The remote clock was read between request and response, so an offset within that interval is reported as 0. */
 function aheadMs({ machine }: NodeReportJson, askedMs: number, answeredMs: number): number {
   const thereMs = Date.parse(machine.clock);
   if (thereMs < askedMs) return thereMs - askedMs;
