@@ -40,8 +40,8 @@ export async function askAll(config: ClusterConfig, node: NodeConfig, tls: TlsMa
   ]);
   const parts = {
     status: answer,
-    history: history,
-    configuration: configuration,
+    history,
+    configuration,
     "log, host information and versions": report,
   };
   const lacks = Object.entries(parts).flatMap(([what, { reason }]) =>
