@@ -1,9 +1,13 @@
 /**
- * The acceptor: keeps this node's promises (docs/development/protocol.md#recruitment).
+ * The acceptor handles `Recruit`, `Promote` and `Follow` (docs/development/protocol.md#recruitment).
  *
- * A node promises a term to one attempt, ever. It follows no leader whose term is below its promise. It begins at most
- * one promotion a term. Each of the three is on disk before the node answers. The answer to a `Recruit` needs the final
- * position: the keeper first stops replication, then `answerPending` replies.
+ * A node promises a term to only one attempt, follows no leader whose term is below its promise, and starts at most one
+ * promotion per term. It persists the state behind each guarantee before it replies. The reply to `Recruit` needs the
+ * final position, so the standby manager first stops replication and `answerPending` replies afterwards.
+ *
+ * Example: n3 has promised term 3 to an attempt of n2. It accepts a repeated `Recruit` from that attempt. It refuses
+ * any other attempt for term 3, including one that n2 makes after a restart. If n1 wins term 3 anyway, n3 still follows
+ * n1.
  */
 
 import { PENDING_CALLS_MAX, TERM_REAL_MAX } from "../limits.js";
@@ -36,15 +40,16 @@ import { finalPositionOf, flushedPositionOf } from "../view/postgres.js";
 import { foundingText, foundsNothing, hasLostItsData, hasVote, otherSystemId } from "../view/self.js";
 import { move } from "./copied.js";
 
-const NO_VOTE_YET = "its data_dir is a copy, and another one could still vote";
+const NO_VOTE_YET = "data_dir was copied, and another instance of the node may still be able to vote";
 
 export function refuse(ctx: StepContext, code: RefusalCode, reason: string): { ok: false; refusal: Refusal } {
   return { ok: false, refusal: { code, reason, promise: ctx.durable.promise.term } };
 }
 
 /**
- * Refuses a sender that no rules name, and a term far above all that members show (docs/development/protocol.md#unknown-nodes). The
- * code makes an honest sender ask again: this node may not have heard the newer rules or the other members yet.
+ * Refuses an unknown node, or a term far above those that members report (docs/development/protocol.md#unknown-nodes).
+ * The code `not_ready` makes the sender retry, because this node may not have received the newer ruleset or the other
+ * members' statuses yet.
  */
 function refusesStranger(
   ctx: StepContext,
@@ -54,15 +59,15 @@ function refusesStranger(
   reply: (code: RefusalCode, reason: string) => void,
 ): boolean {
   const why = !isKnown
-    ? `no ruleset that ${ctx.self} knows names ${from.node} (${from.incarnation})`
+    ? `node ${from.node} (incarnation ${from.incarnation}) is not in any ruleset known to ${ctx.self}`
     : isLeap(ctx, term)
-      ? `term ${term} is far above all that the members show`
+      ? `term ${term} is far above the terms that the members report`
       : null;
   if (why === null) return false;
   const key = `${from.node} ${from.incarnation} ${isKnown}`;
   if (ctx.volatile.strangerNoted !== key) {
     ctx.set({ strangerNoted: key });
-    ctx.note("warn", "stranger_refused", `promises nothing to ${from.node}: ${why}`, {
+    ctx.note("warn", "stranger_refused", `refused a request from ${from.node}: ${why}`, {
       peer: from.node,
       term: Number(term),
     });
@@ -75,34 +80,38 @@ export function onRecruit(ctx: StepContext, call: string, from: Sender, request:
   const reply = (code: RefusalCode, reason: string) =>
     ctx.emit({ kind: "answer_recruit", call, result: refuse(ctx, code, reason) });
   const { promise } = ctx.durable;
-  if (ctx.volatile.stopping) return reply("stopping", `${ctx.self} is being stopped`);
+  if (ctx.volatile.stopping) return reply("stopping", `${ctx.self} is shutting down`);
   const other = otherSystemId(ctx, from);
   if (other !== null) return reply("foreign_cluster", other);
-  // The coordinator was restored from a snapshot and does not know it yet. It would count its own answer, although it
-  // has forgotten promises (docs/development/protocol.md#restored-and-foreign-data).
+  // The coordinator was restored from a snapshot and has not detected that yet. It would count its own reply although
+  // it has lost promises (docs/development/protocol.md#restored-and-foreign-data).
   if (lookUp(ctx.volatile.peers, from.node)?.forgotPromise === true)
-    return reply("non_voter", `${from.node} was restored from a snapshot and has not caught up: it may not elect`);
-  if (yields(ctx)) return reply("not_ready", `${ctx.self} gave up its term so that another node can lead`);
+    return reply(
+      "non_voter",
+      `${from.node} was restored from a snapshot and cannot coordinate an election until it has caught up`,
+    );
+  if (yields(ctx))
+    return reply("not_ready", `${ctx.self} recently stepped down so that another node can become leader`);
   if (request.term > TERM_REAL_MAX)
-    return reply("stale_term", `term ${request.term} is beyond what a timeline can count`);
+    return reply("stale_term", `term ${request.term} exceeds the maximum timeline number`);
   if (request.term < promise.term) return reply("stale_term", `${ctx.self} has promised term ${promise.term}`);
   if (request.term === promise.term) {
     if (!sameAttempt(promise.attempt, request.attempt))
-      return reply("promised_to_another", `${ctx.self} has promised term ${promise.term} to another attempt`);
+      return reply("promised_to_another", `${ctx.self} has promised term ${promise.term} to another election attempt`);
     if (ctx.volatile.following !== null || ctx.volatile.leading !== null)
-      return reply("already_follows", `${ctx.self} already takes part in term ${promise.term}`);
+      return reply("already_follows", `${ctx.self} is already leader or follower in term ${promise.term}`);
     return enqueue(ctx, call, request);
   }
   if (refusesStranger(ctx, from, request.term, isMember(ctx.state(), from), reply)) return;
   const untouched = whyNotTakenOver(ctx.state(), from.node, request.adopts);
   if (untouched !== null) return reply("not_ready", untouched);
-  failPending(ctx, "stale_term", `${ctx.self} has promised term ${request.term} meanwhile`);
+  failPending(ctx, "stale_term", `${ctx.self} has since promised term ${request.term}`);
   ctx.promise({ promise: { term: request.term, attempt: request.attempt } });
-  stepDown(ctx, "higher_promise", `promised term ${request.term} to ${request.attempt.node}`);
+  stepDown(ctx, "higher_promise", `promised term ${request.term} to coordinator ${request.attempt.node}`);
   takeOver(ctx);
   ctx.set({ following: null });
   cancelClone(ctx);
-  ctx.note("info", "promised", `promised term ${request.term} to ${request.attempt.node}`, {
+  ctx.note("info", "promised", `promised term ${request.term} to coordinator ${request.attempt.node}`, {
     term: Number(request.term),
     coordinator: request.attempt.node,
   });
@@ -115,7 +124,7 @@ function enqueue(ctx: StepContext, call: string, request: RecruitRequest): void 
     ctx.emit({
       kind: "answer_recruit",
       call,
-      result: refuse(ctx, "not_ready", `${ctx.self} already has ${calls.length} calls waiting for its position`),
+      result: refuse(ctx, "not_ready", `${ctx.self} already has ${calls.length} requests waiting for its WAL position`),
     });
     return;
   }
@@ -130,7 +139,7 @@ export function failPending(ctx: StepContext, code: RefusalCode, reason: string)
   ctx.set({ pending: null });
 }
 
-/** Answers the recruitment as soon as the position is final: at once for a node without data. */
+/** Replies to pending `Recruit` calls once the position is final, which is immediately on a node without data. */
 export function answerPending(ctx: StepContext): void {
   const pending = ctx.volatile.pending;
   if (pending === null || pending.calls.length === 0) return;
@@ -162,7 +171,8 @@ export function answerPending(ctx: StepContext): void {
   ctx.note(
     "info",
     "recruited",
-    `answered ${pending.attempt.node} for term ${pending.term} with position ${formatPosition(held.position)}`,
+    `reported WAL position ${formatPosition(held.position)} to coordinator ${pending.attempt.node} for term ` +
+      `${pending.term}`,
     {
       term: Number(pending.term),
       position: formatPosition(held.position),
@@ -177,52 +187,55 @@ export function onPromote(ctx: StepContext, call: string, from: Sender, request:
     ctx.emit({ kind: "answer_promote", call, result: refuse(ctx, code, reason) });
   const { promise, promotionStarted } = ctx.durable;
   const { leading, following } = ctx.volatile;
-  if (ctx.volatile.stopping) return reply("stopping", `${ctx.self} is being stopped`);
+  if (ctx.volatile.stopping) return reply("stopping", `${ctx.self} is shutting down`);
   const other = otherSystemId(ctx, from);
   if (other !== null) return reply("foreign_cluster", other);
-  if (ctx.config.witness === true) return reply("cannot_lead", `${ctx.self} is a witness: it has no Postgres`);
-  // A coordinator repeats its request until it is answered: the same one again changes nothing.
+  if (ctx.config.witness === true) return reply("cannot_lead", `${ctx.self} is a witness and does not run PostgreSQL`);
+  // The coordinator repeats its request until it gets a reply, so `Promote` must be idempotent.
   if (leading !== null && leading.term === request.term && sameAttempt(leading.request.attempt, request.attempt)) {
     ctx.emit({ kind: "answer_promote", call, result: { ok: true } });
     return;
   }
-  // An attempt is no secret: only its own coordinator may use it.
+  // Other nodes can learn the attempt's identity, but only its coordinator may use it.
   if (from.node !== request.attempt.node)
     return reply("not_promised", `${ctx.self} has promised term ${promise.term} to ${request.attempt.node}`);
   if (promise.term !== request.term || !sameAttempt(promise.attempt, request.attempt)) {
     return reply(
       "not_promised",
-      `${ctx.self} has promised term ${promise.term}, not term ${request.term} to this attempt`,
+      `${ctx.self} has not promised term ${request.term} to this election attempt (its promise is for term ` +
+        `${promise.term})`,
     );
   }
   if (promotionStarted >= request.term)
     return reply(
       "promotion_already_started",
-      `${ctx.self} has already begun a promotion under term ${promotionStarted}, and begins one a term`,
+      `${ctx.self} already started a promotion in term ${promotionStarted}, and only one per term is allowed`,
     );
   if (following !== null && following.term >= request.term)
-    return reply("already_follows", `${ctx.self} follows ${following.leader} under term ${following.term}`);
+    return reply("already_follows", `${ctx.self} is following ${following.leader} in term ${following.term}`);
   if (hasLostItsData(ctx.state())) return reply("non_voter", `${ctx.self} has lost its data`);
-  if (ctx.durable.nonVoter) return reply("non_voter", `${ctx.self} has no vote until it has caught up`);
+  if (ctx.durable.nonVoter) return reply("non_voter", `${ctx.self} cannot vote until it has caught up`);
   if (isCopied(ctx)) return reply("non_voter", NO_VOTE_YET);
   const held = finalPositionOf(ctx);
-  if (held === null) return reply("not_ready", `${ctx.self} has no final position yet`);
+  if (held === null) return reply("not_ready", `${ctx.self} has not determined its final WAL position yet`);
   if (comparePositions(held.position, request.position) !== 0) {
     return reply(
       "position_moved",
-      `${ctx.self} stands at ${formatPosition(held.position)}, not at ${formatPosition(request.position)}`,
+      `${ctx.self} is at WAL position ${formatPosition(held.position)}, expected ` +
+        `${formatPosition(request.position)}`,
     );
   }
-  // Founding discards a data directory without a ruleset: only one that this node created, by its own state file.
+  // Bootstrap discards a data directory that has no ruleset. That is allowed only if the state file shows that this
+  // node created the directory.
   const fromNothing = request.founding && isEmptyPosition(request.position);
   if (fromNothing && ctx.postgres.data === "present" && ctx.durable.founding === TERM_NONE) {
     return reply("foreign_cluster", `${ctx.self} has a data directory that it did not create`);
   }
   if (request.founding && !fromNothing && ctx.durable.adopting == null)
-    return reply("cannot_lead", `${ctx.self} has data that no operator adopted, and founds no cluster with it`);
+    return reply("cannot_lead", `${ctx.self} cannot bootstrap a cluster from existing data that has not been adopted`);
   if (request.founding && foundsNothing(ctx))
-    return reply("cannot_lead", `${ctx.self} knows that the cluster exists, and founds no other one`);
-  failPending(ctx, "already_follows", `${ctx.self} is promoted under term ${request.term}`);
+    return reply("cannot_lead", `${ctx.self} cannot bootstrap a cluster because the cluster already exists`);
+  failPending(ctx, "already_follows", `${ctx.self} is being promoted in term ${request.term}`);
   ctx.promise({ promotionStarted: request.term, founding: fromNothing ? request.term : ctx.durable.founding });
   beginLease(ctx, request.leases);
   beginLeading(ctx, request);
@@ -234,41 +247,44 @@ export function onFollow(ctx: StepContext, call: string, from: Sender, request: 
     ctx.emit({ kind: "answer_follow", call, result: refuse(ctx, code, reason) });
   const { promise } = ctx.durable;
   const { leading } = ctx.volatile;
-  if (ctx.volatile.stopping) return reply("stopping", `${ctx.self} is being stopped`);
+  if (ctx.volatile.stopping) return reply("stopping", `${ctx.self} is shutting down`);
   const other =
     otherSystemId(ctx, from) ??
     otherSystemId(ctx, { ...from, systemIdentifier: request.ready?.systemIdentifier ?? null });
   if (other !== null) return reply("foreign_cluster", other);
   if (request.term < promise.term) return reply("stale_term", `${ctx.self} has promised term ${promise.term}`);
   if (request.term > TERM_REAL_MAX)
-    return reply("stale_term", `term ${request.term} is beyond what a timeline can count`);
+    return reply("stale_term", `term ${request.term} exceeds the maximum timeline number`);
   if (request.leader === ctx.self || (leading !== null && leading.term === request.term))
-    return reply("already_follows", `${ctx.self} leads term ${request.term} itself`);
+    return reply("already_follows", `${ctx.self} is itself the leader of term ${request.term}`);
   if (request.memberIncarnation !== ctx.durable.incarnation) {
     return reply(
       "incarnation_unknown",
-      `${ctx.self} is incarnation ${ctx.durable.incarnation}, and the ruleset names ${request.memberIncarnation}: a wiped node does not count as the member that it was`,
+      `${ctx.self} has incarnation ${ctx.durable.incarnation}, but the ruleset lists ` +
+        `${request.memberIncarnation}: a wiped node does not count as the former member`,
     );
   }
   const { following } = ctx.volatile;
   if (following !== null && following.term === request.term && following.leader !== request.leader) {
-    // A term has one leader (docs/development/protocol.md#i3), and this request names a second one.
-    return reply("already_follows", `${ctx.self} follows ${following.leader} under term ${request.term}`);
+    // A term has only one leader (docs/development/protocol.md#i3), and this request names a second.
+    return reply("already_follows", `${ctx.self} is following ${following.leader} in term ${request.term}`);
   }
   if (ctx.postgres.data === "unadopted")
-    return reply("not_ready", `${ctx.self} holds a Postgres that no operator has adopted`);
+    return reply("not_ready", `${ctx.self} has existing PostgreSQL data that has not been adopted`);
   if (hasLostItsData(ctx.state()) && ctx.postgres.data !== "rewind_incomplete" && ctx.postgres.data !== "wal_damaged") {
     return reply(
       "non_voter",
-      `the data directory of ${ctx.self} is gone: bring it back, or remove its state directory as well, and it joins as a new node`,
+      `the data directory of ${ctx.self} is missing. Hint: restore it, or also remove the state directory so ` +
+        "that the node joins as a new node.",
     );
   }
   if (ctx.durable.givenUp === true)
-    return reply("non_voter", `${ctx.self} was given up: its data may be the only copy of what was lost`);
+    return reply("non_voter", `${ctx.self} was force-removed, and its data may be the only copy of lost commits`);
   const isKnown = mayLeadTerm(ctx.state(), from, request.term);
   if (refusesStranger(ctx, from, request.term, isKnown, reply)) return;
   if (isCopied(ctx)) {
-    // Its copy would count, and another one could be elected without it. This is the one that the leader hears.
+    // This instance would count toward the quorum while another one could vote in an election. The leader can reach
+    // this instance, so relocate the node here.
     move(ctx);
     return reply("not_ready", NO_VOTE_YET);
   }
@@ -283,8 +299,8 @@ function acceptLeader(ctx: StepContext, request: FollowRequest): void {
     ctx.set({ following: { ...current, ready: current.ready ?? request.ready, calledMs: ctx.nowMs } });
     return;
   }
-  stepDown(ctx, "newer_leader", `follows ${request.leader} under term ${request.term}`);
-  failPending(ctx, "already_follows", `${ctx.self} follows ${request.leader} under term ${request.term}`);
+  stepDown(ctx, "newer_leader", `following ${request.leader} in term ${request.term}`);
+  failPending(ctx, "already_follows", `${ctx.self} is following ${request.leader} in term ${request.term}`);
   if (ctx.postgres.clone !== null && ctx.postgres.clone.term !== request.term) cancelClone(ctx);
   ctx.set({
     following: {
@@ -299,7 +315,7 @@ function acceptLeader(ctx: StepContext, request: FollowRequest): void {
     leaderSeenMs: ctx.nowMs,
     rejoin: null,
   });
-  ctx.note("info", "follows", `follows ${request.leader} under term ${request.term}`, {
+  ctx.note("info", "follows", `following leader ${request.leader} in term ${request.term}`, {
     term: Number(request.term),
     leader: request.leader,
   });
@@ -310,19 +326,19 @@ function containedIn(ctx: StepContext, request: FollowRequest): boolean | null {
   return held === null || request.ready === null ? null : contains(request.ready.history, held.position);
 }
 
-/** A clone taken from the leader of another term is of no use, and must never be swapped in. */
+/** Discards the clone in progress. A clone from the leader of another term must never be swapped in. */
 export function cancelClone(ctx: StepContext): void {
-  // Once the swap is under way the clone is the data: its report ends the operation.
+  // Once the swap has started, the clone is the node's data, and the swap's report completes the operation.
   if (ctx.postgres.clone === null || ctx.postgres.op?.what === "swap") return;
   ctx.background({ kind: "cancel_clone" });
   ctx.setPostgres({ clone: null });
-  // `status` would go on showing its progress, also if this node leads next.
+  // Otherwise `quorate status` would keep showing the clone's progress, even if this node became leader.
   ctx.set({ rejoin: null });
 }
 
 /**
- * From now on the data that an operator adopts is this node's own. The state file says so before anything is done to its
- * Postgres, which the keeper then stops and starts as a standby.
+ * Takes ownership of adopted data. The state file records this before the standby manager stops PostgreSQL and restarts
+ * it as a standby.
  */
 function takeOver(ctx: StepContext): void {
   const { unadopted } = ctx.postgres;
@@ -330,26 +346,37 @@ function takeOver(ctx: StepContext): void {
   const { systemIdentifier } = unadopted;
   ctx.promise({ hadData: true, systemIdentifier, adopting: { systemIdentifier } });
   ctx.setPostgres({ data: "present", unadopted: null });
-  ctx.note("warn", "taken_over", `takes over the Postgres of system ${systemIdentifier}, which an operator adopts`, {
-    system: systemIdentifier,
-  });
+  ctx.note(
+    "warn",
+    "taken_over",
+    `adoption: taking over the PostgreSQL server with system identifier ${systemIdentifier}`,
+    {
+      system: systemIdentifier,
+    },
+  );
 }
 
-// A node that an operator gave up hears of it once it runs again (docs/development/protocol.md#force-removing-lost-nodes). It then stands still
-// for ever: the others have decided without it, and its data may be the only copy of what they lost.
+// A force-removed node that runs again is notified by the members
+// (docs/development/protocol.md#force-removing-lost-nodes). It then stops replication permanently: the cluster has
+// continued without it, and its data may be the only copy of lost commits.
 
-/** @param status of a member: the order is in the log of every node that has followed since. */
+/** @param status A member's status. The removal is in the WAL of every node that has followed a leader since. */
 export function heedGivenUp(ctx: StepContext, status: NodeStatus): void {
   const { durable, self } = ctx;
   if (durable.givenUp === true) return;
   if (!isNamedBy(inForce(status.rulesets), { id: self, incarnation: durable.incarnation })) return;
-  const why = `${status.node} says that an operator gave this node up`;
+  const why = `${status.node} reports that this node was force-removed`;
   failPending(ctx, "non_voter", why);
   cancelClone(ctx);
   stepDown(ctx, "force_removed", why);
   ctx.set({ following: null });
   ctx.promise({ givenUp: true });
-  ctx.note("error", "given_up", `${why}: it never leads, votes or follows again, and its data stays as it is`, {
-    peer: status.node,
-  });
+  ctx.note(
+    "error",
+    "given_up",
+    `${why}. This node will not lead, vote or follow again, and its data is left unchanged.`,
+    {
+      peer: status.node,
+    },
+  );
 }

@@ -1,7 +1,10 @@
 /**
- * The candidate's side of catching up (docs/development/protocol.md#candidate-selection): the newest log is on a node that may not lead, so this
- * candidate first streams the WAL that it lacks from there. Both nodes have promised the term to the same attempt, and
- * both stand still. The candidate moves to exactly the position asked for, stands still again, and answers.
+ * The candidate's side of a catch-up (docs/development/protocol.md#candidate-selection). Before its promotion, the
+ * candidate streams the WAL that it is missing from a node that has the newest position. Both nodes have promised the
+ * term to the same attempt and stopped replication.
+ *
+ * Example: witness n3 is at 2:0/60 and candidate n2 at 2:0/50. n2 streams from n3 up to exactly 2:0/60, stops
+ * replication again, and replies.
  */
 
 import { PENDING_CALLS_MAX } from "../limits.js";
@@ -22,7 +25,12 @@ export function onCatchUp(ctx: StepContext, call: string, from: Sender, request:
     catchUp?.request.source === request.source && comparePositions(catchUp.request.position, request.position) === 0;
   if (catchUp !== null && same) {
     if (catchUp.calls.length >= PENDING_CALLS_MAX)
-      return reply(ctx, [call], "not_ready", `${ctx.self} already has ${catchUp.calls.length} calls waiting`);
+      return reply(
+        ctx,
+        [call],
+        "not_ready",
+        `${ctx.self} already has ${catchUp.calls.length} catch-up requests waiting`,
+      );
     ctx.set({ catchUp: { ...catchUp, calls: [...catchUp.calls, call] } });
     return;
   }
@@ -30,7 +38,7 @@ export function onCatchUp(ctx: StepContext, call: string, from: Sender, request:
     ctx,
     catchUp?.calls ?? [],
     "cannot_catch_up",
-    `${ctx.self} was asked to catch up from ${request.source} instead`,
+    `${ctx.self} received a newer request to catch up from ${request.source}`,
   );
   ctx.set({ catchUp: { request, calls: [call], op: null } });
 }
@@ -42,25 +50,33 @@ function refusal(
 ): { code: RefusalCode; reason: string } | null {
   const { promise, promotionStarted } = ctx.durable;
   const { following, postgres } = ctx.volatile;
-  if (ctx.volatile.stopping) return { code: "stopping", reason: `${ctx.self} is being stopped` };
+  if (ctx.volatile.stopping) return { code: "stopping", reason: `${ctx.self} is shutting down` };
   const other = otherSystemId(ctx, from);
   if (other !== null) return { code: "foreign_cluster", reason: other };
   const promised = promise.term === request.term && sameAttempt(promise.attempt, request.attempt);
   if (!promised || from.node !== request.attempt.node) {
-    const reason = `${ctx.self} has promised term ${promise.term}, not term ${request.term} to this attempt`;
+    const reason =
+      `${ctx.self} has not promised term ${request.term} to this election attempt (its promise is for term ` +
+      `${promise.term})`;
     return { code: "not_promised", reason };
   }
   if (promotionStarted >= request.term)
-    return { code: "promotion_already_started", reason: `${ctx.self} began a promotion under term ${request.term}` };
+    return {
+      code: "promotion_already_started",
+      reason: `${ctx.self} already started a promotion in term ${request.term}`,
+    };
   if (following !== null)
-    return { code: "already_follows", reason: `${ctx.self} follows ${following.leader} under term ${following.term}` };
-  if (!hasVote(ctx)) return { code: "non_voter", reason: `${ctx.self} has no vote` };
+    return {
+      code: "already_follows",
+      reason: `${ctx.self} is following ${following.leader} in term ${following.term}`,
+    };
+  if (!hasVote(ctx)) return { code: "non_voter", reason: `${ctx.self} cannot vote` };
   if (postgres.data !== "present")
-    return { code: "cannot_catch_up", reason: `${ctx.self} has no data: only a clone would help` };
+    return { code: "cannot_catch_up", reason: `${ctx.self} has no data and must be cloned` };
   return null;
 }
 
-/** Ends the catch-up if its attempt has lost: this node promised a higher term, has a leader, leads, or stops. */
+/** Abandons the catch-up if this node has promised a higher term, follows a leader, leads or is shutting down. */
 export function dropCatchUp(ctx: StepContext): void {
   const { catchUp, following, leading, stopping } = ctx.volatile;
   if (catchUp === null) return;
@@ -69,10 +85,10 @@ export function dropCatchUp(ctx: StepContext): void {
   const holds = promise.term === request.term && sameAttempt(promise.attempt, request.attempt);
   if (holds && following === null && leading === null && !stopping) return;
   ctx.set({ catchUp: null });
-  reply(ctx, calls, "stale_term", `${ctx.self} has promised term ${promise.term} meanwhile, or takes part in it`);
+  reply(ctx, calls, "stale_term", `${ctx.self} has since promised or joined term ${promise.term}`);
 }
 
-/** Starts the catch-up once this node stands still below the position, and cancels one that was dropped. */
+/** Starts the catch-up once replication has stopped before the target position, and cancels an abandoned one. */
 export function advanceCatchUp(ctx: StepContext): void {
   const { catchUp, postgres } = ctx.volatile;
   if (postgres.op?.what === "catch_up" && postgres.op.id !== catchUp?.op) {
@@ -84,36 +100,37 @@ export function advanceCatchUp(ctx: StepContext): void {
   if (postgres.finalPosition.replayLsn !== null) return;
   const { source, position, term } = catchUp.request;
   if (comparePositions(postgres.finalPosition.position, position) >= 0) return;
-  // The keeper starts Postgres again first.
+  // The standby manager must restart PostgreSQL first.
   if (whyNotRecruited(ctx) !== null) return;
   const op = ctx.operate({ kind: "catch_up", source, term, position }, term);
   ctx.set({ catchUp: { ...catchUp, op } });
   ctx.setPostgres({ finalPosition: null });
-  ctx.note("info", "catching_up", `takes the log from ${source} up to ${formatPosition(position)}`, {
+  ctx.note("info", "catching_up", `catching up: streaming WAL from ${source} up to ${formatPosition(position)}`, {
     term: Number(term),
     source,
   });
 }
 
-/** Answers once this node stands still: yes at exactly the position asked for, no anywhere else. */
+/** Replies once replication has stopped. The catch-up succeeds only at exactly the requested position. */
 export function answerCatchUp(ctx: StepContext): void {
   const { catchUp, postgres } = ctx.volatile;
   if (catchUp === null || postgres.op !== null) return;
   const { request, calls, op } = catchUp;
   const held = finalPositionOf(ctx);
   if (held === null) {
-    // Without an operation yet, the keeper is still stopping replication. After an operation, the catch-up has failed.
+    // Before the operation, the standby manager is still stopping replication. After it, a missing position means
+    // failure.
     if (op === null) return;
     ctx.set({ catchUp: null });
     return reply(ctx, calls, "cannot_catch_up", postgres.fault ?? `${ctx.self} could not catch up`);
   }
   ctx.set({ catchUp: null });
   if (comparePositions(held.position, request.position) !== 0) {
-    const stands = `${ctx.self} stands at ${formatPosition(held.position)}, not at ${formatPosition(request.position)}`;
+    const stands = `${ctx.self} is at WAL position ${formatPosition(held.position)}, expected ${formatPosition(request.position)}`;
     return reply(ctx, calls, "position_moved", stands);
   }
   for (const call of calls) ctx.emit({ kind: "answer_catch_up", call, result: { ok: true } });
-  ctx.note("info", "caught_up", `holds the log of ${request.source} up to ${formatPosition(held.position)}`, {
+  ctx.note("info", "caught_up", `caught up with ${request.source} at WAL position ${formatPosition(held.position)}`, {
     term: Number(request.term),
     source: request.source,
   });

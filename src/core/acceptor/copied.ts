@@ -1,9 +1,11 @@
 /**
- * A node whose `data_dir` was copied to another place may run twice: the old machine is switched on again, and has the same
- * name, promises and vote. Then there could be two majorities, each with one of the two (docs/development/protocol.md#copied-nodes).
+ * Relocation of a node whose `data_dir` was copied (docs/development/protocol.md#copied-nodes). If the old host is
+ * started again, two instances share one name, promise and vote. For example, one instance of n2 could form a majority
+ * with n1, and the other with n3.
  *
- * So a copy first *moves*: it counts its moves, and promises its present term once more. The members remember both on disk, and
- * tell them to a node of this name that lacks them. The copy votes and follows as soon as no election can succeed with another.
+ * An instance in a new location therefore *relocates* first: it increments its relocation counter and repeats its
+ * current promise. Members persist both, and report them to any instance of the node that is missing them. The instance
+ * votes and follows once no election can succeed with another instance.
  */
 
 import type { Move } from "../messages/nodes.js";
@@ -13,25 +15,32 @@ import { isCopied, isKnownToHaveMoved } from "../view/copied.js";
 import { isLed } from "../view/electability.js";
 import { rulesKnown } from "../view/membership.js";
 
-/** Lets this node vote and follow in its place once no other copy of it can count. */
+/** Lets this instance vote and follow once no other instance of the node can count. */
 export function settleCopy(ctx: StepContext): void {
   if (!isCopied(ctx)) return;
   const { config, durable } = ctx;
   const { moved, place } = durable;
   if (moved?.place !== config.place) {
-    // The node has left this copy: it comes back only if a leader asks it to follow, since none hears the other one then.
+    // A superseded instance relocates back only on a leader's `Follow`, which shows that the other instance is
+    // unreachable.
     if (place !== LEFT) move(ctx);
     return;
   }
-  // The rules in force are in the log. Data that is only about to be adopted has none.
+  // The rulesets in effect must be read from the WAL first. Data that is being adopted has none.
   if (durable.hadData && durable.adopting == null && rulesKnown(ctx.state()) === undefined) return;
   if (!isKnownToHaveMoved(ctx.state())) return;
-  // Postgres may have gone on in the old place after the copy was made. With a leader there, this node catches up before it votes.
+  // PostgreSQL may have kept running in the old location after the copy was made. If there is a leader, catch up before
+  // voting.
   ctx.promise({ place: config.place, nonVoter: durable.nonVoter || (durable.hadData && isLed(ctx.state())) });
-  ctx.note("info", "settled", "is the node now: no other copy of its data_dir can count any more", {});
+  ctx.note(
+    "info",
+    "settled",
+    "relocation complete: no other copy of this node's data_dir can count toward a quorum",
+    {},
+  );
 }
 
-/** Makes this copy the node. */
+/** Starts to relocate the node to this instance. */
 export function move(ctx: StepContext): void {
   const { config, durable } = ctx;
   if (config.place === undefined || durable.moved?.place === config.place) return;
@@ -40,6 +49,8 @@ export function move(ctx: StepContext): void {
   const made = { term, sidecarStart: `${config.sidecarStart}-${number}` };
   const moved: Move = { number, place: config.place, ...made };
   ctx.promise({ moved, promises: withPromise(durable.promises, made) });
-  const text = "its data_dir is a copy: it has no vote until the others know that, and refuse any other copy";
+  const text =
+    "data_dir was copied from another location: this node cannot vote until the other members have recorded the " +
+    "relocation and reject all other copies";
   ctx.note("warn", "copied", text, {});
 }

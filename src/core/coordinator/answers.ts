@@ -1,4 +1,6 @@
-/** What all stages of an election share: the nodes to ask, the decision on their answers, and giving up. */
+/**
+ * Helpers for all election stages: which nodes to recruit, the decision on their replies, and abandoning the election.
+ */
 
 import { FRUITLESS_ELECTIONS_PER_HOUR_MAX } from "../limits.js";
 import type { RecruitAnswer } from "../messages/nodes.js";
@@ -11,7 +13,7 @@ import { knownLeader } from "../view/leaders.js";
 import { isMember, membersHeard } from "../view/membership.js";
 import { isFresh, isFromThePast } from "../view/peers.js";
 
-/** Decides on the promises given so far. */
+/** Decides on the `Recruit` replies received so far. */
 export function decideOnAnswers(ctx: StepContext, election: Recruiting): Decision {
   const state = ctx.state();
   const isKnown = (id: NodeId, { incarnation }: RecruitAnswer) => isMember(state, { node: id, incarnation });
@@ -26,11 +28,11 @@ export function decideOnAnswers(ctx: StepContext, election: Recruiting): Decisio
   const { failedCatchUps } = election;
   const wished = decideAgain(ctx.config, answers, rule, failedCatchUps);
   if (wished.ok || failedCatchUps.length === 0) return wished;
-  // The node that the operator wants could not take the newest log: any leader is better than none.
+  // The operator's target could not catch up, and any leader is better than none.
   return decideAgain(ctx.config, answers, { ...rule, mayBeCandidate: anyNode }, failedCatchUps);
 }
 
-/** A leader of this term or a higher one is in office, or this node has promised a higher term itself. */
+/** Whether another node leads this term or a higher one, or this node has promised a higher term. */
 export function overtaken(ctx: StepContext, election: Recruiting): boolean {
   const known = knownLeader(ctx.state());
   if (ctx.durable.promise.term > election.term) return true;
@@ -38,9 +40,9 @@ export function overtaken(ctx: StepContext, election: Recruiting): boolean {
 }
 
 /**
- * The nodes to recruit: the members of the configuration, and of every ruleset in this node's log and in the answers.
- * Rulesets that only a status shows add their members once those nodes did not suffice: each node that is asked stops
- * replicating.
+ * The nodes to recruit: those in the configuration, and the members of every ruleset in this node's WAL or in a reply.
+ * Members of rulesets that appear only in a status are added if the others were not sufficient, because every recruited
+ * node stops replication.
  */
 export function electorate(ctx: StepContext, election: Recruiting): NodeId[] {
   const logs = [ctx.postgres.rulesets, ...Object.values(election.answers).map((a) => a.rulesets)];
@@ -56,8 +58,8 @@ export function electorate(ctx: StepContext, election: Recruiting): NodeId[] {
 }
 
 /**
- * Ends the election and pauses, with exponential back-off and jitter. A failed election may have stopped a healthy
- * leader, so their number an hour is bounded.
+ * Abandons the election, with exponential backoff and jitter before the next. A failed election may have stopped a
+ * healthy leader, so the number of elections per hour is limited.
  */
 export function giveUp(
   ctx: StepContext,
@@ -74,7 +76,7 @@ export function giveUp(
     Math.min(timings.backoffMs * 2 ** Math.min(count, 8), timings.backoffMaxMs) * (0.5 + ctx.volatile.jitter),
   );
   ctx.set({ election: { stage: "idle", notBeforeMs: ctx.nowMs + pause, failedAttempts: count } });
-  ctx.note("info", "election_ended", `gives up term ${election.term}: ${why}`, {
+  ctx.note("info", "election_ended", `abandoned the election for term ${election.term}: ${why}`, {
     term: Number(election.term),
     code,
     reason: why,

@@ -1,4 +1,4 @@
-/** The part of an election that depends on answers of nodes that are behind in replay (docs/development/protocol.md#replay-lag). */
+/** Handles `Recruit` replies from nodes with replay lag (docs/development/protocol.md#replay-lag). */
 
 import { LAG_CAUGHT_UP_BYTES } from "../limits.js";
 import { comparePositions } from "../log/position.js";
@@ -11,7 +11,9 @@ import type { StepContext } from "../state/step_context.js";
 import { isFresh } from "../view/peers.js";
 import { decideOnAnswers } from "./answers.js";
 
-/** Whether this node's next answer may be unreplayed. A forced removal reads the rules of every remaining member. */
+/**
+ * Whether the next reply of node `id` may be unreplayed. A forced removal reads the rulesets of every remaining member.
+ */
 export function acceptsUnreplayed(ctx: StepContext, { answers }: Recruiting, id: NodeId): boolean {
   return lookUp(answers, id) === undefined && ctx.volatile.leaderTransfer?.givingUp === undefined;
 }
@@ -29,7 +31,7 @@ export function hasReplayed({ answers }: Recruiting, id: NodeId): boolean {
   return answer !== undefined && isReplayed(answer);
 }
 
-/** Whether the rules of this proposal were read as of its position (docs/development/protocol.md#h6). */
+/** Whether the proposal's rulesets were read as of its position (docs/development/protocol.md#h6). */
 export function hasRulesOfItsPosition(election: Recruiting, { recruited, position }: Proposal): boolean {
   return recruited.some((id) => {
     const answer = lookUp(election.answers, id);
@@ -38,14 +40,17 @@ export function hasRulesOfItsPosition(election: Recruiting, { recruited, positio
 }
 
 /**
- * Waits for the candidate's replay. After `detect` its answer is dropped and requested again if the election can do without it,
- * or if the candidate is unreachable or has refused meanwhile.
+ * Waits for the candidate's replay. After `detect`, its reply is dropped and requested again if the election can
+ * succeed without it, or if the candidate is unreachable or has since refused.
  */
 export function awaitReplay(ctx: StepContext, election: Recruiting, candidate: NodeId): void {
   const { awaitsReplaySinceMs: sinceMs, term } = election;
   if (sinceMs === null) {
     ctx.set({ election: { ...election, awaitsReplaySinceMs: ctx.nowMs }, blocked: null });
-    ctx.note("info", "awaits_replay", `waiting for ${candidate} to replay its WAL`, { term: Number(term), candidate });
+    ctx.note("info", "awaits_replay", `waiting for candidate ${candidate} to replay its WAL`, {
+      term: Number(term),
+      candidate,
+    });
   } else if (hasPassed(ctx, sinceMs, ctx.config.timings.detectMs)) {
     const { [candidate]: _, ...answers } = election.answers;
     const without = { ...askingAgain(election, candidate), answers, awaitsReplaySinceMs: null };
@@ -56,7 +61,10 @@ export function awaitReplay(ctx: StepContext, election: Recruiting, candidate: N
   }
 }
 
-/** The candidate has caught up with a log that no node had replayed. Its next answer has the rules as of that position. */
+/**
+ * The candidate has caught up to a position that no node had replayed. Its next reply has the rulesets as of that
+ * position.
+ */
 export function afterProvisionalCatchUp(election: Recruiting, { candidate, position }: Proposal): Recruiting {
   const before = lookUp(election.answers, candidate);
   if (before === undefined) return election;

@@ -1,6 +1,6 @@
 /**
- * The coordinator's side of catching up (docs/development/protocol.md#candidate-selection): the chosen candidate first takes the newest log from
- * a node that may not lead, or that is behind in replay.
+ * The coordinator's side of a catch-up (docs/development/protocol.md#candidate-selection). The candidate first streams
+ * the newest WAL from a node that cannot or should not lead, or that has replay lag.
  */
 
 import { formatPosition } from "../log/position.js";
@@ -16,7 +16,7 @@ import { decideOnAnswers, giveUp, overtaken } from "./answers.js";
 import { afterProvisionalCatchUp, awaitReplay, hasReplayed, hasRulesOfItsPosition } from "./awaiting_replay.js";
 import { propose } from "./promoting.js";
 
-/** Promotes at once, or after the candidate has replayed its WAL and caught up. */
+/** Promotes the candidate, after it has replayed its WAL and caught up if necessary. */
 export function carryOut(ctx: StepContext, recruiting: Recruiting, proposal: Proposal): void {
   const { candidate, catchUpFrom: source, position } = proposal;
   if (!hasReplayed(recruiting, candidate)) {
@@ -37,13 +37,15 @@ export function carryOut(ctx: StepContext, recruiting: Recruiting, proposal: Pro
     proposal,
     recruiting,
     askAgainMs: ctx.nowMs + timings.askAgainMs,
-    // After the deadline of an operator's order any node may lead, also one that already has the log.
+    // After the deadline of an operator request any node may lead, including one that already has the WAL.
     giveUpMs: Math.min(ctx.nowMs + timings.foundMs, candidateRuleEndsMs(ctx) ?? Number.POSITIVE_INFINITY),
   };
   ctx.set({ election, blocked: null });
-  const notLeading = candidateRule(ctx).mayBeCandidate(source) ? "cannot lead" : "is not to lead";
-  const why = hasReplayed(recruiting, source) ? notLeading : "is behind in replay";
-  const text = `${candidate} first takes the newest log from ${source}, which ${why}, up to ${formatPosition(position)}`;
+  const notLeading = candidateRule(ctx).mayBeCandidate(source) ? "cannot become leader" : "is not the requested leader";
+  const why = hasReplayed(recruiting, source) ? notLeading : "has replay lag";
+  const text =
+    `candidate ${candidate} must first catch up to ${formatPosition(position)} from ${source}, which has the ` +
+    `newest WAL but ${why}`;
   ctx.note("info", "needs_catch_up", text, { term: Number(term), candidate, source });
   ctx.emit({ kind: "send_catch_up", to: candidate, request });
 }
@@ -61,7 +63,8 @@ export function onCatchUpResult(
   if (result.ok) return onCaughtUp(ctx, election);
   const { code, reason, promise } = result.refusal;
   if (code === "not_ready") return;
-  if (promise > election.term) return giveUp(ctx, election, "candidate_outbid", `${peer} was outbid: ${reason}`, true);
+  if (promise > election.term)
+    return giveUp(ctx, election, "candidate_outbid", `candidate ${peer} promised a higher term: ${reason}`, true);
   tryAnother(ctx, election, reason);
 }
 
@@ -72,14 +75,14 @@ function onCaughtUp(ctx: StepContext, { recruiting, proposal }: CatchingUp): voi
 
 export function goOnCatchingUp(ctx: StepContext, election: CatchingUp): void {
   if (overtaken(ctx, election.recruiting))
-    return giveUp(ctx, election, "higher_term", "outbid by a higher term", false);
-  if (hasPassed(ctx, election.giveUpMs)) return tryAnother(ctx, election, "it took too long");
+    return giveUp(ctx, election, "higher_term", "superseded by a higher term", false);
+  if (hasPassed(ctx, election.giveUpMs)) return tryAnother(ctx, election, "timed out");
   if (!hasPassed(ctx, election.askAgainMs)) return;
   ctx.set({ election: { ...election, askAgainMs: ctx.nowMs + ctx.config.timings.askAgainMs } });
   ctx.emit({ kind: "send_catch_up", to: election.candidate, request: election.request });
 }
 
-/** No `Promote` was sent yet, so the same attempt may choose again: another candidate, or another source. */
+/** `Promote` has not been sent, so the same attempt may choose another candidate or source. */
 function tryAnother(
   ctx: StepContext,
   { candidate, request: { source }, recruiting: before }: CatchingUp,
@@ -92,5 +95,5 @@ function tryAnother(
   const decision = decideOnAnswers(ctx, recruiting);
   if (decision.ok) return carryOut(ctx, recruiting, decision.proposal);
   ctx.set({ blocked: decision.blocked });
-  giveUp(ctx, recruiting, "catch_up_failed", "no candidate could get the newest log", true);
+  giveUp(ctx, recruiting, "catch_up_failed", "no candidate could catch up to the newest WAL position", true);
 }

@@ -1,10 +1,10 @@
 /**
- * The coordinator: changes the leader (docs/development/protocol.md#leader-election).
+ * The coordinator runs elections (docs/development/protocol.md#leader-election).
  *
- * idle → recruiting a term → catching up, if the newest log is on a node that may not lead → promoting → idle. It
- * begins when this node suspects the leader and the statuses show that an election would succeed. With too few answers
- * it asks again under the same term. A term is used up when another attempt outbids it, when the coordinator restarts
- * and loses its attempt, or when a `Promote` was sent.
+ * Stages: idle → recruiting → catching up (if the candidate is missing WAL) → promoting → idle. An election starts when
+ * this node suspects the leader and the pre-vote shows that it would succeed. With too few replies, the coordinator
+ * retries in the same term. A term is spent when another attempt outbids it, when the coordinator restarts and loses
+ * its attempt, or when `Promote` has been sent.
  */
 
 import { TERM_NONE } from "../log/position.js";
@@ -30,12 +30,14 @@ import { ownTermIsOver } from "./own_term.js";
 import { goOnPromoting } from "./promoting.js";
 import { begin, goOnRecruiting } from "./recruiting.js";
 
-/** An election changes nothing about a full disk. Once there is room again, nobody waits for the end of this. */
+/**
+ * Delay of an election whose candidate has a full disk, which no election can fix. It ends early once space is free.
+ */
 const FULL_DISK_PAUSE_MS = 120_000;
-/** Nor about a follower that cannot clone, or cannot connect, if the same node would lead it again. */
+/** Delay of an election that the same node would win again while its followers cannot clone or connect. */
 const SAME_LEADER_PAUSE_MS = 600_000;
 
-/** Called after every event: starts, goes on with, or ends a change of leadership. */
+/** Starts, advances or ends an election. Called after every event. */
 export function coordinate(ctx: StepContext): void {
   const { election } = ctx.volatile;
   switch (election.stage) {
@@ -74,8 +76,8 @@ function considerElection(ctx: StepContext, idle: Extract<Election, { stage: "id
     noteBlocked(ctx, blocked, reason);
     return;
   }
-  // The delay of its rank counts from when the election became possible, and from when another node has given up its own:
-  // else all nodes that waited would start at once, and outbid each other.
+  // The rank delay starts when the election becomes possible, and again when another coordinator abandons its election.
+  // Otherwise all waiting nodes would start together and outbid each other.
   const isElecting = someoneElects(ctx);
   const possibleSinceMs = (isElecting ? null : ctx.volatile.possibleSinceMs) ?? ctx.nowMs;
   const state = ctx.state();
@@ -87,21 +89,25 @@ function considerElection(ctx: StepContext, idle: Extract<Election, { stage: "id
   const blocked = vain === null ? null : fitted(state, vain, ctx.volatile.blocked);
   ctx.set({ blocked, possibleSinceMs });
   if (blocked !== null) noteBlocked(ctx, blocked, reason);
-  // A request that arrives late lets two coordinators begin at once, and neither wins.
+  // The rank delay is scaled on slow hosts: if `Recruit` arrives late, two coordinators start together and neither
+  // wins.
   const ranksMs = ordered === null ? rankOf(state) * ctx.config.timings.rankDelayMs * patienceBefore(state) : 0;
   const pauseMs = wouldGoOn ? SAME_LEADER_PAUSE_MS : lacksRoom ? FULL_DISK_PAUSE_MS : 0;
   const own = Math.max(reason.sinceMs, possibleSinceMs) + ranksMs + pauseMs;
   if (!hasPassed(ctx, Math.max(idle.notBeforeMs, own))) return;
   if (ctx.volatile.notInCohort && reason.leader === ctx.self)
-    return stepDown(ctx, "not_member", `${reason.cause}: the members elect, and this node is none`);
+    return stepDown(
+      ctx,
+      "not_member",
+      `${reason.cause}; this node is not a member, so the members must elect a new leader`,
+    );
   if (ctx.volatile.notInCohort || isElecting) return;
   begin(ctx, reason, idle.failedAttempts);
 }
 
 /**
- * Whether this node leads the suspected term, and its first record waits for nothing but followers: they get it as soon as
- * they can, and another term would only begin all that anew. A member that refuses the term, or a Postgres that hangs, goes
- * by no waiting.
+ * Whether this node leads the suspected term and is only waiting for followers to flush its first record. Another term
+ * would just restart their work. Waiting does not help if a member refuses the term or PostgreSQL hangs.
  */
 function waitsForFollowers(ctx: StepContext, { term }: Suspicion): boolean {
   const { leading, progress } = ctx.volatile;
@@ -111,27 +117,28 @@ function waitsForFollowers(ctx: StepContext, { term }: Suspicion): boolean {
 }
 
 /**
- * First-hand evidence goes first: a silence that no other node hears must not hide that this leader's own term is over.
+ * First-hand evidence takes precedence: a suspicion that no other node confirms must not hide that this leader's own
+ * term cannot continue.
  */
 function reasonToElect(ctx: StepContext): Suspicion | null {
   const { suspicion } = ctx.volatile;
   return suspicion?.firstHand === true ? suspicion : (ownTermIsOver(ctx) ?? suspicion);
 }
 
-/** Elections are paused: this node only shows why it would elect. */
+/** Reports the election that this node would start if elections were not paused. */
 function holdBack(ctx: StepContext, reason: Suspicion): void {
   const { by } = ctx.durable.pause;
   const blocked: Blocked = {
     code: "paused",
-    reason: `${reason.cause}; but elections are paused by an order that ${by} took`,
+    reason: `${reason.cause}, but elections are paused (requested on ${by})`,
     missing: [],
-    nextStep: "quorate resume lets the nodes elect; quorate failover makes them elect once",
+    nextStep: "run quorate resume to enable elections, or quorate failover to hold a single election",
   };
   ctx.set({ blocked: fitted(ctx.state(), blocked, ctx.volatile.blocked), possibleSinceMs: null });
   noteBlocked(ctx, blocked, reason);
 }
 
-/** No election is needed, but this node may lead and wait for its followers: `status` then names the missing ones. */
+/** If this node leads and is waiting for a quorum, reports the missing followers in the log and in `quorate status`. */
 function sayWhoIsMissing(ctx: StepContext): void {
   const { blocked } = ctx.volatile;
   const missing = waitsForQuorum(ctx);
@@ -140,30 +147,30 @@ function sayWhoIsMissing(ctx: StepContext): void {
   ctx.set({ blocked: waits });
   const isNews = waits?.code !== blocked?.code || waits?.missing.join() !== blocked?.missing.join();
   if (waits !== null && isNews)
-    ctx.note("warn", "blocked_no_quorum", `${waits.reason}; next: ${waits.nextStep}`, { missing: waits.missing });
+    ctx.note("warn", "blocked_no_quorum", `${waits.reason}. Hint: ${waits.nextStep}.`, { missing: waits.missing });
 }
 
-/** Logs each cause once, after the other nodes had time to tell what they see. */
+/** Logs each cause once, after the other nodes have had time to send their statuses. */
 function noteBlocked(ctx: StepContext, blocked: Blocked, reason: Suspicion): void {
   const key = `${reason.term}/${blocked.code}/${blocked.missing.join()}`;
   if (key === ctx.volatile.blockedNoted || !hasPassed(ctx, reason.sinceMs, 2 * ctx.config.timings.heartbeatMs)) return;
   ctx.set({ blockedNoted: key });
-  ctx.note("warn", `blocked_${blocked.code}`, `${blocked.reason}; next: ${blocked.nextStep}`, {
+  ctx.note("warn", `blocked_${blocked.code}`, `${blocked.reason}. Hint: ${blocked.nextStep}.`, {
     missing: blocked.missing,
   });
 }
 
 /**
- * Whether another coordinator is at work: two at once would only outbid each other. After two `detect`, or longer with
- * `patience`, this node no longer waits for it: the other one may see less of the cluster. It waits on while the other one
- * awaits its own answer. A witness also does while the other one's catch-up gets further.
+ * Whether another coordinator is active, in which case a second one would only outbid it. This node waits up to 2 ×
+ * `detect`, scaled by `patience`, because the other coordinator may reach fewer nodes. It waits longer while that
+ * coordinator awaits its reply. A witness also waits while that coordinator's catch-up progresses.
  */
 function someoneElects(ctx: StepContext): boolean {
   const state = ctx.state();
   const seen = highestTerm(ctx);
   if (awaitsStatusOfCoordinator(ctx)) return true;
-  // No coordinator could do without an answer that takes long: this Postgres still replays or catches up, or one that is
-  // adopted stops.
+  // The reply is slow because PostgreSQL is replaying, catching up or stopping for adoption. Any coordinator would have
+  // to wait for it.
   const isNeeded = isAwaited(ctx) || ctx.durable.adopting != null;
   const patienceMs = isNeeded ? Number.POSITIVE_INFINITY : 2 * ctx.config.timings.detectMs * patience(state);
   return membersHeard(state).some(
@@ -176,7 +183,9 @@ function someoneElects(ctx: StepContext): boolean {
   );
 }
 
-/** A `Recruit` can arrive before the status that shows its election. That status is due within a heartbeat. */
+/**
+ * `Recruit` can arrive before the status that announces its election. That status is due within one heartbeat interval.
+ */
 function awaitsStatusOfCoordinator(ctx: StepContext): boolean {
   const { pending, peers } = ctx.volatile;
   if (pending === null || pending.attempt.node === ctx.self) return false;

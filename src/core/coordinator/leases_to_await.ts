@@ -1,4 +1,4 @@
-/** Which leases of earlier leaders a new leader has to wait for (docs/development/protocol.md#leases). */
+/** Determines which leases of earlier leaders a new leader must wait for (docs/development/protocol.md#leases). */
 
 import { TERM_NONE, type Term } from "../log/position.js";
 import { lookUp } from "../look_up.js";
@@ -8,8 +8,11 @@ import type { NodeId } from "../ruleset/ruleset.js";
 import type { Recruiting } from "../state/election.js";
 
 /**
- * The leases that recruited nodes granted to earlier leaders. Each is counted from when its answer came, so a little too
- * long. A leader that was itself recruited stands still, and its lease is not awaited.
+ * The leases that recruited nodes granted to earlier leaders. Each is measured from the arrival of the reply, which
+ * errs on the long side. The lease of a recruited leader is not awaited, because that leader has been fenced.
+ *
+ * Example: n3 reports 900 ms left on its grant to n1, and its reply arrived 100 ms ago. The new leader waits 800 ms,
+ * unless n1 has also replied.
  */
 export function leasesToAwait({ answers, answeredMs }: Recruiting, nowMs: number): LeaseLeft[] {
   const longest = new Map<string, LeaseLeft>();
@@ -32,17 +35,18 @@ export function leasesToAwait({ answers, answeredMs }: Recruiting, nowMs: number
 }
 
 /**
- * Who may hold a lease of a node that has restarted since: it knows only the term that it had promised. A leader marks a
- * ruleset decided once it is established, and then no earlier leader holds a lease. So a later mark than that term's says
- * that nobody holds it, and the mark of that very term names the only leader that may.
+ * The possible holder of a lease granted by a node that has since restarted, and can only report the term that it had
+ * promised. A leader writes a decided marker only when it is established, after all earlier leases have expired. A
+ * marker of a later term therefore proves that there is no holder, and a marker of that term names the only possible
+ * one.
  */
 function holderUnder(term: Term, answers: readonly RecruitAnswer[]): Pick<LeaseLeft, "leader" | "term"> | "none" {
   let holder: NodeId | null = null;
-  // Of an older version, which does not tell the term.
+  // The reply is from an older version, which does not report the term.
   if (term === TERM_NONE) return { leader: null, term };
   for (const { rulesets } of answers) {
     const decided = inForce(rulesets)?.base;
-    // Rules without given-up members count as decided before their leader is established.
+    // The ruleset of a forced removal counts as decided before its leader is established, so it proves nothing.
     if (decided === undefined || decided.givenUp !== undefined || decided.number.term < term) continue;
     if (decided.number.term > term) return "none";
     holder = decided.writtenBy;

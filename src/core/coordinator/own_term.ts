@@ -1,6 +1,6 @@
 /**
- * Why a leader itself starts an election: its own term cannot go on. It knows that first-hand, so no corroboration is
- * needed.
+ * The reason for a leader to start an election because its own term cannot continue. This evidence is first-hand, so no
+ * other node has to confirm it.
  */
 
 import { establishWithinMs } from "../lease_bounds.js";
@@ -22,8 +22,8 @@ export function ownTermIsOver(ctx: StepContext): Suspicion | null {
 }
 
 /**
- * A member has promised a higher term and refuses this leader for good, so the leader elects for a term above that. It
- * does so before it is established as well: if it is the only node with a log, no other node could win.
+ * A member that promised a higher term rejects this leader permanently, so the leader starts an election for a term
+ * above that. This also applies before it is established: if it is the only node with data, no other node could win.
  */
 function refusedByAMember(ctx: StepContext, leading: Leading): Suspicion | null {
   if (leading.refusedSinceMs === null || !hasPassed(ctx, leading.refusedSinceMs, ctx.config.timings.detectMs))
@@ -32,28 +32,28 @@ function refusedByAMember(ctx: StepContext, leading: Leading): Suspicion | null 
     ctx,
     leading,
     leading.refusedSinceMs,
-    `a member has promised a term above ${leading.term} and refuses this one`,
+    `a member promised a term above ${leading.term} and rejects this leader`,
   );
 }
 
 /**
- * The leader was not established in time, perhaps because nodes of its recruitment are gone. Another candidate may need
- * fewer nodes: this leader's own copy does not count under rules that do not let it lead. The other nodes suspect it as
- * well, but may need its answer to elect.
+ * The leader was not established in time, perhaps because recruited nodes have failed. Another candidate may need fewer
+ * nodes, since a leader does not count toward the quorum of a ruleset in which it is ineligible. The other nodes also
+ * suspect it, but may need its reply for an election.
  */
 function neverEstablished(ctx: StepContext, leading: Leading): Suspicion | null {
   if (leading.stage === "established") return null;
   const { timings } = ctx.config;
   const withinMs = leading.request.founding ? timings.foundMs : establishWithinMs(timings, awaitedMs(ctx));
-  // A promotion that took long has ended well: now the followers have their time.
+  // After a slow promotion, the followers still get the full timeout.
   const sinceMs = Math.max(leading.startedMs, leading.promotedMs) + withinMs * patience(ctx.state());
   if (!hasPassed(ctx, sinceMs) || isBecoming(ctx, leading, "cloning")) return null;
-  // Its clone has ended a moment ago, or its Postgres is slow: another term would end this start as well.
+  // A follower has just finished cloning, or starts slowly. Another term would abort its startup too.
   if (!hasPassed(ctx, sinceMs + withinMs) && isBecoming(ctx, leading, "starting")) return null;
-  return over(ctx, leading, sinceMs, `term ${leading.term} was not established in time`);
+  return over(ctx, leading, sinceMs, `the leader of term ${leading.term} was not established in time`);
 }
 
-/** Whether a follower of this term clones, which takes as long as the data is large, or starts. */
+/** Whether a follower of this term is starting, or cloning, which takes time proportional to the data size. */
 function isBecoming(ctx: StepContext, leading: Leading, what: "cloning" | "starting"): boolean {
   const state = ctx.state();
   return Object.values(ctx.volatile.peers).some(
@@ -62,9 +62,9 @@ function isBecoming(ctx: StepContext, leading: Leading, what: "cloning" | "start
 }
 
 /**
- * The leader has marked a ruleset decided, and nodes that the older rules need are gone. A mark is never taken back,
- * and without these nodes the leader may not leave the older rules. An election among nodes that have the mark goes by
- * the new rules alone, and the connected ones suffice for it (docs/development/protocol.md#the-decided-mark).
+ * The leader has written the decided marker, but nodes that the old rulesets need have failed. The marker cannot be
+ * rolled back, and without those nodes the old rulesets stay in effect. The nodes that have the marker elect under the
+ * new ruleset alone, and enough of them are connected (docs/development/protocol.md#the-decided-mark).
  */
 function marksInVain(ctx: StepContext, leading: Leading): Suspicion | null {
   const mark = undurableMark(ctx, leading);
@@ -73,7 +73,12 @@ function marksInVain(ctx: StepContext, leading: Leading): Suspicion | null {
   const there = new Set([ctx.self, ...having.map(([id]) => id)]);
   const rules = withLiveIncarnations([mark.ruleset], leading.liveIncarnations);
   if (![...there].some((candidate) => suffices(rules, there, candidate))) return null;
-  return over(ctx, leading, mark.untilMs, "new rules are marked decided, and nodes that the old rules need are gone");
+  return over(
+    ctx,
+    leading,
+    mark.untilMs,
+    "the new ruleset is marked as decided, but nodes required by the old ruleset are unreachable",
+  );
 }
 
 function undurableMark(ctx: StepContext, { change, mark, establishedMs, ruleset }: Leading) {

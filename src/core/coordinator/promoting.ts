@@ -1,4 +1,4 @@
-/** Promoting: the coordinator tells its candidate to lead, and waits until that one is established or has failed. */
+/** The promotion stage: the coordinator sends `Promote`, and waits until the candidate is established or has failed. */
 
 import { establishWithinMs } from "../lease_bounds.js";
 import { formatLsn } from "../log/lsn.js";
@@ -33,7 +33,7 @@ export function propose(ctx: StepContext, election: Recruiting, proposal: Propos
     chosen: whyChosen(ctx, election, proposal),
     leases: leasesToAwait(election, ctx.nowMs),
     ...(proposal.givenUp === undefined ? {} : { givenUp: proposal.givenUp }),
-    // The candidate may have got the partial record from the node that it caught up from.
+    // Any reply at this position counts, because the candidate may have received the partial record during a catch-up.
     ...(Object.values(election.answers).some(isPartial) ? { partialRecord: true } : {}),
   };
   const leaderIncarnation = lookUp(election.answers, proposal.candidate)?.incarnation ?? "";
@@ -56,7 +56,7 @@ export function propose(ctx: StepContext, election: Recruiting, proposal: Propos
   ctx.note(
     "info",
     "chosen",
-    `promotes ${proposal.candidate} under term ${election.term}; recruited: ${proposal.recruited.join(", ")}`,
+    `promoting ${proposal.candidate} in term ${election.term} (recruited nodes: ${proposal.recruited.join(", ")})`,
     {
       term: Number(election.term),
       candidate: proposal.candidate,
@@ -80,7 +80,9 @@ export function propose(ctx: StepContext, election: Recruiting, proposal: Propos
   }
 }
 
-/** How long the candidate has: it is not established before the leases in the request are over, which is no failure. */
+/**
+ * The candidate's time limit. It includes the leases in the request, which must expire before it can be established.
+ */
 function patienceMs({ config: { timings } }: StepContext, { founding, leases }: PromoteRequest): number {
   return founding ? timings.foundMs : establishWithinMs(timings, Math.max(0, ...leases.map(({ ms }) => ms)));
 }
@@ -100,7 +102,7 @@ export function onPromoteResult(
     return;
   }
   if (result.refusal.code === "not_ready") return;
-  giveUp(ctx, election, "promotion_refused", `${peer} refused to be promoted: ${result.refusal.reason}`, true);
+  giveUp(ctx, election, "promotion_refused", `candidate ${peer} refused the promotion: ${result.refusal.reason}`, true);
 }
 
 export function goOnPromoting(ctx: StepContext, election: Promoting): void {
@@ -114,34 +116,40 @@ export function goOnPromoting(ctx: StepContext, election: Promoting): void {
   if (established) {
     ctx.set({ election: { stage: "idle", notBeforeMs: ctx.nowMs, failedAttempts: 0 } });
     ctx.set({ phases: phasesOf(ctx, election) });
-    ctx.note("info", "elected", `${election.candidate} leads term ${election.term}`, {
+    ctx.note("info", "elected", `election complete: ${election.candidate} is the leader of term ${election.term}`, {
       term: Number(election.term),
       leader: election.candidate,
     });
     return;
   }
   if ((known !== null && known.term > election.term) || ctx.durable.promise.term > election.term)
-    return giveUp(ctx, election, "higher_term", "outbid by a higher term", false);
+    return giveUp(ctx, election, "higher_term", "superseded by a higher term", false);
   const failed =
     (status?.ledUntil ?? TERM_NONE) >= election.term ||
     (election.candidate === ctx.self && election.accepted && leading === null);
-  if (failed) return giveUp(ctx, election, "promotion_failed", `${election.candidate} could not take office`, true);
+  if (failed) return giveUp(ctx, election, "promotion_failed", `the promotion of ${election.candidate} failed`, true);
   if (hasPassed(ctx, election.giveUpMs + longerMs(ctx, election)))
-    return giveUp(ctx, election, "not_established", `${election.candidate} was not established in time`, true);
+    return giveUp(
+      ctx,
+      election,
+      "not_established",
+      `${election.candidate} was not established as leader in time`,
+      true,
+    );
   if (!election.accepted && hasPassed(ctx, election.askAgainMs)) {
     ctx.set({ election: { ...election, askAgainMs: ctx.nowMs + ctx.config.timings.askAgainMs } });
     ctx.emit({ kind: "send_promote", to: election.candidate, request: election.request });
   }
 }
 
-/** How much longer this coordinator waits for a candidate that is heard. */
+/** Extra time for a candidate that is still reachable. */
 function longerMs(ctx: StepContext, { candidate, request }: Promoting): number {
   const state = ctx.state();
   const isThere = candidate === ctx.self || mayBeAtWork(state, lookUp(ctx.volatile.peers, candidate));
   return isThere ? patienceMs(ctx, request) * (patience(state) - 1) : 0;
 }
 
-/** As this coordinator measured them; the promotion itself is timed by the leader. */
+/** The phase durations as this coordinator measured them. The leader times the promotion itself. */
 function phasesOf(ctx: StepContext, election: Promoting): ElectionPhases {
   const own = ctx.volatile.phases?.term === election.term ? ctx.volatile.phases : null;
   return {
@@ -154,28 +162,30 @@ function phasesOf(ctx: StepContext, election: Promoting): ElectionPhases {
   };
 }
 
-/** Why a coordinator lets this node lead, in words for the history. No node acts on it. */
+/** Explains the choice of candidate for the leadership history. For display only. */
 function whyChosen({ volatile }: StepContext, { answers }: Recruiting, proposal: Proposal): string {
   const { candidate, position, catchUpFrom, founding, ruleset } = proposal;
   const { leaderTransfer } = volatile;
-  if (leaderTransfer?.stage === "electing" && leaderTransfer.to === candidate) return "an operator named it";
+  if (leaderTransfer?.stage === "electing" && leaderTransfer.to === candidate) return "an operator requested this node";
   const at = `${position.timeline}:${formatLsn(position.lsn)}`;
-  if (catchUpFrom !== null) return `it took the newest log (${at}) from ${catchUpFrom}, which was not to lead`;
+  if (catchUpFrom !== null)
+    return `it caught up to the newest WAL position (${at}) from ${catchUpFrom}, which could not be chosen`;
   const priority = (id: NodeId) => priorityOf(memberOf(ruleset, id) ?? {});
   const rivals = proposal.recruited.filter((id) => {
     const log = lookUp(answers, id)?.position;
     const isNewest = founding || (log !== undefined && comparePositions(log, position) === 0);
     return id !== candidate && isNewest && memberOf(ruleset, id)?.eligible === true;
   });
-  const log = founding ? "all logs are empty" : `its log (${at}) is the newest`;
-  if (rivals.length === 0) return founding ? log : `${log}, and no other node that may lead has all of it`;
-  const same = founding ? log : `${log}, as that of ${rivals.join(" and ")} is`;
-  if (rivals.every((id) => lookUp(answers, id)?.replayLsn !== undefined)) return `${same}, and it has replayed most`;
+  const log = founding ? "all nodes are empty" : `it has the newest WAL position (${at})`;
+  if (rivals.length === 0) return founding ? log : `${log}, which no other eligible node has reached`;
+  const same = founding ? log : `${log}, tied with ${rivals.join(" and ")}`;
+  if (rivals.every((id) => lookUp(answers, id)?.replayLsn !== undefined))
+    return `${same}, and it has replayed the most WAL`;
   const own = priority(candidate);
-  if (rivals.every((id) => priority(id) < own)) return `${same}, and its priority ${own} is the highest`;
-  // Readiness goes first, then priority, then the name.
+  if (rivals.every((id) => priority(id) < own)) return `${same}, and it has the highest priority (${own})`;
+  // Nodes rank by readiness, then by priority, then by name.
   const before = rivals.filter((id) => priority(id) > own || (priority(id) === own && id < candidate));
   return before.length === 0
-    ? `${same}, and it comes first by name`
-    : `${same}, and it was ready sooner than ${before.join(" and ")}`;
+    ? `${same}, and its name sorts first`
+    : `${same}, and it was ready before ${before.join(" and ")}`;
 }

@@ -1,4 +1,4 @@
-/** Recruiting: one attempt at a term, until the answers suffice or another attempt outbids it. */
+/** The recruitment stage: one attempt at a term, until the replies are sufficient or another attempt outbids it. */
 
 import { comparePositions, TERM_FIRST, TERM_NONE } from "../log/position.js";
 import { lookUp } from "../look_up.js";
@@ -23,7 +23,7 @@ export function begin(ctx: StepContext, reason: Suspicion, failedAttempts: numbe
   const { timings } = ctx.config;
   const next = highestTerm(ctx) + 1n;
   const term = next < TERM_FIRST ? TERM_FIRST : next;
-  // The start of this sidecar and the operation number make the attempt unique, also over restarts.
+  // The sidecar's start ID and the operation number make the attempt unique, even across restarts.
   const attempt = { node: ctx.self, nonce: `${ctx.config.sidecarStart}-${ctx.volatile.nextOp}` };
   const started = reason.term === TERM_NONE ? ctx.volatile.startedMs : ctx.nowMs;
   const election: Recruiting = {
@@ -47,7 +47,7 @@ export function begin(ctx: StepContext, reason: Suspicion, failedAttempts: numbe
     failedAttempts,
   };
   ctx.set({ election, nextOp: ctx.volatile.nextOp + 1 });
-  ctx.note("info", "recruiting", `asks for term ${term}: ${reason.cause}`, {
+  ctx.note("info", "recruiting", `starting an election for term ${term}: ${reason.cause}`, {
     term: Number(term),
     cause: reason.cause,
     first_hand: reason.firstHand,
@@ -62,7 +62,7 @@ export function goOnRecruiting(ctx: StepContext, was: Recruiting): void {
       ctx,
       election,
       "superseded",
-      "this node promised a higher term, or knows of a leader of this one",
+      "this node promised a higher term, or the term already has a leader",
       false,
     );
   if (hasPassed(ctx, election.askAgainMs)) {
@@ -79,8 +79,8 @@ export function goOnRecruiting(ctx: StepContext, was: Recruiting): void {
 }
 
 /**
- * Asks nodes whose Postgres runs at once, and all others later: they would have to start Postgres first, which takes
- * processor time from the rest.
+ * Recruits nodes with a running PostgreSQL immediately, and the others after a delay. They would have to start
+ * PostgreSQL first, which takes CPU time from the election.
  */
 function ask(ctx: StepContext, election: Recruiting): Recruiting {
   const state = ctx.state();
@@ -129,7 +129,7 @@ export function onRecruitResult(
     const answered = { ...election, answers, answeredMs: { ...election.answeredMs, [peer]: ctx.nowMs } };
     ctx.set({ election: isReplayed(result.answer) ? answered : askingAgain(answered, peer) });
   } else if (result.refusal.code !== "not_ready" && result.refusal.code !== "stopping") {
-    ctx.note("info", "recruit_refused", `${peer} refused term ${request.term}: ${result.refusal.reason}`, {
+    ctx.note("info", "recruit_refused", `${peer} refused to promise term ${request.term}: ${result.refusal.reason}`, {
       peer,
       code: result.refusal.code,
     });
@@ -138,8 +138,9 @@ export function onRecruitResult(
 }
 
 /**
- * Whether a refusal shows that another attempt has won this node, so that a higher term is needed. A stranger's promise
- * shows nothing, and no term gets past one that is out of reach: this election goes on without such nodes.
+ * Whether a refusal shows that another attempt has recruited the node, so that a higher term is needed. The election
+ * continues without an unknown node, whose promise does not count, and without a node whose promise is too high to
+ * outbid.
  */
 function isOutbidBy(ctx: StepContext, election: Recruiting, id: NodeId, { promise, code }: Refusal): boolean {
   const status = lookUp(ctx.volatile.peers, id)?.status;
@@ -147,14 +148,14 @@ function isOutbidBy(ctx: StepContext, election: Recruiting, id: NodeId, { promis
   return (promise > election.term && canOutbid(ctx, promise)) || code === "promised_to_another";
 }
 
-/** Decides once the answers suffice and no silent node is worth waiting for. */
+/** Executes the decision once the replies are sufficient and no outstanding reply is worth waiting for. */
 function conclude(ctx: StepContext, election: Recruiting): void {
   const decision = decideOnAnswers(ctx, election);
   if (!decision.ok) {
-    // Without any answer the decision would be that no cluster exists.
+    // Without any reply, the decision would wrongly report that no cluster exists.
     if (Object.keys(election.answers).length > 0) ctx.set({ blocked: decision.blocked });
     const lost = Object.entries(election.refusals).some(([id, refusal]) => isOutbidBy(ctx, election, id, refusal));
-    if (lost) giveUp(ctx, election, "outbid", "outbid by another attempt", true);
+    if (lost) giveUp(ctx, election, "outbid", "superseded by another election attempt", true);
     return;
   }
   const silent = electorate(ctx, election).filter(
@@ -170,9 +171,8 @@ function conclude(ctx: StepContext, election: Recruiting): void {
 }
 
 /**
- * Whether this node still serves clients as the primary that is adopted, and has to go on with that. It recruits itself
- * last, since it stops then: once every other node has answered, none can hold up its return. If one has more than its
- * own log, it is not the newest, and is never stopped.
+ * Whether this node is the primary being adopted and must keep serving clients. Recruiting it stops PostgreSQL, so it
+ * is recruited last, when no missing reply can prolong the downtime. If another node has more WAL, it is never stopped.
  */
 function servesUntilLast(ctx: StepContext, election: Recruiting, electorate: readonly NodeId[]): boolean {
   const { unadopted } = ctx.postgres;

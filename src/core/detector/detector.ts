@@ -1,8 +1,10 @@
 /**
- * The detector: turns what this node heard, and when, into a suspicion (docs/development/protocol.md#failure-detection).
+ * The failure detector derives a suspicion from the statuses received and their timing
+ * (docs/development/protocol.md#failure-detection).
  *
- * First-hand evidence stands alone: the leader's own sidecar says that it leads no more. Silence is second-hand, since
- * this node may be the one that is cut off: the coordinator elects only if other nodes hear nothing either.
+ * First-hand evidence needs no confirmation: the leader's own sidecar reports that it has stepped down. Missing
+ * heartbeats are second-hand evidence, because this node may be the isolated one. An election then starts only if other
+ * nodes cannot reach the leader either.
  */
 
 import { establishWithinMs } from "../lease_bounds.js";
@@ -17,19 +19,19 @@ import { membersHeard } from "../view/membership.js";
 import { patience, silenceBorneMs } from "../view/patience.js";
 import { isFresh } from "../view/peers.js";
 
-/** Notes whether a leader is seen in office, and when it was last seen. */
+/** Tracks whether an active leader is observed, and when one was last observed. */
 export function noteLeader(ctx: StepContext): void {
   const isSeen = seesLeader(ctx.state());
   if (isSeen === (ctx.volatile.leaderSeenMs === null)) return;
   ctx.set({ leaderSeenMs: isSeen ? null : ctx.lastStepMs });
 }
 
-/** A suspicion whose cause is put into words only when it is new. */
+/** A suspicion whose cause is formatted only if the suspicion is new. */
 interface Found extends Pick<Suspicion, "term" | "leader" | "firstHand"> {
   readonly cause: () => string;
 }
 
-/** Looks again at everything: called after every event. */
+/** Re-evaluates the suspicion. Called after every event. */
 export function detect(ctx: StepContext): void {
   const found = suspect(ctx.state(), knownLeader(ctx.state()));
   const before = ctx.volatile.suspicion;
@@ -54,7 +56,7 @@ function suspect(state: State, known: KnownLeader | null): Found | null {
   if (isFresh(state, peer) && peer.status.ledUntil >= term) {
     const { leftWhy } = peer.status;
     const cause = () =>
-      `${leader} says that it no longer leads term ${term}${leftWhy === undefined ? "" : `: ${leftWhy}`}`;
+      `${leader} stepped down as leader of term ${term}${leftWhy === undefined ? "" : `: ${leftWhy}`}`;
     return { term, leader, firstHand: true, cause };
   }
   const { timings } = config;
@@ -64,29 +66,31 @@ function suspect(state: State, known: KnownLeader | null): Found | null {
   if (isSilent && !isExpectedBack(state, known)) {
     const heardMs = Math.max(heardMsOf(volatile, leader), sinceMs);
     const cause = () =>
-      `${leader}, leader of term ${term}, has been silent for ${Math.round(volatile.nowMs - heardMs)} ms`;
+      `no heartbeat from ${leader}, leader of term ${term}, for ${Math.round(volatile.nowMs - heardMs)} ms`;
     return { term, leader, firstHand: false, cause };
   }
   // A node without data may be waiting for the initdb of a new cluster, which takes longer.
   const patienceMs =
     volatile.postgres.data === "absent" ? timings.foundMs : establishWithinMs(timings, toldToAwaitMs(known, peer));
-  // A leader may be waiting for this very node's clone, which takes as long as the data is large.
+  // The leader may be waiting for this node's clone, which takes time proportional to the data size.
   const cloning = volatile.postgres.clone?.term === term;
   if (wasEstablished || cloning || !isLeaderlessFor(state, patienceMs * patience(state), sinceMs)) return null;
   const cause = () => {
     const unestablishedMs = Math.round(volatile.nowMs - leaderlessSinceMs(volatile, sinceMs));
-    return `${leader} was appointed for term ${term} and has not been established for ${unestablishedMs} ms`;
+    return `${leader} was chosen for term ${term} but is still not established as leader after ${unestablishedMs} ms`;
   };
   return { term, leader, firstHand: false, cause };
 }
 
-/** How long the leader says that it waits for leases of earlier leaders; 0 if its last status was of another term. */
+/** How long the leader reports that it waits for earlier leases; 0 if its last status was for another term. */
 function toldToAwaitMs({ term }: KnownLeader, peer: Peer | undefined): number {
   const { role, term: led, awaitsMs } = peer?.status ?? {};
   return role === "leader" && led === term ? (awaitsMs ?? 0) : 0;
 }
 
-/** No leader is known, after a power cut for instance: suspects once all nodes are heard, or after `detect`. */
+/**
+ * With no known leader, as after a power failure, raises a suspicion once all nodes are reachable or after `detect`.
+ */
 function suspectNobodyLeads(state: State): Found | null {
   const { volatile, config } = state;
   const others = config.initial.nodes.map((n) => n.id).filter((id) => id !== config.self);
@@ -94,7 +98,7 @@ function suspectNobodyLeads(state: State): Found | null {
     const peer = lookUp(volatile.peers, id);
     return isFresh(state, peer) && peer.status.postgres !== "starting";
   };
-  // While one coordinator recruits, a second one would only outbid it.
+  // While one coordinator is recruiting, a second would only outbid it.
   const electing =
     volatile.election.stage !== "idle" ||
     membersHeard(state).some(([, peer]) => isFresh(state, peer) && peer.status.electing > TERM_NONE);
@@ -105,21 +109,23 @@ function suspectNobodyLeads(state: State): Found | null {
   if (!all && !isLeaderlessFor(state, config.timings.detectMs + deafMs(state))) return null;
   const cause = () =>
     all
-      ? "all nodes are heard and none of them leads"
-      : `no leader has been known for ${Math.round(volatile.nowMs - leaderlessSinceMs(volatile))} ms`;
+      ? "all nodes are reachable and none is the leader"
+      : `no known leader for ${Math.round(volatile.nowMs - leaderlessSinceMs(volatile))} ms`;
   return { term: TERM_NONE, leader: null, firstHand: all, cause };
 }
 
 /**
- * This node itself was held up: what the others have sent meanwhile waits in its sockets, and is read only after the timers have
- * run. So a silence of that time is no sign yet.
+ * Handles a stall of this sidecar. Messages that arrived meanwhile are read only after the timers have run, so missing
+ * heartbeats are not yet evidence of a failure.
  */
 export function wasHeldUp(ctx: StepContext, lateMs: number): void {
   const { detectMs } = ctx.config.timings;
   ctx.set({ deafUntilMs: ctx.nowMs + Math.min(lateMs, detectMs) });
 }
 
-/** How much longer others may be silent for that, in ms. Bounded: a node that is held up again and again suspects as well. */
+/**
+ * Extra heartbeat timeout after a local stall, in ms. It is bounded, so a node that stalls repeatedly still suspects.
+ */
 function deafMs({ volatile, config }: State): number {
   return hasPassed({ volatile }, volatile.deafUntilMs) ? 0 : config.timings.detectMs;
 }

@@ -1,6 +1,6 @@
 /**
- * What this node learns from the statuses of its peers: when each was heard, the last promise it showed, and whether
- * the cluster exists. By the remembered promises a peer that was restored from a snapshot is noticed.
+ * Tracks what peers report in their statuses: the last contact, the last promise, and whether the cluster exists. The
+ * recorded promises reveal a peer that was restored from a snapshot.
  */
 
 import { TERM_REAL_MAX } from "../limits.js";
@@ -17,8 +17,8 @@ import { mayCoordinate, rulesKnown } from "../view/membership.js";
 import { isAwaited } from "../view/patience.js";
 
 /**
- * A node that no ruleset in force names is an observer, or was removed. It follows and promises like a member, but it
- * coordinates no election, and its copy never counts. Each change is logged once.
+ * Tracks and logs whether this node is a member. A node in no ruleset in effect is an observer or was removed. It
+ * follows and promises like a member, but coordinates no election and never counts toward the quorum.
  */
 export function noteMembership(ctx: StepContext): void {
   const outside = !mayCoordinate(ctx.state(), ctx.self, ctx.durable.incarnation);
@@ -27,32 +27,38 @@ export function noteMembership(ctx: StepContext): void {
   if (outside && ctx.durable.givenUp !== true) {
     const named = rulesKnown(ctx.state())?.all.some((ruleset) => memberOf(ruleset, ctx.self) !== undefined) ?? true;
     const waits = named
-      ? "it starts no election, and its copy is not counted"
-      : `it waits for \`quorate join ${ctx.self}\``;
-    ctx.note("info", "outside", `is no member by the rules in force: ${waits}`, {});
+      ? "it does not start elections or count toward the quorum"
+      : `waiting for \`quorate join ${ctx.self}\``;
+    ctx.note("info", "outside", `this node is not a member of the cluster: ${waits}`, {});
   }
-  if (!outside) ctx.note("info", "inside", "is a member by the rules in force", {});
+  if (!outside) ctx.note("info", "inside", "this node is a member of the cluster", {});
 }
 
 /**
- * Remembers that the cluster exists, so that this node never founds another one. An established leader or a decided
- * ruleset proves it: a founding that failed has neither.
+ * Records that the cluster exists, so that this node never bootstraps another. An established leader or a decided
+ * ruleset proves it; a failed bootstrap has neither.
  */
 export function rememberCluster(ctx: StepContext, status: NodeStatus): void {
   const { hadData: held, sawCluster, adopting } = ctx.durable;
-  // Adopted data has no ruleset yet: it must not found a second cluster either.
+  // Adopted data has no ruleset yet, and must not bootstrap a second cluster either.
   if ((held && adopting == null) || sawCluster === true) return;
   if (!status.established && !status.rulesets.some((record) => record.state === "decided")) return;
   ctx.promise({ sawCluster: true });
-  ctx.note("info", "saw_cluster", `${status.node} shows that the cluster exists: this node will never found one`, {
-    peer: status.node,
-  });
+  ctx.note(
+    "info",
+    "saw_cluster",
+    `${status.node} reports that the cluster exists; bootstrap is permanently disabled on this node`,
+    {
+      peer: status.node,
+    },
+  );
 }
 
-/** Stores the status of a peer, and the last promise that the peer ever showed. */
+/** Stores a peer's status and the last promise that the peer has reported. */
 export function hearPeer(ctx: StepContext, id: NodeId, status: NodeStatus): void {
   const known = lookUp(ctx.volatile.peers, id) ?? neverHeard(ctx, id);
-  // The time in which a coordinator waits for this node does not count against it: it needs time to use the answer.
+  // Time spent waiting for this node's reply does not count against a coordinator, which still needs time to use the
+  // reply.
   const isNews =
     known.status?.electing !== status.electing ||
     (status.electing > TERM_NONE && isAwaited(ctx)) ||
@@ -64,7 +70,8 @@ export function hearPeer(ctx: StepContext, id: NodeId, status: NodeStatus): void
     ctx.note(
       "error",
       "peer_from_the_past",
-      `${id} shows promise ${status.promise} and has forgotten that it promised term ${seen.term}: it was restored from a snapshot, and does not vote until it has caught up`,
+      `${id} was restored from a snapshot: it reports a promise for term ${status.promise}, but its promise for ` +
+        `term ${seen.term} is missing. The node cannot vote until it has caught up.`,
       {
         peer: id,
         promise: Number(status.promise),
@@ -78,7 +85,7 @@ export function hearPeer(ctx: StepContext, id: NodeId, status: NodeStatus): void
     connected: true,
     lost: null,
     electingSinceMs: isNews ? ctx.nowMs : known.electingSinceMs,
-    // A promise that the peer has forgotten is kept until the peer gives it again.
+    // Keep the record of a lost promise until the peer repeats it.
     seen: forgot || (seen !== null && status.promise < seen.term) ? seen : shownBy(id, status, seen),
     forgotPromise: forgot,
   };
@@ -86,14 +93,14 @@ export function hearPeer(ctx: StepContext, id: NodeId, status: NodeStatus): void
 }
 
 /**
- * A node that has promised the term that it tries for takes WAL from no leader, so it soon has replayed all. An election by a
- * witness would only begin the same catch-up anew.
+ * Whether a coordinator's catch-up is progressing. Having promised its own term, it receives WAL from no leader, so its
+ * replay will end soon. An election by a witness would only restart the same catch-up.
  */
 function catchesUp(was: NodeStatus, is: NodeStatus): boolean {
   return is.electing === is.promise && was.replayLsn !== null && is.replayLsn !== null && is.replayLsn > was.replayLsn;
 }
 
-/** Whether a status only renews a lease, which `exchangeLease` takes from the message itself. */
+/** Whether a status differs only in its lease fields, which `exchangeLease` reads from the message itself. */
 function isRenewal(was: NodeStatus, is: NodeStatus): boolean {
   if (was === is) return true;
   if (Object.keys(was).length !== Object.keys(is).length) return false;
@@ -105,15 +112,16 @@ function isRenewal(was: NodeStatus, is: NodeStatus): boolean {
 }
 
 /**
- * Whether a peer has forgotten the promise that it was seen with. A lower promise of the same sidecar proves nothing:
- * that status is older.
+ * Whether a peer has lost a promise that it reported earlier. A lower promise from the same sidecar process proves
+ * nothing, because that status is merely older.
  */
 function isForgotten(status: NodeStatus, seen: Seen & { readonly under: string }): boolean {
   return seen.term > status.promise ? status.sidecarStart !== seen.under : hasForgotten(status.promises, seen);
 }
 
 /**
- * @param before what was seen of this incarnation; returned as it is if nothing is new, so that `===` tells a change.
+ * @param before The previous record for this incarnation. It is returned if nothing changed, so that `===` detects
+ * changes.
  */
 function shownBy(id: NodeId, status: NodeStatus, before: Peer["seen"]): NonNullable<Peer["seen"]> {
   const { incarnation, promise, promises, sidecarStart } = status;
@@ -147,8 +155,9 @@ function neverHeard(ctx: StepContext, id: NodeId): Peer {
 }
 
 /**
- * The last move of each other node (docs/development/protocol.md#copied-nodes). Members keep it on disk, since an old copy may show up when
- * their sidecars have restarted, and the new one is out of reach. They tell it to each other, as a node may hear only one copy.
+ * Records each other node's last relocation (docs/development/protocol.md#copied-nodes). Members persist it, because a
+ * stale instance may appear after they restart and while the current one is unreachable. They also propagate it,
+ * because a node may reach only one of the instances.
  */
 export function rememberMoves(ctx: StepContext, { node, incarnation, moved, seen }: NodeStatus): void {
   if (moved !== undefined) remember(ctx, node, incarnation, moved);
@@ -157,7 +166,7 @@ export function rememberMoves(ctx: StepContext, { node, incarnation, moved, seen
 
 function remember(ctx: StepContext, node: NodeId, incarnation: Incarnation, move: Move): void {
   const rules = rulesKnown(ctx.state());
-  // What others remember of a member that was wiped since would come back for ever.
+  // Without the incarnation check, records of a member that has since been wiped would circulate forever.
   if (node === ctx.self || rules === undefined || memberOf(rules.newest, node)?.incarnation !== incarnation) return;
   const kept = ctx.durable.moves ?? [];
   const before = kept.find((one) => one.node === node);

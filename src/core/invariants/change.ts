@@ -7,74 +7,98 @@ import type { Leading } from "../state/leading.js";
 import { namesWanted } from "../view/office.js";
 
 /**
- * Asserts I7 as far as a leader can see it (docs/development/protocol.md#i7): a ruleset is decided only under itself and every
- * ruleset in force before it, and the older rulesets stay in force until then.
+ * Asserts the part of I7 that a leader can observe (docs/development/protocol.md#i7): a ruleset is decided only under
+ * itself and every ruleset in effect before it, and those stay in effect until then.
  */
 export function checkChange(before: Leading | null, after: Leading, self: NodeId): void {
-  // I8: before that, an older leader may still hold a lease under the rules that it knows (docs/development/protocol.md#h13).
+  // I8: until then, an earlier leader may hold a lease under the old rulesets (docs/development/protocol.md#h13).
   const untouched = after.mark === "none" && after.change === null && !after.voidWritten;
   assert(
     after.stage === "established" || untouched,
-    "I8: rules are marked, voided or changed before their leader is established",
+    "I8: a ruleset was decided, voided or changed before the leader was established",
   );
   if (before === null || before.term !== after.term) return;
   const lost = before.rulesInForce.filter((r) => !holds(after.rulesInForce, r));
   if (lost.length > 0) checkLeftJointRules(before, after);
   const { change } = after;
   const was = before.change;
-  if (was?.stage === "voiding") assert(change !== null, "I7: a void was forgotten before it was durable");
+  if (was?.stage === "voiding") assert(change !== null, "I7: a change ended before its void record was durable");
   if (was?.stage === "voided" && change?.stage !== "voided")
-    assert(after.quorumLsn >= was.voidLsn, "I7: a void was answered before it was durable under the old rules");
+    assert(
+      after.quorumLsn >= was.voidLsn,
+      "I7: a voided change was reported before its void record was durable under the old ruleset",
+    );
   if (change === null || change.stage === "waiting" || change.stage === "voided") {
-    assert(after.rulesInForce.length === 1 || after.mark !== "durable", "I7: joint rules without a change");
+    assert(
+      after.rulesInForce.length === 1 || after.mark !== "durable",
+      "I7: several rulesets are in effect without a change in progress",
+    );
     return;
   }
   if (change.stage === "enforcing") return;
   assert(
     holds(after.rulesInForce, change.before) && holds(after.rulesInForce, change.target),
-    `I7: ruleset (${change.number.term}, ${change.number.subterm}) is ${change.stage} without the joint rule`,
+    `I7: ruleset (${change.number.term}, ${change.number.subterm}) is in stage ${change.stage} without joint ` +
+      "consensus",
   );
   const begun = was !== null && was.stage !== "waiting" ? was : null;
   if (change.stage === "writing" && begun?.stage !== "writing") checkInForce(after, self);
   if (change.stage === "marking" && begun?.stage !== "marking") {
-    assert(!change.givenUp, "I8: a change that was given up is marked: its leader holds no lease under it");
+    assert(
+      !change.givenUp,
+      "I8: a cancelled change is being marked as decided, but the leader holds no lease under it",
+    );
     assert(
       change.proposedLsn !== null && after.quorumLsn >= change.proposedLsn,
-      "I7: a ruleset is marked decided before it is durable under the old and the new rules",
+      "I7: a ruleset is being marked as decided before it is durable under the old and new rulesets",
     );
   }
   if (begun?.stage === "marking" || begun?.stage === "marked")
-    assert(change.stage === "marking" || change.stage === "marked", `I7: a marked ruleset became ${change.stage}`);
+    assert(
+      change.stage === "marking" || change.stage === "marked",
+      `I7: a ruleset marked as decided entered stage ${change.stage}`,
+    );
 }
 
-/** Older rules end once a mark is durable under all rules in force. New rules end only if they were never marked. */
+/**
+ * Old rulesets end once the marker is durable under all rulesets in effect. A new one ends only if it was never marked.
+ */
 function checkLeftJointRules(before: Leading, after: Leading): void {
   const { change } = before;
   if (before.mark !== "durable") {
     const marked = typeof before.mark === "bigint" && after.quorumLsn >= before.mark;
-    assert(marked, "I7: older rules ended before a quorum had the decided mark of this term");
+    assert(marked, "I7: old rulesets ended before a quorum had the decided marker of this term");
     return;
   }
   const joint = change !== null && change.stage !== "waiting" && change.stage !== "voided";
-  assert(joint, "I7: a ruleset ended without a change of the rules");
-  assert(after.rulesInForce.length === 1, "I7: more than one ruleset is left after a change of the rules");
+  assert(joint, "I7: a ruleset ended without a change in progress");
+  assert(after.rulesInForce.length === 1, "I7: more than one ruleset is in effect after a change");
   if (after.change?.stage === "enforcing") {
     const { markedLsn } = after.change;
-    assert(markedLsn !== null && after.quorumLsn >= markedLsn, "I7: the old rules ended before the mark was durable");
-    assert(holds(after.rulesInForce, change.target), "I7: not the new rules alone");
+    assert(
+      markedLsn !== null && after.quorumLsn >= markedLsn,
+      "I7: the old ruleset ended before the decided marker was durable",
+    );
+    assert(holds(after.rulesInForce, change.target), "I7: the new ruleset is not in effect after a completed change");
     return;
   }
-  assert(change.stage === "joining" || change.stage === "voiding", `I7: a change was taken back while ${change.stage}`);
-  assert(holds(after.rulesInForce, change.before), "I7: not the old rules alone");
+  assert(
+    change.stage === "joining" || change.stage === "voiding",
+    `I7: a change was rolled back in stage ${change.stage}`,
+  );
+  assert(holds(after.rulesInForce, change.before), "I7: the old ruleset is not in effect after a rollback");
 }
 
-/** Before a new ruleset is written, the names in force must ask for the old and the new rules together. */
+/** Before a new ruleset is written, `synchronous_standby_names` must enforce both the old and the new ruleset. */
 function checkInForce(leading: Leading, self: NodeId): void {
-  assert(leading.syncStandbyNames === namesWanted(leading, self), "I7: the joint rule is not in force");
+  assert(
+    leading.syncStandbyNames === namesWanted(leading, self),
+    "I7: synchronous_standby_names does not enforce the joint quorum",
+  );
   const named = [...leading.syncStandbyNames.matchAll(/"([^"@]+)@\d+"/g)].map((m) => m[1] ?? "");
   assert(
     satisfiedAll(withLiveIncarnations(leading.rulesInForce, leading.liveIncarnations), self, new Set([self, ...named])),
-    "I7: the names in force could never satisfy the old and the new rules",
+    "I7: the standbys in synchronous_standby_names cannot satisfy the old and new rulesets",
   );
 }
 

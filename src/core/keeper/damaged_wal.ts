@@ -1,9 +1,10 @@
 /**
- * A node whose PostgreSQL cannot start because its WAL is damaged (docs/development/protocol.md#damaged-wal).
+ * Handles a node whose PostgreSQL cannot start because its WAL is damaged (docs/development/protocol.md#damaged-wal).
  *
- * Its old position is unknown, so no clone can be shown to cover it (docs/development/protocol.md#h7). The node does not vote while its
- * data is `wal_damaged`. It becomes a non-voter durably in the step that orders the swap, and `regainVote` ends that. Before
- * the swap the state file does not change: if an operator restores the WAL, the next start succeeds and the node votes again.
+ * Its old position is unknown, so no clone can be proven to cover it (docs/development/protocol.md#h7). The node does
+ * not vote while its data is `wal_damaged`. It persists that it is a non-voter in the step that starts the swap, until
+ * `regainVote`. Before the swap the state file does not change: if an operator restores the WAL, the next start
+ * succeeds and the node votes again.
  */
 
 import { POSITION_EMPTY } from "../log/position.js";
@@ -23,7 +24,7 @@ export function noteWalDamage(ctx: StepContext, failed: string | null, damage: W
   if (failed !== "revoke" && failed !== "swap") return;
   if (damage === undefined || !isReplaceable(ctx, damage)) return clearWalDamage(ctx);
   if (ctx.postgres.walDamage === null)
-    ctx.note("error", "wal_damaged", `the WAL is damaged, so this node does not vote: ${damage.detail}`, {});
+    ctx.note("error", "wal_damaged", `WAL is damaged, so this node cannot vote: ${damage.detail}`, {});
   ctx.setPostgres({
     data: "wal_damaged",
     walDamage: damage,
@@ -46,7 +47,7 @@ function isReplaceable({ durable, postgres }: StepContext, { systemIdentifier }:
   return isOwn && (postgres.data === "present" || postgres.data === "wal_damaged");
 }
 
-/** Whether a clone may begin or continue. If not, the keeper tries to start PostgreSQL again. */
+/** Whether a clone may start or continue. If not, the standby manager tries to start PostgreSQL again. */
 export function mayReclone(ctx: StepContext, following: Following): boolean {
   const { clone, walDamage } = ctx.postgres;
   if (following.ready === null || walDamage?.obstacle !== null) return false;
@@ -67,7 +68,10 @@ function hasQuorumWithoutSelf(ctx: StepContext, { leader, term }: Following): bo
   return satisfiedAll(withLiveIncarnations(rules, holders), leader, new Set(Object.keys(holders)));
 }
 
-/** The state file is written before the swap begins, so the clone never votes in place of WAL that it may lack. */
+/**
+ * The state file is written before the swap starts, so the node never votes with a clone that may be missing
+ * acknowledged WAL.
+ */
 export function swapDamaged(ctx: StepContext, { term }: Following): void {
   ctx.promise({ nonVoter: true });
   ctx.operate({ kind: "swap", term, keepDamaged: true }, term);

@@ -1,9 +1,9 @@
 /**
- * The keeper brings the local Postgres to the wanted state: standing still for a recruitment, or streaming from the
- * leader of this term.
+ * The standby manager brings the local PostgreSQL to the desired state: replication stopped for a recruitment, or
+ * streaming from the current leader.
  *
- * It compares that state with what is known of Postgres, and starts the next operation, one at a time. It never goes by
- * what it did before. While this node leads, `leader.ts` starts the operations.
+ * It compares the desired state with the observed state and starts one operation at a time, regardless of what it did
+ * earlier. While this node is the leader, `leader.ts` starts the operations instead.
  */
 
 import { contains } from "../log/history.js";
@@ -30,7 +30,7 @@ import { mayReclone, swapDamaged } from "./damaged_wal.js";
 import { cloneSource, isCloneDue, lastHour, withFailure } from "./next_clone.js";
 import { divergedText, rewindsInstead } from "./rewind.js";
 
-/** Starts the next operation on a Postgres that does not lead. */
+/** Starts the next operation on the local PostgreSQL, unless this node is the leader. */
 export function keep(ctx: StepContext): void {
   const { volatile, postgres } = ctx;
   if (volatile.leading !== null || postgres.op !== null) return;
@@ -78,10 +78,12 @@ export function keep(ctx: StepContext): void {
   else settle(ctx);
 }
 
-/** Begins the next standstill with a start from the last whole record: a running Postgres goes on from beyond it. */
+/**
+ * Restarts PostgreSQL from its last complete WAL record. A running server would request WAL from beyond that record.
+ */
 function startAfresh(ctx: StepContext, why: string): void {
   const position = formatPosition(ctx.postgres.finalPosition?.position ?? POSITION_EMPTY);
-  ctx.note("info", "started_afresh", `starts its Postgres again from ${position}: ${why}`, { position });
+  ctx.note("info", "started_afresh", `restarting PostgreSQL from WAL position ${position}: ${why}`, { position });
   ctx.setPostgres({ afresh: true, finalPosition: null });
   standStill(ctx);
 }
@@ -89,15 +91,15 @@ function startAfresh(ctx: StepContext, why: string): void {
 function standStill(ctx: StepContext): void {
   const { hadData, adopting, promise } = ctx.durable;
   const afresh = ctx.postgres.afresh ? ({ afresh: true } as const) : {};
-  // Whether data counts at all before its first ruleset shows only once it is replayed.
+  // Before the first ruleset, only a complete replay shows whether the data counts at all.
   const early = hadData && adopting == null && !ctx.postgres.afresh ? ({ acceptsUnreplayed: true } as const) : {};
   ctx.operate({ kind: "revoke", ...ifChosen(ctx), ...afresh, ...early }, promise.term);
   ctx.setPostgres({ receiver: null, streaming: false });
 }
 
 /**
- * Whether the Postgres of a dead leader starts later, to leave the processors to its successor: until that one is
- * established. A coordinator that asks for its position ends the wait.
+ * Whether to delay the start of a former leader's PostgreSQL until its successor is established, to leave CPU time to
+ * the successor. A `Recruit` ends the delay.
  */
 function leavesRoom(ctx: StepContext): boolean {
   const { restartAtMs } = ctx.postgres;
@@ -106,7 +108,10 @@ function leavesRoom(ctx: StepContext): boolean {
   return !hasPassed(ctx, restartAtMs - restartByMs + restartDelayMs) || !seesLeader(ctx.state());
 }
 
-/** Whether this former leader hands over. Its fenced Postgres starts late, to leave the processors to its successor. */
+/**
+ * Whether this former leader has switched over. Once fenced, its PostgreSQL starts late to leave CPU time to the
+ * successor.
+ */
 function handedOver({ volatile, postgres }: StepContext): boolean {
   const { leaderTransfer } = volatile;
   return (
@@ -117,35 +122,37 @@ function handedOver({ volatile, postgres }: StepContext): boolean {
   );
 }
 
-/** What a promotion of this node would need: done with the standstill, it costs the promotion no time. */
+/**
+ * The settings that a promotion of this node would need. Applying them while replication stops shortens the promotion.
+ */
 function ifChosen(
   ctx: StepContext,
 ): Pick<Extract<PostgresAction, { kind: "revoke" }>, "syncStandbyNames" | "followers"> {
   const nothing = { syncStandbyNames: null, followers: [] };
   const { pending } = ctx.volatile;
   if (pending === null || ctx.config.witness === true) return nothing;
-  // A Postgres that is adopted has no ruleset yet, and is promoted under the first one.
+  // An adopted server has no ruleset yet, and is promoted under the initial one.
   const first = ctx.durable.adopting == null ? [] : [firstRules(ctx.config.initial)];
   const rules = inForce(ctx.postgres.rulesets)?.rulesInForce ?? first;
   if (rules.length === 0) return nothing;
   const compiled = enforcementFor(rules, ctx.self);
   if (!compiled.ok) return nothing;
-  // Followers of a founder log in only after its first record.
+  // At bootstrap, followers can log in only after the leader's first record.
   const followers = ctx.durable.adopting == null ? followerIdentities(rules, ctx.self) : [];
   return { syncStandbyNames: formatNames(compiled.rule, pending.term), followers };
 }
 
 /**
- * Whether this follower dials a leader that is there and does not serve it. Then the WAL that it needs is gone, or its
- * slot, and only a clone helps, although its position is contained in the leader's history.
+ * Whether a reachable leader has not served this follower for too long. The required WAL or the slot is then gone, and
+ * only a clone helps, although the position is contained in the leader's history.
  */
 function refusedByItsLeader(ctx: StepContext): boolean {
   return isDisconnectedFor(ctx, ctx.config.timings.unservedMs);
 }
 
 /**
- * Whether this follower has lost its connection while it is behind in replay. PostgreSQL connects again only after that replay,
- * so the interim receiver does.
+ * Whether this follower lost its connection while it has replay lag. PostgreSQL reconnects only after replay, so the
+ * interim receiver connects instead.
  */
 function waitsForOwnReplay(ctx: StepContext): boolean {
   const { receiver, flushLsn, replayLsn } = ctx.postgres;
@@ -153,7 +160,7 @@ function waitsForOwnReplay(ctx: StepContext): boolean {
   return isDisconnectedFor(ctx, ctx.config.timings.heartbeatMs);
 }
 
-/** Whether this follower has not streamed for so long from a leader that is reachable. */
+/** Whether this follower has not streamed from a reachable leader for `ms`. */
 function isDisconnectedFor(ctx: StepContext, ms: number): boolean {
   const { following } = ctx.volatile;
   const { receiver, streaming } = ctx.postgres;
@@ -165,14 +172,17 @@ function isDisconnectedFor(ctx: StepContext, ms: number): boolean {
 }
 
 /**
- * Whether the leader serves this node. It serves all nodes that rules in force name. Observers and removed nodes know it
- * by its calls: what they dial or copy uncalled would only burden it.
+ * Whether the leader serves this node. It serves all members of the rulesets in effect. Observers and removed nodes are
+ * served only while they receive `Follow`; connecting or cloning without it would only add load to the leader.
  */
 function isServed(ctx: StepContext, { calledMs }: Following): boolean {
   return !ctx.volatile.notInCohort || !hasPassed(ctx, calledMs, ctx.config.timings.detectMs);
 }
 
-/** From a standstill to streaming: at once if contained in the leader's history, else by a rewind or a clone. */
+/**
+ * Starts streaming: immediately if the position is contained in the leader's history, otherwise after a rewind or
+ * clone.
+ */
 function join(ctx: StepContext, following: Following): void {
   const { finalPosition } = ctx.postgres;
   if (finalPosition === null || following.ready === null) return;
@@ -182,11 +192,11 @@ function join(ctx: StepContext, following: Following): void {
     isEmptyPosition(finalPosition.position) ||
     !contains(following.ready.history, finalPosition.position)
   ) {
-    // A rewind finds the point of divergence by what was replayed.
+    // A rewind determines the point of divergence from the replayed WAL.
     if (!unserved && finalPosition.replayLsn !== null) return;
     if (ctx.durable.adopting != null && !contains(following.ready.history, finalPosition.position))
       return keepAdopted(ctx, following.leader);
-    // A log that counts as empty may be of another system: it cannot be rewound.
+    // Data that counts as empty may belong to another system, so it cannot be rewound.
     if (!unserved && !isEmptyPosition(finalPosition.position) && rewindsInstead(ctx, following)) return;
     cloneOrSwap(ctx, following);
     return;
@@ -195,9 +205,11 @@ function join(ctx: StepContext, following: Following): void {
 }
 
 /**
- * The leader is being promoted, and stands still where its timeline will begin. If this log ends there or earlier, on the
- * same timeline, it is contained in the history to come. So this node connects already, and the first record finds it
- * streaming. Until then it gets only WAL that the leader was promoted with.
+ * Connects while the leader is still being promoted, so that this node is streaming when the first record is written. A
+ * position at or before the promotion position, on the same timeline, is contained in the future history. Until the
+ * promotion, this node receives only WAL that the leader is promoted with.
+ *
+ * Example: the leader is promoted at 2:0/50. A follower at 2:0/40 connects now. One at 2:0/60 waits for the history.
  */
 function connectAhead(ctx: StepContext, following: Following): void {
   const { finalPosition } = ctx.postgres;
@@ -209,14 +221,14 @@ function connectAhead(ctx: StepContext, following: Following): void {
 }
 
 /**
- * Whether a walreceiver could not stream now (docs/development/protocol.md#replay-lag): PostgreSQL starts none before the end of replay, and
- * asks for the rest of a partial record. A leader that still writes this timeline has that rest.
+ * Whether a walreceiver could not stream now (docs/development/protocol.md#replay-lag). PostgreSQL starts none before
+ * replay ends, and requests the rest of a partial record, which only a leader still on that timeline has.
  */
 function needsInterimReceiver({ replayLsn, partialRecord, position }: FinalPosition, { term }: Following): boolean {
   return replayLsn !== null || (partialRecord && position.timeline !== term);
 }
 
-/** @param begins where the leader's timeline begins. */
+/** @param begins The LSN at which the leader's timeline begins. */
 function dial(ctx: StepContext, following: Following, begins: Lsn | null): void {
   if (!isServed(ctx, following) || asksInVain(ctx, following)) return;
   const { leader, term } = following;
@@ -233,14 +245,14 @@ function dial(ctx: StepContext, following: Following, begins: Lsn | null): void 
 }
 
 /**
- * Whether Postgres would ask this leader for WAL that it does not have, for ever. A start from its last whole record ends
- * that. If it does not, a clone does.
+ * Whether PostgreSQL would endlessly request WAL that this leader does not have. If so, restarts it from its last
+ * complete record, or clones if a restart did not help.
  */
 function asksInVain(ctx: StepContext, following: Following): boolean {
   const held = ctx.postgres.finalPosition;
   if (held === null) return false;
   const { ready, term } = following;
-  // Before its promotion the leader has no timeline that this node may have taken over.
+  // Before its promotion, the leader has no timeline that this node could have switched to.
   const timelines = ready === null ? [] : [term, ...ready.history.ancestors.map(({ timeline }) => timeline)];
   const why = whyNotTimelines(ctx, timelines);
   if (why === null) return false;
@@ -253,11 +265,13 @@ function asksInVain(ctx: StepContext, following: Following): boolean {
 }
 
 /**
- * An adopted Postgres that is no part of its leader's is never replaced: no ruleset has ever said that its log counts
- * less than the leader's.
+ * Adopted data that has diverged from the leader is never replaced, because no ruleset has given the leader's WAL
+ * precedence over it.
  */
 function keepAdopted(ctx: StepContext, leader: NodeId): void {
-  const fault = `its data was adopted and is no part of that of ${leader}, so it is left as it is: look which one is right, then move this data directory and its state directory aside, and the node clones`;
+  const fault =
+    `adopted data has diverged from leader ${leader} and is left unchanged. Hint: check which data is correct. To ` +
+    "clone this node from the leader, move its data directory and state directory aside.";
   if (ctx.postgres.fault === fault) return;
   ctx.setPostgres({ fault });
   ctx.note("error", "adopted_apart", fault, { leader });
@@ -272,14 +286,16 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
   const { ready } = postgres.clone;
   if (ready === null || following.ready === null) return;
   const old = postgres.data !== "present" ? POSITION_EMPTY : (postgres.finalPosition?.position ?? null);
-  // A clone replaces the data only at or above the old position, and within the leader's history (docs/development/protocol.md#h7).
+  // A clone replaces the data only if it is at or beyond the old position and contained in the leader's history
+  // (docs/development/protocol.md#h7).
   const fits =
     old !== null && comparePositions(ready.position, old) >= 0 && contains(following.ready.history, ready.position);
   if (!fits || ready.systemIdentifier !== following.ready.systemIdentifier) {
     ctx.note(
       "warn",
       "clone_unfit",
-      `the clone at ${formatPosition(ready.position)} does not cover ${formatPosition(old ?? POSITION_EMPTY)}: it is thrown away`,
+      `discarding the clone at WAL position ${formatPosition(ready.position)}: it cannot safely replace the data ` +
+        `at ${formatPosition(old ?? POSITION_EMPTY)}`,
       {},
     );
     ctx.background({ kind: "cancel_clone" });
@@ -291,7 +307,7 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
     return;
   }
   if (postgres.data === "wal_damaged") return swapDamaged(ctx, following);
-  // After a crash between the swap and its report, the state file must account for the data that is there.
+  // After a crash between the swap and its report, the state file must account for the new data.
   if (postgres.data === "absent") ctx.promise({ joining: following.term });
   ctx.operate({ kind: "swap", term: following.term }, following.term);
   ctx.setPostgres({ finalPosition: null });
@@ -304,27 +320,27 @@ function beginClone(ctx: StepContext, { leader, term }: Following): void {
   ctx.setPostgres({ clone: { op, leader, source, term, startedMs: nowMs, percent: 0, ready: null } });
   const [code, why] =
     postgres.data === "absent"
-      ? ["no_data", "has no data"]
+      ? ["no_data", "this node has no data"]
       : postgres.data === "rewind_incomplete"
-        ? ["rewind_incomplete", "a rewind of its data was not finished"]
+        ? ["rewind_incomplete", "an earlier rewind did not finish"]
         : postgres.data === "wal_damaged"
-          ? ["wal_damaged", "its WAL is damaged"]
+          ? ["wal_damaged", "the local WAL is damaged"]
           : postgres.slotLostInTerm === term
             ? ["wal_unavailable", notServedText(postgres.finalPosition)]
             : ["diverged", divergedText(postgres.finalPosition?.position ?? POSITION_EMPTY)];
   const attempt = lastHour(postgres.clonesFailed, nowMs).length + 1;
   const work = { source, attempt, reason: why, ...nothingCopied("waiting") };
   ctx.set({ rejoin: { term, method: "clone", ms: 0, percent: 0, work } });
-  ctx.note("info", "cloning", `clones from ${source}: ${why}`, { term: Number(term), leader, code });
+  ctx.note("info", "cloning", `cloning from ${source}: ${why}`, { term: Number(term), leader, code });
 }
 
 function notServedText(held: FinalPosition | null): string {
   return held !== null && held.emptyTimelines.length > 0
-    ? "its Postgres asks for WAL that its leader does not have, also after a new start"
-    : "its leader does not serve it, so the WAL that it needs is gone there";
+    ? "PostgreSQL requests WAL that the leader does not have, even after a restart"
+    : "streaming from the leader does not start, so the required WAL is assumed to have been removed";
 }
 
-/** Once this follower streams, clients may read from it, and the data that a clone replaced is removed. */
+/** Once this follower is streaming, opens client access and removes the data that a clone replaced. */
 function settle(ctx: StepContext): void {
   const { postgres } = ctx;
   if (postgres.receiver === null || !postgres.streaming) return;

@@ -1,7 +1,7 @@
 /**
- * When the next clone may begin. Each clone reads all of the leader's data, so failed ones are limited: the pause
- * between two doubles as long as the leader is the same, and there is a limit an hour for all leaders together. The
- * node tries again by itself: an operator only mends the cause, such as disk space, a password or the network.
+ * Schedules clone retries. Each clone reads all of the leader's data, so failures are rate-limited: the delay doubles
+ * within a term, and an hourly limit applies across terms. Retries are automatic; an operator only has to fix the
+ * cause, such as disk space, a password or the network.
  */
 
 import { CLONE_PAUSE_MAX_MS, CLONES_FAILED_PER_HOUR_MAX } from "../limits.js";
@@ -14,7 +14,7 @@ import { isFresh } from "../view/peers.js";
 
 const HOUR_MS = 3_600_000;
 
-/** The failures that still count, with a new one, oldest first. */
+/** Appends a failure to those that still count toward the limit, oldest first. */
 export function withFailure(failed: readonly CloneFailure[], now: CloneFailure): readonly CloneFailure[] {
   return [...lastHour(failed, now.atMs), now].slice(-CLONES_FAILED_PER_HOUR_MAX);
 }
@@ -23,7 +23,7 @@ export function lastHour(failed: readonly CloneFailure[], nowMs: number): readon
   return failed.filter(({ atMs }) => nowMs - atMs < HOUR_MS);
 }
 
-/** When the next clone is due, in ms of this node's clock. */
+/** When the next clone is due, in ms on this node's clock. */
 export function cloneDueMs(failed: readonly CloneFailure[], term: Term, retryMs: number): number {
   const last = failed.at(-1);
   if (last === undefined) return 0;
@@ -37,17 +37,17 @@ export function isCloneDue({ postgres, nowMs, config }: StepContext, term: Term)
   return nowMs >= cloneDueMs(postgres.clonesFailed, term, config.timings.retryMs);
 }
 
-/** What `quorate status` says after a failed clone. */
+/** The retry information that `quorate status` shows after a failed clone. */
 export function nextCloneText(failed: readonly CloneFailure[], term: Term, retryMs: number, nowMs: number): string {
   const seconds = Math.max(0, Math.ceil((cloneDueMs(failed, term, retryMs) - nowMs) / 1000));
   const count = lastHour(failed, nowMs).length;
-  return `${count} of at most ${CLONES_FAILED_PER_HOUR_MAX} clones failed within the hour, the next begins in ${seconds} s`;
+  return `next attempt in ${seconds} s (failed clones in the last hour: ${count}, limit ${CLONES_FAILED_PER_HOUR_MAX})`;
 }
 
 /**
- * The node to clone: the leader, unless it had corrupt pages within the hour. Then it is the follower that has flushed
- * the most, since its pages may be whole. The clone replaces the data only if it fits into the leader's history, whatever
- * its source is.
+ * The node to clone from: the leader, unless a clone found corrupt pages on it within the last hour. In that case it is
+ * the follower that has flushed the most WAL, whose pages may be intact. Whatever the source, the clone is swapped in
+ * only if it is contained in the leader's history.
  */
 export function cloneSource(ctx: StepContext, { leader, term }: Pick<Following, "leader" | "term">): NodeId {
   const { postgres, nowMs, volatile } = ctx;

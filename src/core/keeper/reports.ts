@@ -1,4 +1,4 @@
-/** Takes the reports of the local Postgres into the state that the keeper acts on. */
+/** Applies reports about the local PostgreSQL to the state on which the standby manager acts. */
 
 import { LEADER_FAILURES_MAX } from "../limits.js";
 import { POSITION_EMPTY, TERM_NONE } from "../log/position.js";
@@ -11,7 +11,7 @@ import { clearWalDamage, noteWalDamage } from "./damaged_wal.js";
 import { nextCloneText, withFailure } from "./next_clone.js";
 import { dataAfterFailure, onRewound } from "./rewind.js";
 
-/** `step` has dropped stale reports, except those of clones and of progress: these are checked here. */
+/** `step` has already dropped stale reports, except clone and progress reports, which are checked here. */
 export function onReport(ctx: StepContext, report: KeeperReport): void {
   switch (report.kind) {
     case "revoked":
@@ -41,7 +41,7 @@ export function onReport(ctx: StepContext, report: KeeperReport): void {
       if (ctx.postgres.op?.id === report.op && ctx.volatile.rejoin?.method === "rewind") onProgress(ctx, report);
       return;
     case "replay_ended":
-      // The next standstill reads the rulesets as of the position.
+      // Stopping replication again reads the rulesets as of the final position.
       if (ctx.postgres.finalPosition?.replayLsn != null) ctx.setPostgres({ finalPosition: null });
       return;
     case "settings_seen":
@@ -57,7 +57,7 @@ export function onReport(ctx: StepContext, report: KeeperReport): void {
       ctx.setPostgres({ unreached: report.unreached });
       return;
     case "unadopted_seen":
-      // The last look may come after the recruitment that took the Postgres over.
+      // The last inspection may be reported after the recruitment that took over the server.
       if (ctx.postgres.data === "unadopted") ctx.setPostgres({ unadopted: report.unadopted });
       return;
     case "found":
@@ -72,7 +72,7 @@ export function onReport(ctx: StepContext, report: KeeperReport): void {
       });
       return;
     case "gone":
-      // This node may lead again meanwhile, with a new Postgres: then the report says nothing about that one.
+      // If this node has become leader again, the report is about an earlier postmaster.
       if (ctx.volatile.leading === null) ctx.setPostgres({ primaryGone: true });
       return;
     case "failed":
@@ -85,8 +85,8 @@ export function onReport(ctx: StepContext, report: KeeperReport): void {
 }
 
 /**
- * Postgres dials again by itself when its stream ends: from that moment on the leader has time to serve it. A stream that
- * ends at once was none: Postgres connects, and only then hears that the WAL it needs is gone.
+ * PostgreSQL reconnects by itself when streaming ends, so the timeout for being served restarts. A stream that ends
+ * immediately does not count: PostgreSQL connects first, and only then finds that the required WAL is gone.
  */
 export function noteStream(ctx: StepContext, streaming: boolean): void {
   const { receiver, streaming: before } = ctx.postgres;
@@ -103,13 +103,16 @@ export function noteStream(ctx: StepContext, streaming: boolean): void {
   });
 }
 
-/** The leader has the WAL that this witness needs. A new log would not fit either, and may begin later than the present one. */
+/**
+ * Restarts the timeout for being served, because the leader has the WAL that this witness needs. A new copy would not
+ * fit on the disk either, and might begin later than the current one.
+ */
 export function noteServed(ctx: StepContext): void {
   const { receiver } = ctx.postgres;
   if (receiver !== null) ctx.setPostgres({ receiver: { ...receiver, dialledMs: ctx.nowMs } });
 }
 
-/** For `quorate status` alone: no decision uses it. */
+/** Progress is only shown by `quorate status`; no decision depends on it. */
 function onProgress(ctx: StepContext, { percent, progress }: Extract<KeeperReport, { percent: unknown }>): void {
   const { rejoin } = ctx.volatile;
   if (rejoin === null) return;
@@ -119,19 +122,21 @@ function onProgress(ctx: StepContext, { percent, progress }: Extract<KeeperRepor
 
 function onRevoked(ctx: StepContext, report: Extract<KeeperReport, { position: unknown; rulesets: unknown }>): void {
   clearWalDamage(ctx);
-  // A log without a ruleset record counts as empty: no commit in it was ever acknowledged. Only adopted data counts.
+  // Data without a ruleset record counts as empty, because none of its commits was acknowledged. Adopted data is the
+  // exception.
   const ruled = inForce(report.rulesets) !== undefined;
   const { hadData, systemIdentifier, adopting } = ctx.durable;
   if (hadData && systemIdentifier !== null && systemIdentifier !== report.systemIdentifier) {
     return quarantine(ctx, report.systemIdentifier);
   }
-  // Data that once counted, and its rulesets were deleted: no vote. For all else the last known rulesets hold.
+  // A node whose rulesets were deleted from data that once counted cannot vote. For other purposes, the last known
+  // rulesets apply.
   const dropped = hadData && !ruled && adopting == null;
   if (dropped)
     ctx.note(
       "error",
       "rulesets_dropped",
-      "the table of rulesets is empty or gone: was the schema quorate dropped?",
+      "the ruleset table is empty or missing. Hint: check whether the schema quorate was dropped.",
       {},
     );
   const position = hadData || ruled ? report.position : POSITION_EMPTY;
@@ -159,17 +164,19 @@ function onRevoked(ctx: StepContext, report: Extract<KeeperReport, { position: u
     failures: 0,
     fault: null,
   });
-  // The founding record may be on disk although the sidecar died before it heard so. A clone may have been swapped in
-  // by an operation that was overtaken.
+  // The bootstrap record may be on disk although the sidecar died before receiving the report. A superseded operation
+  // may also have swapped in a clone.
   if (ruled && (!hadData || systemIdentifier === null)) {
     ctx.promise({ hadData: true, founding: TERM_NONE, joining: TERM_NONE, systemIdentifier: report.systemIdentifier });
   }
   if (ruled && adopting != null) ctx.promise({ adopting: null });
 }
 
-/** Leaves a data directory alone that is of another system than the state file says, and answers nothing from it. */
+/** Leaves a data directory untouched and unreported if its system identifier differs from the one in the state file. */
 function quarantine(ctx: StepContext, found: string): void {
-  const reason = `the data directory holds system ${found}, not ${ctx.durable.systemIdentifier ?? "this node's data"}; bring the right one back`;
+  const reason =
+    `the data directory has system identifier ${found}, expected ` +
+    `${ctx.durable.systemIdentifier ?? "that of this node's data"}. Hint: restore the correct data directory.`;
   ctx.setPostgres({
     data: "wrong_system_id",
     process: "running",
@@ -189,7 +196,7 @@ function onCloned(ctx: StepContext, report: Extract<KeeperReport, { kind: "clone
 
 function onSwapped(ctx: StepContext): void {
   const ready = ctx.postgres.clone?.ready;
-  const until = ctx.postgres.data === "wal_damaged" ? "an operator removes it" : "the clone streams";
+  const until = ctx.postgres.data === "wal_damaged" ? "an operator removes it" : "streaming starts";
   clearWalDamage(ctx);
   ctx.setPostgres({
     data: "present",
@@ -199,7 +206,8 @@ function onSwapped(ctx: StepContext): void {
     previousDataKept: true,
     slotLostInTerm: TERM_NONE,
   });
-  // The leader served a whole clone, so it was alive until now. It may have waited for this node to be established.
+  // The leader served a complete clone, so it was alive until now. It may need this node in order to become
+  // established.
   ctx.set({ leaderSeenMs: ctx.nowMs });
   ctx.promise({
     hadData: true,
@@ -207,7 +215,7 @@ function onSwapped(ctx: StepContext): void {
     joining: TERM_NONE,
     ...(ready != null ? { systemIdentifier: ready.systemIdentifier } : {}),
   });
-  ctx.note("info", "swapped", `the clone has taken the place of the old data, which is kept until ${until}`, {});
+  ctx.note("info", "swapped", `replaced the data directory with the clone; the old data is kept until ${until}`, {});
 }
 
 function onFailed(ctx: StepContext, report: Extract<KeeperReport, { kind: "failed" }>): void {
@@ -225,9 +233,12 @@ function onFailed(ctx: StepContext, report: Extract<KeeperReport, { kind: "faile
   const what = was?.id === op ? was.what : null;
   const { leading } = volatile;
   const founds = leading?.stage === "writing" && leading.request.founding;
-  if (cloneFailed) ctx.note("error", "clone_failed", `a clone failed: ${reason}`, { reason, failures });
+  if (cloneFailed) ctx.note("error", "clone_failed", `could not clone: ${reason}`, { reason, failures });
   else if (!founds || reason !== postgres.fault)
-    ctx.note("error", "postgres_failed", `an operation on the local Postgres failed: ${reason}`, { reason, failures });
+    ctx.note("error", "postgres_failed", `operation on the local PostgreSQL server failed: ${reason}`, {
+      reason,
+      failures,
+    });
   ctx.setPostgres({
     data: dataAfterFailure(postgres.data, what, data),
     failures,
@@ -237,34 +248,35 @@ function onFailed(ctx: StepContext, report: Extract<KeeperReport, { kind: "faile
         : reason,
     clonesFailed,
     retryAtMs: ctx.nowMs + pause,
-    // After a failed clone the follower tries to dial its leader again.
+    // After a failed clone, the follower tries to connect to its leader again.
     ...(cloneFailed ? { clone: null, slotLostInTerm: TERM_NONE } : NOT_STREAMING),
   });
   noteWalDamage(ctx, what, report.walDamage);
-  // The next standstill shows whether the clone took the place of the data. If it did not, the node clones again.
+  // The next position report shows whether the clone replaced the data. If not, the node clones again.
   if (what === "swap") {
     ctx.background({ kind: "cancel_clone" });
     ctx.setPostgres({ clone: null });
   }
   if (leading === null || cloneFailed) return;
-  // After a failed promotion only a new term helps: the next standstill fences Postgres, whatever it has become.
-  if (leading.stage === "promoting") return stepDown(ctx, "promotion_failed", `the promotion failed: ${reason}`);
-  // Another term would meet the same refusal of Postgres, and end this one for nothing. If only this node cannot write, it gives
-  // up when the time for a founding is over.
+  // A failed promotion requires a new term. Stopping replication fences PostgreSQL, whatever its state.
+  if (leading.stage === "promoting")
+    return stepDown(ctx, "promotion_failed", `could not promote PostgreSQL: ${reason}`);
+  // At bootstrap, PostgreSQL would reject the first transaction in another term too. If only this node cannot write, it
+  // steps down after the bootstrap timeout.
   if (failures >= LEADER_FAILURES_MAX && !founds)
-    return stepDown(ctx, "postgres_failed", `its Postgres failed ${failures} times in a row: ${reason}`);
-  // The names in force are not known now: the leader sets them again.
+    return stepDown(ctx, "postgres_failed", `${failures} consecutive PostgreSQL operations failed: ${reason}`);
+  // The value of `synchronous_standby_names` is now unknown, so the leader sets it again.
   if (what === "set_names") ctx.set({ leading: { ...leading, syncStandbyNames: "" } });
   if (leading.mark === "writing") ctx.set({ leading: { ...leading, mark: "none" } });
 }
 
 function onExited(ctx: StepContext, reason: string): void {
   const led = ctx.volatile.leading !== null;
-  ctx.note("warn", "postgres_exited", `the local Postgres is gone: ${reason}`, { reason });
+  ctx.note("warn", "postgres_exited", `PostgreSQL exited: ${reason}`, { reason });
   ctx.setPostgres({
     ...STOPPED,
     postmasterPid: null,
-    // The others elect meanwhile; starting the dead leader at once would only take their processor time.
+    // The other nodes are electing. Restarting the former leader immediately would take CPU time from them.
     restartAtMs: led ? ctx.nowMs + ctx.config.timings.restartByMs : ctx.nowMs,
   });
   stepDown(ctx, "postgres_exited", reason);

@@ -1,10 +1,11 @@
 /**
- * How a diverged node rejoins: by a clone beside its data, or by a rewind in place (docs/development/protocol.md#rejoining).
+ * Chooses how a diverged node rejoins: by a clone beside its data, or by a rewind in place
+ * (docs/development/protocol.md#rejoining).
  *
- * A clone costs no vote. The node clones if that is quick, if its vote may be needed meanwhile, and in doubt. A rewind
- * destroys the log that the node would answer with. So the node is durably a non-voter before the rewind begins, until
- * it has flushed up to the end that its leader reports after that (`regainVote`). Its data is `rewind_incomplete` until
- * the rewind is done.
+ * A node keeps its vote during a clone, so it clones if that is quick, if its vote may be needed, or in case of doubt.
+ * A rewind destroys the WAL with which the node would vote. It therefore first persists that it is a non-voter, until
+ * it has flushed the LSN that its leader reports afterwards (`regainVote`). Its data is `rewind_incomplete` until the
+ * rewind ends.
  */
 
 import { REWIND_FROM_BYTES } from "../limits.js";
@@ -29,13 +30,13 @@ export interface RejoinChoiceFacts {
   readonly rejoinOptions: RejoinOptions | null;
   /** A node with less data than this clones. */
   readonly fromBytes: number;
-  /** A rewind was tried under this term, and the node is still diverged. */
+  /** A rewind was tried in this term, and the node is still diverged. */
   readonly tried: boolean;
-  /** Whether the other nodes could elect a leader alone. `not_yet`: only with some that do not stream yet. */
+  /** Whether the other nodes alone could elect a leader. `not_yet`: only with nodes that are not streaming yet. */
   readonly others: "suffice" | "not_yet" | "too_few";
-  /** The leader is in office, and has checkpointed under its term. */
+  /** The leader is established and has completed a checkpoint in its term. */
   readonly checkpointed: boolean;
-  /** Since this node accepted its leader. */
+  /** Time since this node accepted its leader. */
   readonly waitedMs: number;
   /** How long this node waits for the other nodes, and for the checkpoint. */
   readonly othersWithinMs: number;
@@ -49,21 +50,24 @@ export type RejoinMethod =
 export function chooseRejoinMethod(facts: RejoinChoiceFacts): RejoinMethod {
   const { rejoinOptions, fromBytes, waitedMs } = facts;
   const clone = (code: string, why: string): RejoinMethod => ({ way: "clone", code, why });
-  if (rejoinOptions === null) return clone("options_unknown", "it is not known whether its data can be rewound");
-  if (facts.tried) return clone("rewind_ineffective", "it was rewound under this term, and has diverged all the same");
+  if (rejoinOptions === null) return clone("options_unknown", "could not determine whether the data can be rewound");
+  if (facts.tried) return clone("rewind_ineffective", "the data is still diverged after a rewind in this term");
   if (rejoinOptions.noRewind !== null) return clone("rewind_unavailable", rejoinOptions.noRewind);
-  if (rejoinOptions.bytes === null) return clone("size_unknown", "the size of its data is not known");
-  // If there is no room for a clone, even little data is rewound.
+  if (rejoinOptions.bytes === null) return clone("size_unknown", "the data size is unknown");
+  // If a clone would not fit on the disk, even a small data directory is rewound.
   if (rejoinOptions.bytes < fromBytes && (rejoinOptions.noClone ?? null) === null)
-    return clone("small_data", `${megabytes(rejoinOptions.bytes)} are cloned quickly, and a clone costs no vote`);
+    return clone(
+      "small_data",
+      `cloning ${megabytes(rejoinOptions.bytes)} is fast, and the node can still vote meanwhile`,
+    );
   if (facts.others === "too_few" || (facts.others === "not_yet" && waitedMs >= facts.othersWithinMs))
     return clone(
       "vote_needed",
-      "the other voters that stream could not elect a leader: its vote may be needed meanwhile",
+      "this node's vote may be needed, because the other streaming voters could not elect a leader",
     );
   if (facts.others === "suffice" && facts.checkpointed) return { way: "rewind" };
   if (waitedMs >= facts.checkpointWithinMs)
-    return clone("no_checkpoint", "its leader has not checkpointed under its term");
+    return clone("no_checkpoint", "the leader has not completed a checkpoint in its term");
   return { way: "wait" };
 }
 
@@ -71,7 +75,7 @@ function megabytes(bytes: number): string {
   return `${Math.round(bytes / 2 ** 20)} MB`;
 }
 
-/** Begins a rewind, or waits for what it needs. False: this diverged node has to clone, and the log says why. */
+/** Starts a rewind or waits for its preconditions. Returns false, and logs the reason, if the node must clone. */
 export function rewindsInstead(ctx: StepContext, following: Following): boolean {
   const { postgres } = ctx;
   if (postgres.clone !== null || postgres.finalPosition === null) return false;
@@ -82,7 +86,7 @@ export function rewindsInstead(ctx: StepContext, following: Following): boolean 
     return true;
   }
   if (postgres.rejoinOptions !== null && isCloneDue(ctx, following.term))
-    ctx.note("info", "clone_instead_of_rewind", `is cloned and not rewound: ${way.why}`, {
+    ctx.note("info", "clone_instead_of_rewind", `cloning instead of rewinding: ${way.why}`, {
       leader: following.leader,
       code: way.code,
     });
@@ -107,9 +111,9 @@ function factsOf(ctx: StepContext, following: Following): RejoinChoiceFacts {
 }
 
 /**
- * Whether the other nodes could elect a leader without this one, by all rules in force in the leader's log. The leader
- * and the followers that stream from it count: none of them can be about to rewind as well. If the leader is not heard,
- * there are no rules to go by, and the answer is `too_few`.
+ * Whether the other nodes could elect a leader without this one, under all rulesets in effect in the leader's WAL. Only
+ * the leader and its streaming followers count, since none of them can be about to rewind too. If the leader is
+ * unreachable, the rulesets are unknown and the result is `too_few`.
  */
 function othersOf(
   ctx: StepContext,
@@ -134,9 +138,9 @@ function othersOf(
   return suffice(streaming) ? "suffice" : suffice(heard) ? "not_yet" : "too_few";
 }
 
-/** Why this node cannot stream as it is. */
+/** Describes why a diverged node cannot stream. */
 export function divergedText(position: Position): string {
-  return `its position ${formatPosition(position)} is not in the leader's history`;
+  return `WAL position ${formatPosition(position)} has diverged from the leader's timeline history`;
 }
 
 function noteWait(ctx: StepContext, { leader, term }: Following): void {
@@ -144,11 +148,13 @@ function noteWait(ctx: StepContext, { leader, term }: Following): void {
   const old = ctx.postgres.finalPosition?.position ?? POSITION_EMPTY;
   const work = { source: leader, attempt: 1, reason: divergedText(old), ...nothingCopied("waiting") };
   ctx.set({ rejoin: { term, method: "rewind", ms: 0, percent: 0, work } });
-  const text = `is to be rewound from ${leader} once ${leader} has checkpointed under term ${term} and the other voters stream`;
+  const text =
+    `waiting to rewind from ${leader} until ${leader} has completed a checkpoint in term ${term} and the other ` +
+    "voters are streaming";
   ctx.note("info", "rewind_awaited", text, { term: Number(term), leader });
 }
 
-/** Gives up the vote first: from the moment the rewind begins, this node has no log to vote with. */
+/** Persists the loss of the vote first: once the rewind starts, this node has no valid WAL to vote with. */
 function beginRewind(ctx: StepContext, { leader, term }: Following): void {
   const old = ctx.postgres.finalPosition?.position ?? POSITION_EMPTY;
   ctx.promise({ nonVoter: true });
@@ -165,20 +171,20 @@ function beginRewind(ctx: StepContext, { leader, term }: Following): void {
   const why = divergedText(old);
   const work = { source: leader, attempt: 1, reason: why, ...nothingCopied("copying") };
   ctx.set({ rejoin: { term, method: "rewind", ms: 0, percent: 0, work } });
-  ctx.note("info", "rewinding", `rewinds from ${leader}, and does not vote meanwhile: ${why}`, {
+  ctx.note("info", "rewinding", `rewinding from ${leader}: ${why}. This node cannot vote until it has caught up.`, {
     term: Number(term),
     leader,
     from: formatPosition(old),
   });
 }
 
-/** The data is a log again, and the next standstill shows its position. The vote comes back later, by `regainVote`. */
+/** The data is usable again, and stopping replication reports its position. `regainVote` restores the vote later. */
 export function onRewound(ctx: StepContext): void {
   ctx.setPostgres({ data: "present", process: "stopped", finalPosition: null });
-  ctx.note("info", "rewound", "its data is rewound, and it follows its leader again", {});
+  ctx.note("info", "rewound", "rewind complete; following the leader again", {});
 }
 
-/** What a failed rewind leaves is no log, and no later failure of another operation makes it one. */
+/** The state of the data after a failed operation. Data from a failed rewind stays unusable, whatever fails later. */
 export function dataAfterFailure(
   before: LocalPostgres["data"],
   failed: string | null,

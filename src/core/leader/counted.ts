@@ -1,10 +1,11 @@
 /**
- * Out of which followers the names in force are chosen (docs/concepts/durability.md#enforcement-by-postgresql).
+ * Selects the followers from which `synchronous_standby_names` is built
+ * (docs/concepts/durability.md#enforcement-by-postgresql).
  *
- * An exact setting never changes: it lets every sufficient set of followers through. A stricter one may need a follower
- * that is away or slow, although the others would do. So the leader chooses anew at once when one is gone. One that came
- * back counts after a while, and only if that makes the setting looser: each choice holds up commits for some
- * milliseconds.
+ * An exact setting never changes, because it accepts every sufficient set of followers. A stricter one may depend on a
+ * follower that is down or slow although others would suffice, so the leader selects again as soon as one fails. A
+ * follower that returns is included after a delay, and only if that relaxes the setting: each change stalls commits for
+ * a few milliseconds.
  */
 
 import { LAG_CAUGHT_UP_BYTES } from "../limits.js";
@@ -20,7 +21,7 @@ import type { Leading, SenderState } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { isFresh } from "../view/peers.js";
 
-/** What the leader knows of one follower's connection after another look at it. */
+/** Updates the state of one follower's connection from a new observation. */
 export function senderSeen(
   ctx: StepContext,
   before: SenderState | undefined,
@@ -43,7 +44,7 @@ export function senderSeen(
   return before !== undefined && sameFields(before, now) ? before : now;
 }
 
-/** The followers out of which the names are chosen from now on. */
+/** The followers from which the synchronous standbys are now chosen. */
 export function countedFollowers(ctx: StepContext, leading: Leading, senders: Leading["senders"]): Leading["counted"] {
   const { counted, rulesInForce, liveIncarnations } = leading;
   const best = enforcementFor(rulesInForce, ctx.self, liveIncarnations);
@@ -54,7 +55,7 @@ export function countedFollowers(ctx: StepContext, leading: Leading, senders: Le
     .sort();
   const holds = (ids: readonly NodeId[]) =>
     satisfiedAll(withLiveIncarnations(rulesInForce, liveIncarnations), ctx.self, new Set([ctx.self, ...ids]));
-  // Too few are there: commits wait, whatever the names are.
+  // With too few followers, commits wait under any setting.
   if (!holds(there)) return counted;
   const staying = there.filter((id) => counted?.includes(id));
   const mayWait = leading.stage === "established" && counted !== null && holds(staying);
@@ -72,16 +73,16 @@ function isWorthIt(ctx: StepContext, { rulesInForce, liveIncarnations, counted }
 }
 
 /**
- * The part of `detect` after which commits wait for a slow follower no longer. In the rest of it the leader notices, and
- * changes the names: commits wait for `detect` in all.
+ * The fraction of `detect` after which a slow follower is dropped. The leader needs the rest to detect this and change
+ * the setting, so commits wait for `detect` in total.
  */
 const PATIENCE = 0.9;
-/** The part of that patience after which the leader looks often, so that it notices the end in time. */
+/** The fraction of that timeout after which the leader polls frequently, to detect its expiry in time. */
 const NEARLY = 0.8;
 
 /**
- * A follower that for long has flushed nothing although WAL waits for it, or was far behind what a quorum has: commits
- * would wait for it, and not for the others.
+ * Whether a follower has for too long flushed none of the pending WAL, or lagged far behind the quorum LSN. Commits
+ * would then wait for this follower alone.
  */
 function isSlow(ctx: StepContext, sender: SenderState): boolean {
   return patienceUsed(ctx, sender) >= 1;
@@ -98,8 +99,8 @@ function isSteady({ nowMs, config }: StepContext, { quorumLsn }: Leading, sender
 }
 
 /**
- * Whether the leader should look at its Postgres now: a follower on which commits depend will soon have been slow for too
- * long, or its sidecar has told, before Postgres, that it streams no more.
+ * Whether the leader should poll PostgreSQL now: a follower on which commits depend is about to time out, or its
+ * sidecar has reported, ahead of PostgreSQL, that it stopped streaming.
  */
 export function mayHaveLostOne(ctx: StepContext): boolean {
   const state = ctx.state();
@@ -110,7 +111,7 @@ export function mayHaveLostOne(ctx: StepContext): boolean {
   });
 }
 
-/** Whether commits may wait for one follower alone: it has not flushed all WAL, or clients have written a moment ago. */
+/** Whether commits may be waiting for a single follower, because it has unflushed WAL or clients wrote recently. */
 export function mayWaitForOne(ctx: StepContext): boolean {
   const { detectMs } = ctx.config.timings;
   return neededFollowers(ctx).some(
@@ -118,7 +119,7 @@ export function mayWaitForOne(ctx: StepContext): boolean {
   );
 }
 
-/** The connected followers on which commits may depend although others would do: those of a setting that is not exact. */
+/** The connected followers in an inexact setting. Commits may depend on them although others would suffice. */
 function neededFollowers(ctx: StepContext): readonly [NodeId, SenderState][] {
   const { leading } = ctx.volatile;
   if (leading?.stage !== "established") return [];

@@ -17,11 +17,11 @@ export function callFollowers(ctx: StepContext): void {
   sendFollow(ctx, false);
 }
 
-/** Repeats `Follow` to every member that does not follow this term; the same message twice changes nothing. */
+/** Repeats `Follow`, which is idempotent, to every member that is not following in this term. */
 export function sendFollow(ctx: StepContext, urgently: boolean): void {
   const { leading, peers } = ctx.volatile;
   if (leading === null) return;
-  // Followers log in by a role that the founding record creates: before that they cannot dial.
+  // Followers log in with a role that the bootstrap record creates, so they cannot connect earlier.
   if (leading.history !== null && leading.request.founding && leading.firstRecord === null) return;
   let sent = leading.followSentMs;
   for (const id of followersToServe(ctx, leading)) {
@@ -30,7 +30,8 @@ export function sendFollow(ctx: StepContext, urgently: boolean): void {
     const due = urgently || last === undefined || hasPassed(ctx, last, ctx.config.timings.followAgainMs);
     if (!due || (!urgently && follows(ctx, leading, id))) continue;
     const incarnation = servedAs(leading, id);
-    // A wiped node must not stream under its old name: its copy would count (docs/development/protocol.md#h8).
+    // A wiped node must not stream under its old name, which would count toward the quorum
+    // (docs/development/protocol.md#h8).
     if (incarnation === undefined || (peer?.status != null && peer.status.incarnation !== incarnation)) continue;
     if (!urgently && peer?.connected !== true) continue;
     if (peer?.status != null && peer.status.promise > leading.term) continue;
@@ -52,7 +53,7 @@ export function onFollowResult(ctx: StepContext, peer: NodeId, result: FollowRes
   const { code, reason } = result.refusal;
   if (noted === reason) return;
   updateLeading(ctx, { followRefused: { ...others, [peer]: reason } });
-  ctx.note("info", "follow_refused", `${peer} refused to follow: ${reason}`, { peer, code });
+  ctx.note("info", "follow_refused", `${peer} refused to follow this leader: ${reason}`, { peer, code });
 }
 
 function follows(ctx: StepContext, leading: Leading, id: NodeId): boolean {

@@ -1,7 +1,6 @@
 /**
- * The followers that a leader calls and serves: the members of every ruleset in force and of the one that an operator
- * asks for, and a few observers: those that the configuration names, and nodes that an operator has asked to join. Nobody
- * else gets passwords or data.
+ * The nodes that a leader serves: the members of every ruleset in effect and of a requested one, plus a limited number
+ * of observers, which are either configured or invited by a join request. No other node receives passwords or data.
  */
 
 import { OBSERVERS_MAX } from "../limits.js";
@@ -15,14 +14,14 @@ import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 
 /**
- * Only an order lets new nodes have the data and the passwords. They may clone while the order waits, and also after it
- * was refused, until the term ends.
+ * Only an operator request gives new nodes access to data and passwords. They may clone while the request waits, and
+ * even after it was refused, until the term ends.
  */
 export function invitedWith(leading: Leading | null, { cohort }: Pick<RulesWanted, "cohort">): readonly NodeId[] {
   return [...new Set([...(leading?.invited ?? []), ...(cohort ?? []).map(({ id }) => id)])].sort();
 }
 
-/** Those that were heard lately. An observer that is away for longer loses its slot, because a slot keeps WAL. */
+/** The observers with recent contact. One that is down for longer loses its slot, because a slot retains WAL. */
 function observersNow(ctx: StepContext, { invited }: Leading): readonly NodeId[] {
   const { admitObservers, observers, timings } = ctx.config;
   if (!admitObservers || invited.length + observers.length === 0) return [];
@@ -33,13 +32,16 @@ function observersNow(ctx: StepContext, { invited }: Leading): readonly NodeId[]
   });
 }
 
-/** The last result of `namedBy` for each list of rules in force, which stays the same object until the rules change. */
+/**
+ * The last result of `namedBy` for each list of rulesets in effect. The list keeps its identity until the rulesets
+ * change.
+ */
 const lastNamed = new WeakMap<
   Leading["rulesInForce"],
   { readonly ruleset: Leading["ruleset"]; readonly leader: NodeId; readonly ids: readonly NodeId[] }
 >();
 
-/** The followers that the present rules name, sorted. Cached, because a leader asks several times a step. */
+/** The followers in the current rulesets, sorted. Cached, because the leader needs them several times per step. */
 function namedBy({ rulesInForce, ruleset }: Leading, leader: NodeId): readonly NodeId[] {
   const last = lastNamed.get(rulesInForce);
   if (last?.ruleset === ruleset && last.leader === leader) return last.ids;
@@ -48,7 +50,7 @@ function namedBy({ rulesInForce, ruleset }: Leading, leader: NodeId): readonly N
   return ids;
 }
 
-/** All nodes that the leader calls and serves, sorted. */
+/** All nodes that the leader sends `Follow` to and serves, sorted. */
 export function followersToServe(ctx: StepContext, leading: Leading): readonly NodeId[] {
   const named = namedBy(leading, ctx.self);
   const asked = leading.change?.request.cohort ?? [];
@@ -57,10 +59,10 @@ export function followersToServe(ctx: StepContext, leading: Leading): readonly N
   const ids = new Set(named);
   for (const { id } of asked) ids.add(id);
   ids.delete(ctx.self);
-  // An observer that is served keeps its slot, also while it is away for a moment: newcomers come after it.
+  // An observer that is already served keeps its slot, even during a short outage. New observers rank after it.
   const serves = new Set([...Object.keys(leading.senders), ...leading.served.map(({ id }) => id)]);
   const has = (id: NodeId) => Number(serves.has(id));
-  // Postgres would count the copy of an observer that it takes for a member.
+  // PostgreSQL would count an observer toward the quorum if its name is equivalent to a member's.
   const mayObserve = (id: NodeId) => !ids.has(id) && findNamesake(id, [...ids]) === undefined;
   const observers = observing.filter(mayObserve).sort((a, b) => has(b) - has(a) || (a < b ? -1 : 1));
   return [...ids, ...observers.slice(0, OBSERVERS_MAX)].sort();

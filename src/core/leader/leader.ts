@@ -1,9 +1,10 @@
 /**
- * The leader: one term in office.
+ * The leader's state machine for one term.
  *
- * promoting → writing (its first record: the newest ruleset again) → establishing (until a quorum has that record) →
- * established (the door opens; the decided mark is written). The leader judges by positions that followers have
- * flushed, never by a COMMIT that returned. `advanceLeader` looks at the stage alone, and does the next thing.
+ * Stages: promoting → writing (the first record, which repeats the newest ruleset) → establishing (until a quorum has
+ * that record) → established (clients are accepted and the decided marker is written). Durability is determined from
+ * the followers' flush positions, never from a COMMIT that returned. `advanceLeader` selects the next step from the
+ * stage alone.
  */
 
 import { assert } from "../assert.js";
@@ -31,26 +32,31 @@ import { followersToServe } from "./followers.js";
 import { replaceWiped } from "./replace_wiped.js";
 import { admitNewIncarnations, serve } from "./slots.js";
 
-/** The first checkpoint since the promotion is done: from now on other nodes may rewind from this leader. */
+/** The first checkpoint after the promotion is complete, so other nodes may now rewind from this leader. */
 export function onCheckpointed(ctx: StepContext, op: OpId): void {
   const { leading } = ctx.volatile;
-  // An older checkpoint may be of another term.
+  // An earlier checkpoint may belong to another term.
   if (leading?.checkpoint === op) updateLeading(ctx, { checkpoint: "done" });
 }
 
-/** The promotion is done and verified: followers may dial, and the first record is written. */
+/** The promotion is complete and verified. Followers may connect, and the first record is written next. */
 export function onPromoted(ctx: StepContext, history: NonNullable<Leading["history"]>, systemIdentifier: string): void {
   const { leading } = ctx.volatile;
   ctx.setPostgres({ data: "present", process: "running", door: "shut" });
   if (leading === null || leading.stage !== "promoting") return;
-  assert(history.timeline === leading.term, `promoted to timeline ${history.timeline} under term ${leading.term}`);
+  assert(history.timeline === leading.term, `promoted to timeline ${history.timeline} in term ${leading.term}`);
   updateLeading(ctx, { stage: "writing", history, systemIdentifier, promotedMs: ctx.nowMs });
   ctx.set({ leaderSeenMs: ctx.nowMs });
-  ctx.note("info", "promoted", `timeline ${history.timeline} is open, its door shut`, { term: Number(leading.term) });
+  ctx.note(
+    "info",
+    "promoted",
+    `promoted to timeline ${history.timeline}; rejecting client connections until this node is established as leader`,
+    { term: Number(leading.term) },
+  );
   if (!leading.request.founding) sendFollow(ctx, true);
 }
 
-/** A ruleset record is in the local WAL up to `lsn`. */
+/** A ruleset record is in the local WAL, ending at `lsn`. */
 export function onRecordWritten(ctx: StepContext, lsn: Lsn): void {
   const { leading } = ctx.volatile;
   if (leading === null) return;
@@ -59,13 +65,13 @@ export function onRecordWritten(ctx: StepContext, lsn: Lsn): void {
   ctx.setPostgres({ rulesets: compact([...ctx.postgres.rulesets, written]) });
   if (written.state === "void") {
     updateLeading(ctx, { voidWritten: true });
-    return ctx.note("warn", "found_voided", "a ruleset that was found undecided is void", {
+    return ctx.note("warn", "found_voided", "voided a ruleset change that an earlier leader left undecided", {
       term: Number(leading.term),
     });
   }
   if (leading.stage === "writing") {
     updateLeading(ctx, { stage: "establishing", firstRecord: lsn });
-    // From here on this log counts: if the node loses it, it has no vote.
+    // From here on this node's data counts: if the node loses it, it cannot vote.
     const { hadData, founding, systemIdentifier } = ctx.durable;
     if (!hadData || founding !== TERM_NONE || systemIdentifier !== leading.systemIdentifier) {
       ctx.promise({ hadData: true, founding: TERM_NONE, systemIdentifier: leading.systemIdentifier });
@@ -80,7 +86,7 @@ export function onRecordWritten(ctx: StepContext, lsn: Lsn): void {
   }
 }
 
-/** Followers' flushed positions, as the leader's Postgres knows them. */
+/** Handles the followers' flush positions as observed on the primary. */
 export function onObserved(ctx: StepContext, seen: Observation): void {
   const { leading } = ctx.volatile;
   if (leading === null || leading.stage === "promoting") return;
@@ -101,7 +107,7 @@ export function onObserved(ctx: StepContext, seen: Observation): void {
   }
   const flushed = new Map<NodeId, Lsn>([[ctx.self, seen.flushLsn]]);
   for (const [id, sender] of Object.entries(senders)) flushed.set(id, sender.flushLsn);
-  // A position ends with its connection, but what a quorum once had stays durable.
+  // A follower's position stops counting when it disconnects, but WAL that a quorum once had stays durable.
   const quorum = maxLsn(
     leading.quorumLsn,
     quorumLsn(leading.rulesInForce, ctx.self, flushed, leading.liveIncarnations),
@@ -120,14 +126,14 @@ export function onObserved(ctx: StepContext, seen: Observation): void {
 }
 
 /**
- * The LSN that each non-voter must flush before it votes again: no commit acknowledged with its copy lies above it. It
- * is taken at the second look after the node was heard: the first may have begun before the node's sidecar started.
+ * The LSN that each non-voter must flush before it votes again. No commit that it acknowledged lies beyond it. The LSN
+ * comes from the second poll after the node's status arrived, because the first may predate the start of its sidecar.
  */
 function catchUpTargetsFor(ctx: StepContext, leading: Leading, flushLsn: Lsn): Leading["catchUpTargets"] {
   const targets: Record<NodeId, Leading["catchUpTargets"][NodeId]> = {};
   for (const [id, { status }] of Object.entries(ctx.volatile.peers)) {
     if (status === null || status.voter) continue;
-    // Until this copy has the slot of the node, commits may still count another one.
+    // Until this instance uses the node's slot, another instance may still acknowledge commits.
     if (status.moved !== undefined && !status.streaming) continue;
     const { sidecarStart } = status;
     const known =
@@ -140,29 +146,32 @@ function catchUpTargetsFor(ctx: StepContext, leading: Leading, flushLsn: Lsn): L
   return targets;
 }
 
-/** Undoes names that another program has set: until then commits are released by another rule than the policy (I6). */
+/** Reverts an external change of `synchronous_standby_names`, under which commits may not satisfy the policy (I6). */
 function holdNames(ctx: StepContext, shown: string | null): void {
   const { leading } = ctx.volatile;
   if (leading?.stage !== "established" || shown === null || ctx.postgres.op !== null) return;
   if (leading.syncStandbyNames === "" || shown === leading.syncStandbyNames) return;
-  // This leader is handing over already.
+  // A switchover is already in progress.
   if (shown === "" && isHandingOver(ctx)) return;
   const what =
     shown === ""
-      ? "emptied by another program: commits wait for no follower"
-      : `set to '${shown}' by another program: the leader undoes that`;
+      ? "cleared externally: commits do not wait for any standby"
+      : `changed externally to '${shown}'; reverting the change`;
   ctx.note("error", "foreign_names", `synchronous_standby_names was ${what}`, { term: Number(leading.term), shown });
-  // Postgres enforces names late if they were empty (docs/development/postgres.md#trap-16): only a new term is safe then.
+  // After an empty value, PostgreSQL enforces a new one late (docs/development/postgres.md#trap-16). Only a new term is
+  // safe.
   if (shown === "")
     return leaveInOrder(
       ctx,
       "standby_names_emptied",
-      "synchronous_standby_names was emptied: commits wait for no follower",
+      "synchronous_standby_names was cleared, so commits do not wait for any standby",
     );
   updateLeading(ctx, { syncStandbyNames: "" });
 }
 
-/** Establishes the leader once a quorum has its first record, earlier leases are over, and it holds its own lease. */
+/**
+ * Establishes the leader once a quorum has its first record, earlier leases have expired, and it holds its own lease.
+ */
 export function establish(ctx: StepContext): void {
   const { leading } = ctx.volatile;
   if (leading === null || leading.stage !== "establishing") return;
@@ -179,23 +188,28 @@ export function establish(ctx: StepContext): void {
       establishMs: Math.round(ctx.nowMs - leading.promotedMs),
     },
   });
-  ctx.note("info", "established", `leads term ${leading.term}: a quorum holds its first record`, {
-    term: Number(leading.term),
-    promote_ms: Math.round(leading.promotedMs - leading.startedMs),
-    establish_ms: Math.round(ctx.nowMs - leading.promotedMs),
-  });
+  ctx.note(
+    "info",
+    "established",
+    `established as leader of term ${leading.term}: a quorum has flushed the term's first WAL record`,
+    {
+      term: Number(leading.term),
+      promote_ms: Math.round(leading.promotedMs - leading.startedMs),
+      establish_ms: Math.round(ctx.nowMs - leading.promotedMs),
+    },
+  );
 }
 
-/** Starts the next operation that this term needs of the local Postgres, if none is under way. */
+/** Starts the leader's next operation on the local PostgreSQL, unless one is in progress. */
 export function advanceLeader(ctx: StepContext): void {
   const { leading, postgres } = ctx.volatile;
   if (leading === null || postgres.op !== null || !hasPassed(ctx, postgres.retryAtMs) || ctx.volatile.stopping) return;
   if (leading.stage === "writing") return writeRecord(ctx, leading);
-  // A leader that hands over only keeps its names in force (I6).
+  // During a switchover, the leader only maintains `synchronous_standby_names` (I6).
   if (isHandingOver(ctx)) return enforce(ctx);
   if (leading.stage !== "established") return;
   if (postgres.door === "shut") {
-    // A name that a dead follower has would hold up the first commits.
+    // A failed follower in `synchronous_standby_names` would stall the first commits.
     enforce(ctx);
     if (ctx.volatile.postgres.op !== null) return;
     ctx.operate({ kind: "set_door", open: true }, leading.term);
@@ -206,10 +220,10 @@ export function advanceLeader(ctx: StepContext): void {
     updateLeading(ctx, { mark: "writing" });
     return writeRecord(ctx, leading);
   }
-  // The mark must have been there before this step: a quorum may have it before this node hears that it is written.
+  // The marker must predate this step, because a quorum may have it before the local write is reported.
   const { mark } = ctx.before.leading ?? leading;
   if (typeof mark === "bigint" && leading.mark === mark && leading.quorumLsn >= mark) {
-    // Only a durable mark ends the older rulesets (docs/development/protocol.md#the-decided-mark).
+    // Only a durable marker ends the older rulesets (docs/development/protocol.md#the-decided-mark).
     updateLeading(ctx, { mark: "durable", rulesInForce: [leading.ruleset] });
     ctx.note("info", "decided", `ruleset (${leading.term}, 0) is decided`, { term: Number(leading.term) });
   }
@@ -223,7 +237,7 @@ export function advanceLeader(ctx: StepContext): void {
   serve(ctx);
 }
 
-/** Puts the names in force that the present rules ask for. */
+/** Sets `synchronous_standby_names` as the rulesets in effect require. */
 function enforce(ctx: StepContext): void {
   const { leading, postgres } = ctx.volatile;
   if (leading === null || postgres.op !== null) return;
@@ -253,8 +267,9 @@ function writeRecord(ctx: StepContext, leading: Leading): void {
 }
 
 /**
- * The record that this term writes next. First it proposes the newest ruleset again. Once established, it writes the
- * void of a ruleset that the recruitment proved void, then the decided mark. It proposes again if its record is deleted.
+ * The next ruleset record to write. The first one repeats the newest ruleset. Once established, the leader writes the
+ * void record for a ruleset that the recruitment proved void, and then the decided marker. It repeats the proposal if
+ * its records were deleted.
  */
 function recordDue(ctx: StepContext, leading: Leading): RulesetRecord {
   const { voids } = leading.request;
@@ -263,7 +278,10 @@ function recordDue(ctx: StepContext, leading: Leading): RulesetRecord {
   return leading.stage === "writing" || leading.mark === "lost" ? proposal(ctx, leading) : mark(ctx, leading);
 }
 
-/** Only once established: until then an older leader may hold a lease under the old rules (docs/development/protocol.md#h13). */
+/**
+ * Only an established leader voids: until then, an earlier leader may hold a lease under the old rulesets
+ * (docs/development/protocol.md#h13).
+ */
 function voidsFirst(leading: Leading): boolean {
   return leading.stage === "established" && leading.request.voids !== null && !leading.voidWritten;
 }
@@ -279,7 +297,7 @@ function mark(ctx: StepContext, leading: Leading): RulesetRecord {
   return { number: leading.number, state: "decided", ruleset: null, writtenBy: ctx.self };
 }
 
-/** Notes since when a member has promised a higher term: it refuses this leader for good. */
+/** Tracks since when a member has promised a higher term, and thus permanently rejects this leader. */
 export function watchMembers(ctx: StepContext): void {
   const { leading, peers } = ctx.volatile;
   if (leading === null) return;
@@ -289,22 +307,22 @@ export function watchMembers(ctx: StepContext): void {
     if (member.id === ctx.self || !isFresh(state, peer)) return false;
     const { status } = peer;
     if (status.incarnation !== member.incarnation || status.electing > TERM_NONE) return false;
-    // An election for a higher term would not help against a promise that is out of reach.
+    // An election would not help against a promise that is too high to outbid.
     return status.promise > leading.term && canOutbid(ctx, status.promise);
   });
   if (refusing === (leading.refusedSinceMs !== null)) return;
   updateLeading(ctx, { refusedSinceMs: refusing ? ctx.nowMs : null });
 }
 
-// The rulesets stand in a table of the database, and a superuser can delete them, or load those of another cluster. An
-// election would then know no rules, or ask for the nodes of that cluster. So the leader looks for its records, and writes
-// them again.
+// Rulesets are stored in a table, so a superuser can delete them or load those of another cluster. An election would
+// then find no ruleset, or require the other cluster's nodes. The leader therefore checks its records and rewrites
+// them.
 
 /**
- * Checks the records only once the mark is durable: then no older ruleset binds, and the same proposal with its mark
- * says everything. A log that still has both is not changed by a repetition. In a log that lost all records the
- * proposal is the first one, and so counts as decided. A leader that was replaced meanwhile writes on a tail that no
- * quorum has.
+ * Checks the records only once the marker is durable: no older ruleset applies then, so the proposal and its marker are
+ * all that is needed. Repeating them has no effect on a node that still has both. On a node that lost all records, the
+ * proposal is the first one and thus counts as decided. A leader that has been replaced writes only WAL that no quorum
+ * receives.
  */
 export function onRecordsSeen(ctx: StepContext, records: readonly RulesetRecord[]): void {
   const { leading } = ctx.volatile;
@@ -316,12 +334,13 @@ export function onRecordsSeen(ctx: StepContext, records: readonly RulesetRecord[
   ctx.note(
     "error",
     "records_lost",
-    `ruleset (${leading.number.term}, ${leading.number.subterm}) was deleted from quorate.ruleset_history, or another one was put in its place: the leader writes it again`,
+    `ruleset (${leading.number.term}, ${leading.number.subterm}) was deleted or replaced in ` +
+      "quorate.ruleset_history; writing it again",
     { term: Number(leading.term) },
   );
 }
 
-/** Whether an election that reads these records would go by the ruleset of this leader, and by no other. */
+/** Whether an election that reads these records would use this leader's ruleset and no other. */
 function saysOurs(records: readonly RulesetRecord[], { number, ruleset }: Leading): boolean {
   const rules = inForce(records);
   if (rules === undefined || !rules.newestDecided) return false;

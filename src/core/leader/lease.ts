@@ -1,9 +1,8 @@
 /**
- * What a leader does when its lease runs out: it leaves office, since another leader may be elected.
+ * A leader steps down when its lease expires, because another leader may then be elected.
  *
- * If the lease runs out only because of a change of the rules, the leader gives up the change instead. As long as the
- * change is not marked decided, every recruitment has to satisfy the old rules. So a lease under the old rules is
- * enough.
+ * If the lease is expiring only because of a ruleset change, the leader rolls back the change instead. Until the change
+ * is marked as decided, every recruitment must satisfy the old ruleset, so a lease under that ruleset is enough.
  */
 
 import { LEAVE_WITHIN_MS } from "../lease_bounds.js";
@@ -19,24 +18,29 @@ import { servesUntilMs } from "../term/lease_limits.js";
 import { stepDown } from "../term/office.js";
 import { knownLeader, seesLeader } from "../view/leaders.js";
 
-/** Ends the term of a leader whose lease is over. */
+/** Steps down if the lease has expired. */
 export function keepLease(ctx: StepContext): void {
   const { leading } = ctx.volatile;
   if (leading === null || leading.stage !== "established") return;
-  // The lease of the previous sidecar was granted under the rules of that time. It only bridges the time until this
-  // sidecar has grants of its own.
+  // The previous sidecar's lease was granted under the rulesets of that time. It applies only until this sidecar has
+  // its own grants.
   if (ctx.volatile.lease.servesUntilMs > 0 && holdsLease(ctx, rulesOf(leading)))
     ctx.set({ lease: { ...ctx.volatile.lease, servesUntilMs: 0 } });
   if (!hasPassed(ctx, servesUntilMs(ctx.state(), leading))) return;
   const silent = silentGranters(ctx, rulesOf(leading));
-  ctx.note("warn", "lease_lost", `has no lease without ${silent.join(" and ")}: another leader may be elected`, {
-    term: Number(leading.term),
-    silent,
-  });
-  stepDown(ctx, "lease_expired", `its lease is over: ${silent.join(", ")} did not renew it`);
+  ctx.note(
+    "warn",
+    "lease_lost",
+    `leader lease expired: no renewal from ${silent.join(" and ")}, so another leader may be elected`,
+    {
+      term: Number(leading.term),
+      silent,
+    },
+  );
+  stepDown(ctx, "lease_expired", `the leader lease expired without a renewal from ${silent.join(", ")}`);
 }
 
-/** When leases need the next step, in ms of `nowMs`'s clock. */
+/** The times at which leases need another step, in ms on the clock of `nowMs`. */
 export function leaseTicksMs(state: State): number[] {
   const { config, volatile } = state;
   const { leading, lease } = volatile;
@@ -49,9 +53,9 @@ export function leaseTicksMs(state: State): number[] {
 }
 
 /**
- * Ends the term of a leader that new rules left out while it was cut off. The new leader sends it no `Follow`, so it
- * would take writes for ever that no quorum completes. Its successor is established, so it has no quorum any more, and
- * loses nothing by leaving.
+ * Steps down if this leader was removed from the ruleset while it was isolated. The new leader sends it no `Follow`, so
+ * it would forever accept writes that no quorum acknowledges. Since its successor is established, it has no quorum and
+ * loses nothing by stepping down.
  */
 export function leaveIfLeftOut(ctx: StepContext): void {
   const { leading, notInCohort } = ctx.volatile;
@@ -59,27 +63,34 @@ export function leaveIfLeftOut(ctx: StepContext): void {
   const state = ctx.state();
   const known = knownLeader(state);
   if (known === null || known.term <= leading.term || !seesLeader(state, known)) return;
-  stepDown(ctx, "removed", `${known.leader} leads term ${known.term}, by rules that do not name this node`);
+  stepDown(
+    ctx,
+    "removed",
+    `${known.leader} is the leader of term ${known.term}, and its ruleset does not include this node`,
+  );
 }
 
-/** Has the change taken back, which `advanceChange` does. */
+/** Flags the change for rollback, which `advanceChange` performs. */
 export function giveUpChange(ctx: StepContext, change: Joint, why: string): void {
   updateLeading(ctx, { change: { ...change, givenUp: true } });
-  ctx.note("warn", "change_given_up", `${why}: the change of the rules is taken back`, {
+  ctx.note("warn", "change_given_up", `rolling back the ruleset change: ${why}`, {
     term: Number(change.number.term),
     subterm: change.number.subterm,
   });
 }
 
-/** Gives up a change of the rules if the lease runs out under the joint rules, and holds under the old ones. */
+/** Rolls back a ruleset change if the lease is expiring under the joint rulesets but is valid under the old one. */
 export function keepLeaseWithoutChange(ctx: StepContext): void {
   const { leading } = ctx.volatile;
   if (leading === null || !mayBeGivenUp(leading.change)) return;
   if (!hasPassed(ctx, mustGiveUpAtMs(ctx.state(), leading)) || !holdsLease(ctx, [leading.change.before])) return;
-  giveUpChange(ctx, leading.change, "the lease under the old and the new rules is running out");
+  giveUpChange(ctx, leading.change, "the leader lease under the old and new rulesets is about to expire");
 }
 
-/** When to give up a change: early enough that the loop does not fence first. Infinity without a change or a lease. */
+/**
+ * When to roll back a change, early enough that the main loop does not fence first. Infinity without a change or a
+ * lease.
+ */
 export function mustGiveUpAtMs(state: State, leading: Leading): number {
   if (!mayBeGivenUp(leading.change)) return Number.POSITIVE_INFINITY;
   return mustFenceAtMs(state, rulesOf(leading)) - state.config.timings.leaseFenceMs;

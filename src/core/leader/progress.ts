@@ -1,10 +1,10 @@
 /**
- * A leader watches itself: does its quorum LSN advance when there is demand?
+ * The leader checks that its quorum LSN advances whenever there is demand.
  *
- * Demand is WAL that no quorum has yet. An idle leader writes a small record now and then to make some. This signal shows
- * a stuck walsender, and a partition between the leader and its followers alone. A server that hangs shows no WAL at all, so
- * an unanswered query counts as well, and so does a failed health probe. A leader without progress steps down
- * if the other nodes could elect a successor, and then leaves the election to them for a while.
+ * Demand is WAL that no quorum has yet; an idle leader creates some with a small periodic record. This detects a stuck
+ * walsender, and a partition that cuts only replication. A hung server reports no WAL at all, so an unanswered query or
+ * a failed health probe also counts. A leader without progress steps down if the other nodes could elect a successor,
+ * and then leaves the election to them for a while.
  */
 
 import { formatLsn } from "../log/lsn.js";
@@ -27,13 +27,13 @@ import { giveUpChange } from "./lease.js";
 
 const SETTLING_TIMES = 4;
 
-/** Steps down if a health probe of the primary keeps failing, and another node passes its own. */
+/** Steps down if a health probe of the primary keeps failing while another node passes its probes. */
 export function leaveIfUnhealthy(ctx: StepContext): void {
   for (const probe of PROBE_KINDS) {
     const { leading, progress } = ctx.volatile;
     const failure = progress.probes[probe];
     if (failure?.confirmed !== true || leading === null) continue;
-    // An overload moves with the clients: a node that has stepped down recently tolerates a longer stall.
+    // Overload follows the clients, so a node that stepped down recently tolerates a longer stall.
     const { stallMs, detectMs } = ctx.config.timings;
     const mayBeLoad = failure.error === null && !hasPassed(ctx, progress.mustLeadUntilMs);
     if (mayBeLoad && !hasPassed(ctx, failure.sinceMs, stallMs + detectMs)) continue;
@@ -47,10 +47,10 @@ export function watchProgress(ctx: StepContext): void {
   if (demandEveryMs === 0 || leading === null || leading.stage !== "established") return;
   const { silentSinceMs } = progress;
   if (silentSinceMs !== null) {
-    // Meanwhile the quorum LSN is unknown.
+    // The quorum LSN is unknown while PostgreSQL does not respond.
     if (!hasPassed(ctx, silentSinceMs, stallMs)) return;
     const silentMs = Math.round(ctx.nowMs - silentSinceMs);
-    return yieldIfOthersCan(ctx, leading, "postgres_unresponsive", `its Postgres has not answered for ${silentMs} ms`);
+    return yieldIfOthersCan(ctx, leading, "postgres_unresponsive", `PostgreSQL has not responded for ${silentMs} ms`);
   }
   const owed = leading.flushLsn > leading.quorumLsn;
   const { term, quorumLsn } = leading;
@@ -72,8 +72,8 @@ export function watchProgress(ctx: StepContext): void {
 }
 
 /**
- * As long after a leader was established as that took: a slow machine is still busy with it, and its followers start. Another
- * leader would be no quicker.
+ * Whether `atMs` is soon after establishment: within as much time as establishment took. A slow host is still busy then
+ * and its followers are starting, so another leader would be no faster.
  */
 function wasSettling(ctx: StepContext, { startedMs, establishedMs }: Leading, atMs: number): boolean {
   if (establishedMs === null) return false;
@@ -81,18 +81,18 @@ function wasSettling(ctx: StepContext, { startedMs, establishedMs }: Leading, at
 }
 
 /**
- * Gives up a change of the rules if commits wait only for nodes of the new rules: another leader would do no better.
- * The time without progress then counts from now on.
+ * Rolls back a ruleset change if commits wait only for nodes of the new ruleset, since another leader would do no
+ * better. The stall timer then restarts.
  */
 function takesBackAChange(ctx: StepContext, leading: Leading): boolean {
   const { change } = leading;
   if (!mayBeGivenUp(change) || !isConnected(ctx, leading, [change.before])) return false;
-  giveUpChange(ctx, change, "no quorum makes progress under the old and the new rules");
+  giveUpChange(ctx, change, "the joint quorum of the old and new rulesets is making no progress");
   ctx.set({ progress: { ...ctx.volatile.progress, demandedMs: ctx.nowMs } });
   return true;
 }
 
-/** A look at Postgres has had no answer for `ms`, counted from its beginning. */
+/** A poll of PostgreSQL that started `ms` ago has had no response. */
 export function onUnanswered(ctx: StepContext, ms: number): void {
   const { leading, progress, nowMs } = ctx.volatile;
   if (leading === null || progress.silentSinceMs !== null) return;
@@ -103,17 +103,17 @@ export function onAnswered(ctx: StepContext): void {
   const { progress } = ctx.volatile;
   const { silentSinceMs, demandedMs } = progress;
   if (silentSinceMs === null) return;
-  // The time for which the server stalled does not count against its quorum.
+  // The time during which the server stalled does not count against its quorum.
   const since = demandedMs === null ? null : Math.min(ctx.nowMs, demandedMs + ctx.nowMs - silentSinceMs);
   ctx.set({ progress: { ...progress, silentSinceMs: null, demandedMs: since } });
 }
 
 function stalled({ quorumLsn }: Leading, ms: number): string {
-  return `no quorum has gone beyond ${formatLsn(quorumLsn)} for ${Math.round(ms)} ms`;
+  return `the quorum LSN has not advanced beyond ${formatLsn(quorumLsn)} for ${Math.round(ms)} ms`;
 }
 
 interface Yielding {
-  /** Tries a remedy that keeps the term, and returns whether there was one. */
+  /** Tries a remedy that keeps the term, and returns whether one was applied. */
   readonly helpsItself?: (ctx: StepContext, leading: Leading) => boolean;
   /** The fault is known to be in this node's own server. */
   readonly isUnhealthy?: boolean;
@@ -128,11 +128,11 @@ function yieldIfOthersCan(
 ): void {
   const { progress, nowMs, election } = ctx.volatile;
   const { detectMs, stallAgainMs } = ctx.config.timings;
-  // While elections are paused there would be no successor.
+  // While elections are paused, there would be no successor.
   const stays = (!isUnhealthy && nowMs < progress.mustLeadUntilMs) || ctx.durable.pause.paused;
   const { successor, waitsForDisks } = stays ? NO_SUCCESSOR : successorWithout(ctx, leading, isUnhealthy);
   if (waitsForDisks) return ctx.set({ progress: { ...progress, disksBusyMs: nowMs } });
-  // Disks that are quick again have yet to take what waited for them.
+  // Disks that have just recovered need time to flush their backlog.
   const disksCatchUp = progress.disksBusyMs !== null && !hasPassed(ctx, progress.disksBusyMs, detectMs);
   if (disksCatchUp && !refusesConnections(ctx)) return;
   if (successor === null || helpsItself(ctx, leading)) return;
@@ -147,32 +147,32 @@ function yieldIfOthersCan(
     },
   });
   if (election.stage === "idle") ctx.set({ election: { ...election, notBeforeMs } });
-  stepDown(ctx, code, `${why}, and ${successor} could lead`);
+  stepDown(ctx, code, `${why}, and ${successor} can take over as leader`);
 }
 
 interface Successor {
   readonly successor: NodeId | null;
-  /** There is none, since the others are busy with their disks or fail their health probes. */
+  /** There is no successor because the other nodes are blocked on their disks or fail their health probes. */
   readonly waitsForDisks: boolean;
 }
 
 const NO_SUCCESSOR: Successor = { successor: null, waitsForDisks: false };
 
 /**
- * The node that would be elected without this one, by the statuses. If the nodes that are heard are no quorum for this
- * leader, its own help counts too: where quorums differ from leader to leader, they may be one for another node. An
- * unhealthy server is no such help.
+ * The node that would be elected without this one, according to the statuses. If the reachable nodes are not a quorum
+ * for this leader, its own vote counts too: where quorums depend on the leader, they may be a quorum for another node.
+ * An unhealthy server's vote is not counted.
  */
 function successorWithout(ctx: StepContext, leading: Leading, isUnhealthy: boolean): Successor {
   const reason = { term: leading.term, leader: ctx.self, firstHand: true, cause: "", sinceMs: ctx.nowMs };
   const all = answersFromStatuses(ctx.state(), reason);
   const rules = withLiveIncarnations(leading.rulesInForce, leading.liveIncarnations);
   const statusOf = (id: NodeId) => lookUp(ctx.volatile.peers, id)?.status;
-  // Under heavy writes a walreceiver is often busy. That explains a quorum that stands still, but no fault of the primary.
+  // A walreceiver is often busy under heavy writes. That explains a stalled quorum, but not a fault of the primary.
   const isBusy = (id: NodeId) =>
     statusOf(id)?.cannotFlush === true || (!isUnhealthy && statusOf(id)?.receiverBusy === true);
   const others = all.map(({ id }) => id).filter((id) => id !== ctx.self);
-  // No slow disk explains an error of the primary, and waiting for the disks would not end it.
+  // A follower's slow disk does not explain an error on the primary, and waiting would not fix it.
   const busy = refusesConnections(ctx) ? [] : others.filter(isBusy);
   const quick = new Set([...(isUnhealthy ? [] : [ctx.self]), ...others.filter((id) => !isBusy(id))]);
   let waitsForDisks = false;
@@ -184,7 +184,7 @@ function successorWithout(ctx: StepContext, leading: Leading, isUnhealthy: boole
       waitsForDisks = true;
       return null;
     }
-    // A leader that needs the copies of busy nodes would wait for the same disks.
+    // A successor whose quorum needs the busy nodes would wait for the same disks.
     if (busy.length === 0 || (quick.has(candidate) && satisfiedAll(rules, candidate, quick))) return candidate;
     waitsForDisks = true;
     return null;

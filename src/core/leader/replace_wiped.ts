@@ -9,8 +9,8 @@ import { shownIncarnation } from "../view/peers.js";
 import { startChange } from "./change/change.js";
 
 /**
- * A wiped node comes back as a new incarnation, and the leader serves it as an observer. Once it has caught up, the
- * leader makes it a member in its old place, by a change of the rules that no operator has to ask for.
+ * A wiped node returns as a new incarnation, which the leader serves as an observer. Once it has caught up, the leader
+ * restores its membership with an automatic ruleset change.
  */
 export function replaceWiped(ctx: StepContext): void {
   const { leading, postgres } = ctx.volatile;
@@ -20,16 +20,11 @@ export function replaceWiped(ctx: StepContext): void {
   const { cohort } = leading.ruleset;
   const back = cohort.filter((m) => isBack(ctx, leading, m)).map((m) => m.id);
   if (back.length === 0) return;
-  // If the change fails, the leader tries again, but not at every step.
+  // Limits the retry rate if the change fails.
   updateLeading(ctx, { replaceAtMs: ctx.nowMs + 2 * ctx.config.timings.changeMs });
-  ctx.note(
-    "info",
-    "replaces_wiped",
-    `${back.join(", ")} came back without its data, and has caught up: it is to be a member again`,
-    {
-      nodes: back,
-    },
-  );
+  ctx.note("info", "replaces_wiped", `restoring the membership of ${back.join(", ")}: wiped earlier, now caught up`, {
+    nodes: back,
+  });
   startChange(ctx, null, {
     policy: null,
     cohort: cohort.map(({ id }) => ({
@@ -40,7 +35,7 @@ export function replaceWiped(ctx: StepContext): void {
       priority: null,
     })),
     waitMs: 0,
-    cause: `${back.join(", ")} came back without its data and promises`,
+    cause: `restore the membership of ${back.join(", ")} after loss of data and state`,
   });
 }
 

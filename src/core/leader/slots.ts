@@ -1,8 +1,9 @@
 /**
- * Which incarnation may stream under which name in this term, and the slots for them.
+ * Tracks which incarnation may stream under each name in this term, and manages the replication slots.
  *
- * Postgres counts a copy for each name in `synchronous_standby_names`. So a wiped node gets its old name only once the
- * names in force do not count it (docs/development/protocol.md#h8), and a node may dial only once it has a slot of its own.
+ * PostgreSQL counts standbys by their names in `synchronous_standby_names`. A wiped node therefore gets its old name
+ * only once the setting no longer counts that name (docs/development/protocol.md#h8), and a node may connect only once
+ * it has its own slot.
  */
 
 import { lookUp } from "../look_up.js";
@@ -17,7 +18,10 @@ import { wasGivenUp } from "../view/membership.js";
 import { shownIncarnation } from "../view/peers.js";
 import { followersToServe } from "./followers.js";
 
-/** Gives each name to the incarnation that shows up under it. The names in force follow, and then the slots. */
+/**
+ * Assigns each name to the incarnation that reports it. `synchronous_standby_names` is updated next, and then the
+ * slots.
+ */
 export function admitNewIncarnations(ctx: StepContext): void {
   const { leading } = ctx.volatile;
   if (leading === null) return;
@@ -25,17 +29,18 @@ export function admitNewIncarnations(ctx: StepContext): void {
     const shown = shownIncarnation(ctx, id);
     const now = ctx.volatile.leading;
     if (shown === undefined || now === null || lookUp(now.liveIncarnations, id) === shown) continue;
-    // A `Follow` would make it clone over what may be the only copy of lost commits.
+    // `Follow` would make the node clone over what may be the only copy of lost commits.
     if (wasGivenUp(ctx, { id, incarnation: shown })) continue;
     if (lookUp(now.liveIncarnations, id) !== undefined && !mayTake(ctx, now, id, shown)) continue;
     const liveIncarnations = { ...now.liveIncarnations, [id]: shown };
-    // Without the old incarnation there may be no quorum at all: then the new one has to wait.
+    // If no quorum is possible without the old incarnation, the new one must wait.
     if (!enforcementFor(now.rulesInForce, ctx.self, liveIncarnations).ok) continue;
     updateLeading(ctx, { liveIncarnations });
     ctx.note(
       "info",
       "seated",
-      `${id} may stream as incarnation ${shown}: its copy counts if a ruleset names that incarnation`,
+      `allowing ${id} to stream as incarnation ${shown}; it counts toward the quorum only if a ruleset lists ` +
+        "that incarnation",
       {
         peer: id,
         term: Number(now.term),
@@ -45,8 +50,8 @@ export function admitNewIncarnations(ctx: StepContext): void {
 }
 
 /**
- * A node that streams keeps its name. A free name goes to an incarnation that the rules name, to a wiped member that is to
- * be one again, or to an observer.
+ * A streaming node keeps its name. A free name goes to an incarnation in the ruleset, to a wiped member that is being
+ * readmitted, or to an observer.
  */
 function mayTake(ctx: StepContext, leading: Leading, id: NodeId, shown: Incarnation): boolean {
   if (lookUp(leading.senders, id) !== undefined) return false;
@@ -55,7 +60,9 @@ function mayTake(ctx: StepContext, leading: Leading, id: NodeId, shown: Incarnat
   return isNamed || leading.change?.request.cohort?.some((m) => m.id === id && m.again) === true;
 }
 
-/** Makes the slots that are needed now. `advanceLeader` first sets the names: they must not count a wiped node. */
+/**
+ * Updates the slots. `advanceLeader` sets `synchronous_standby_names` first, so that it does not count a wiped node.
+ */
 export function serve(ctx: StepContext): void {
   const { leading, postgres } = ctx.volatile;
   if (leading === null || postgres.op !== null) return;
@@ -67,24 +74,24 @@ export function serve(ctx: StepContext): void {
   ctx.operate({ kind: "set_followers", followers }, leading.term);
 }
 
-/** The slots are as `serve` asked for: followers without one are released. */
+/** The slots requested by `serve` are in place, and those of other followers are dropped. */
 export function onFollowersSet(ctx: StepContext): void {
   const { leading } = ctx.volatile;
   if (leading === null) return;
   const gone = leading.served.map((s) => s.id).filter((id) => !leading.serving.some((s) => s.id === id));
   updateLeading(ctx, { served: leading.serving, sweepAtMs: null });
   if (gone.length > 0)
-    ctx.note("info", "released", `keeps no slot for ${gone.join(" and ")} any more`, {
+    ctx.note("info", "released", `dropped the replication slot of ${gone.join(" and ")}`, {
       nodes: gone,
     });
 }
 
-/** Whether the slots are those that are needed now. */
+/** Whether exactly the required slots exist. */
 export function isServed(ctx: StepContext, leading: Leading): boolean {
   return sameIdentities(toServe(ctx, leading), leading.served);
 }
 
-/** The incarnation that may dial under this name; undefined before its slot is there. */
+/** The incarnation that may connect under this name; undefined until its slot exists. */
 export function servedAs(leading: Leading, id: NodeId): Incarnation | undefined {
   const live = lookUp(leading.liveIncarnations, id);
   return leading.served.some((s) => s.id === id && s.incarnation === live) ? live : undefined;

@@ -1,9 +1,9 @@
 /**
- * An operator adopts a Postgres that ran before Quorate: its primary becomes the first leader, with all its data
+ * Adopts an existing PostgreSQL installation: its primary becomes the first leader, with all its data
  * (docs/development/protocol.md#bootstrap-from-existing-data).
  *
- * Everything that could stand in the way is looked at before any Postgres is touched, and told at once. Then the election
- * that founds every cluster runs, and this node coordinates it.
+ * All preconditions are checked, and all blockers reported together, before any server is touched. This node then
+ * coordinates an ordinary bootstrap election.
  */
 
 import { TERM_NONE } from "../log/position.js";
@@ -60,7 +60,7 @@ export function onAdopt(ctx: StepContext, call: string, request: AdoptRequest): 
   ctx.note(
     "warn",
     "adoption_asked",
-    `an operator adopts the Postgres of system ${systemIdentifier}: ${request.cause}`,
+    `adoption of the PostgreSQL server with system identifier ${systemIdentifier} requested: ${request.cause}`,
     {
       system: systemIdentifier,
     },
@@ -68,9 +68,9 @@ export function onAdopt(ctx: StepContext, call: string, request: AdoptRequest): 
 }
 
 /**
- * Why this node begins no election for an adoption under way; null: it may. The order is checked again as long as the
- * primary is untouched: since it was given, days may have passed. And until that one is taken over, its own node
- * coordinates.
+ * Why this node must not start the election for an adoption in progress; null if it may. The checks are repeated while
+ * the primary is untouched, since days may have passed since the request. Until the primary is taken over, only its own
+ * node coordinates.
  */
 export function whyAdoptionWaits(ctx: StepContext): Blocked | null {
   if (ctx.durable.adopting == null) return null;
@@ -78,15 +78,15 @@ export function whyAdoptionWaits(ctx: StepContext): Blocked | null {
     const next = unadoptedNodes(ctx.state());
     if (next.length === 0) return null;
     const names = next.join(" and ");
-    const reason = `an adoption is under way, and the Postgres of ${names} is not taken over yet`;
-    return { code: "adopting", reason, missing: [], nextStep: `see what quorate status says of ${names}` };
+    const reason = `adoption is in progress, and PostgreSQL on ${names} has not been taken over yet`;
+    return { code: "adopting", reason, missing: [], nextStep: `check ${names} in quorate status` };
   }
   const obstacles = obstaclesTo(ctx.state(), { emptyUnlogged: true, waitForClones: true });
   const [first] = obstacles;
   return first === undefined ? null : { ...allOf(first, obstacles), code: "adopting" };
 }
 
-/** What happens once a person has done what is in the way; null if that may change what becomes of a node. */
+/** The plan that applies once the blockers are fixed; null if fixing them may change a node's role. */
 function planWith(ctx: StepContext, own: Unadopted, obstacles: readonly Obstacle[]): AdoptionPlan | null {
   if (!obstacles.every(({ leavesPlan }) => leavesPlan === true)) return null;
   const toDo = obstacles.map(({ reason, nextStep }) => ({ reason, nextStep }));
@@ -94,7 +94,7 @@ function planWith(ctx: StepContext, own: Unadopted, obstacles: readonly Obstacle
 }
 
 interface Obstacle extends Objection {
-  /** Whatever a person does about it, the same nodes lead, follow and clone. */
+  /** However this blocker is fixed, the same nodes lead, follow and clone. */
   readonly leavesPlan?: true;
   readonly code: OrderRefusal["code"];
   readonly nodes: readonly NodeId[];
@@ -104,7 +104,7 @@ function obstacle(code: Obstacle["code"], nodes: readonly NodeId[], reason: stri
   return { code, nodes, reason, nextStep };
 }
 
-/** One refusal that says all: an operator mends everything before the next try. */
+/** Combines all blockers into one refusal, so that the operator can fix them all before retrying. */
 function allOf(first: Obstacle, obstacles: readonly Obstacle[]): OrderRefusal {
   const each = (of: (o: Obstacle) => string) => [...new Set(obstacles.map(of))].join("; ");
   return {
@@ -116,7 +116,7 @@ function allOf(first: Obstacle, obstacles: readonly Obstacle[]): OrderRefusal {
 }
 
 function beingStopped(self: NodeId): Obstacle {
-  return obstacle("stopping", [], `${self} is being stopped`, "ask again once it runs");
+  return obstacle("stopping", [], `${self} is shutting down`, "retry when the sidecar is running");
 }
 
 function nothingHere(primaries: readonly NodeId[]): Obstacle {
@@ -124,13 +124,18 @@ function nothingHere(primaries: readonly NodeId[]): Obstacle {
     ? obstacle(
         "nothing_to_adopt",
         [],
-        "no node that is heard holds the Postgres of a primary that Quorate does not know",
-        "see quorate status; a stopped standby must be promoted first, by the program that ran it",
+        "no reachable node has an unmanaged PostgreSQL primary",
+        "check quorate status; a stopped standby must first be promoted with the tool that managed it",
       )
-    : obstacle("not_here", primaries, `the primary is on ${primaries.join(" and ")}`, `ask ${primaries.join(" or ")}`);
+    : obstacle(
+        "not_here",
+        primaries,
+        `the primary is on ${primaries.join(" and ")}`,
+        `send the request to ${primaries.join(" or ")}`,
+      );
 }
 
-/** All that speaks against the adoption now. Nothing was touched yet. */
+/** Everything that currently prevents the adoption. Has no side effects. */
 function obstaclesTo(
   state: State,
   { emptyUnlogged, waitForClones }: Pick<AdoptRequest, "emptyUnlogged" | "waitForClones">,
@@ -169,7 +174,7 @@ function obstaclesTo(
   ];
 }
 
-/** A cluster is adopted once, and never beside another one. */
+/** A cluster is adopted only once, and never beside an existing cluster. */
 function existingCluster(state: State): Obstacle | null {
   const { config, durable, volatile } = state;
   const known = knownLeader(state);
@@ -181,8 +186,9 @@ function existingCluster(state: State): Obstacle | null {
   return obstacle(
     "cluster_exists",
     holders,
-    `the cluster exists${known === null ? "" : `, and ${known.leader} leads it`}: it takes in no other data`,
-    `if this is the data of ${config.self}, bring back its state directory; else move the data aside, and the node clones`,
+    `cannot adopt data because the cluster already exists${known === null ? "" : ` (leader: ${known.leader})`}`,
+    `if this data belongs to ${config.self}, restore its state directory; otherwise move the data aside so that ` +
+      "the node is cloned",
   );
 }
 
@@ -194,7 +200,7 @@ function silentNodes(state: State, ids: readonly NodeId[]): readonly Obstacle[] 
     obstacle(
       "not_possible",
       silent,
-      `${names} ${silent.length === 1 ? "is" : "are"} not heard: all nodes found a cluster together`,
+      `${names} ${silent.length === 1 ? "is" : "are"} unreachable, and bootstrap requires all nodes`,
       `start ${names}`,
     ),
   ];
@@ -207,50 +213,61 @@ function otherConfigurations(state: State, ids: readonly NodeId[]): readonly Obs
     return status != null && status.initial !== own;
   });
   if (different.length === 0 && own === initialRulesetText(state.config.initial)) return [];
-  const reason = `${different.join(" and ") || state.config.self} was started with another policy or other nodes`;
-  return [obstacle("not_possible", different, reason, "put the same configuration file on every host and start again")];
-}
-
-/** Without enough standbys the leader is not established, and lets no client in, before a clone is done. */
-function tooFewCopies({ config }: State, holders: readonly NodeId[]): readonly Obstacle[] {
-  const { initial, self } = config;
-  if (satisfied(firstRules(initial), self, new Set(holders))) return [];
-  const names = `${holders.join(" and ")} alone ${holders.length > 1 ? "have" : "has"}`;
+  const reason = `the policy or node list differs on ${different.join(" and ") || state.config.self}`;
   return [
     obstacle(
-      "not_adoptable",
-      [],
-      `${names} the data: no client could read or write until an empty node has cloned all of it`,
-      `make a standby of ${self} on another node first, as pg_basebackup does while clients write; or accept the pause with --wait-for-clones`,
+      "not_possible",
+      different,
+      reason,
+      "install the same configuration file on every host and restart the sidecars",
     ),
   ];
 }
 
-export const DIVERGED = "has another log than the primary: it was started by itself once, or is ahead";
+/** Without enough standbys, the leader is not established and rejects clients until a clone has finished. */
+function tooFewCopies({ config }: State, holders: readonly NodeId[]): readonly Obstacle[] {
+  const { initial, self } = config;
+  if (satisfied(firstRules(initial), self, new Set(holders))) return [];
+  const names = `only ${holders.join(" and ")} ${holders.length > 1 ? "have" : "has"}`;
+  return [
+    obstacle(
+      "not_adoptable",
+      [],
+      `${names} the data: clients could neither read nor write until an empty node has finished cloning`,
+      `first create a standby of ${self} on another node, for example with pg_basebackup, or accept the downtime ` +
+        "with --wait-for-clones",
+    ),
+  ];
+}
+
+export const DIVERGED =
+  "has WAL that differs from the primary's: it once ran independently, or is ahead of the primary";
 
 export function severalPrimaries(primaries: readonly NodeId[]): Obstacle {
   const names = primaries.join(" and ");
-  const next = "choose the one whose data is right, and move the data of the others aside: they clone";
-  return obstacle("not_adoptable", primaries, `${names} each hold a primary`, next);
+  const next = "choose the node with the correct data, and move the data of the others aside so that they are cloned";
+  return obstacle("not_adoptable", primaries, `found more than one primary, on ${names}`, next);
 }
 
-/** Why the data of another node is no part of the primary's log, as far as both have told. */
+/** Why another node's WAL is not part of the primary's, based on what both have reported. */
 function notOfThePrimary(primary: Unadopted, id: NodeId, theirs: Unadopted): readonly Obstacle[] {
-  const aside = `move the data of ${id} aside, and it clones`;
+  const aside = `move the data of ${id} aside so that it is cloned`;
   const against = (reason: string, next = aside) => [obstacle("not_adoptable", [id], `${id} ${reason}`, next)];
   if (theirs.systemIdentifier !== primary.systemIdentifier)
-    return against(`holds another system (${theirs.systemIdentifier}, not ${primary.systemIdentifier})`);
+    return against(
+      `has a different system identifier (${theirs.systemIdentifier}, expected ${primary.systemIdentifier})`,
+    );
   if (theirs.primary) return [];
   if (theirs.position.timeline !== primary.position.timeline)
     return against(
-      `is on timeline ${theirs.position.timeline}, and the primary on ${primary.position.timeline}`,
+      `is on timeline ${theirs.position.timeline}, but the primary is on timeline ${primary.position.timeline}`,
       `let ${id} catch up with the primary; if it cannot, ${aside}`,
     );
   const { sample } = theirs;
   if (sample === null)
     return against(
-      "has no part of its log that could be compared",
-      `let ${id} stream from the primary, then ask again`,
+      "has no WAL that can be compared with the primary's",
+      `let ${id} stream from the primary, then retry`,
     );
   const seen = primary.compared.find((c) => c.node === id && c.digest === sample.digest);
   switch (seen?.result) {
@@ -260,11 +277,11 @@ function notOfThePrimary(primary: Unadopted, id: NodeId, theirs: Unadopted): rea
       return against(DIVERGED);
     case "gone":
       return against(
-        "has replayed no part of the log that the primary still has: it is behind, or cannot go on",
-        `let ${id} catch up, and ask again some seconds later; if it does not, the log of its Postgres says why`,
+        "has not replayed any WAL that the primary still has: it is lagging, or its replication is stuck",
+        `let ${id} catch up and retry after a few seconds; if it does not catch up, check its PostgreSQL log`,
       );
     default:
-      return against("has not been compared with the primary yet", "ask again in some seconds");
+      return against("has not been compared with the primary yet", "retry in a few seconds");
   }
 }
 

@@ -1,10 +1,10 @@
-/** The answers to orders of operators: each one also ends the order, if the order is still under way. */
+/** Replies to operator requests. Each reply also ends the request if it is still in progress. */
 
 import type { AdoptionPlan, HandoverResult, OrderRefusal, RestartResult } from "../messages/operators.js";
 import type { RestartOrder } from "../state/orders.js";
 import type { StepContext } from "../state/step_context.js";
 
-/** Answers a switchover or a failover. If a restart asked for the handover, that restart goes on. */
+/** Replies to a switchover or failover. If a restart requested the switchover, the restart continues instead. */
 export function answerHandover(ctx: StepContext, call: string | null, result: HandoverResult): void {
   if (ctx.volatile.leaderTransfer?.call === call) ctx.set({ leaderTransfer: null });
   if (call === null) return;
@@ -12,14 +12,14 @@ export function answerHandover(ctx: StepContext, call: string | null, result: Ha
   ctx.emit({ kind: "answer_handover", call, result });
 }
 
-/** @param plan what would happen, for the dry run of an adoption. */
+/** @param plan The plan to report for the dry run of an adoption. */
 export function refuseHandover(
   ctx: StepContext,
   call: string | null,
   refusal: OrderRefusal,
   plan: AdoptionPlan | null = null,
 ): void {
-  ctx.note("warn", "handover_refused", `the leader stays: ${refusal.reason}; next: ${refusal.nextStep}`, {
+  ctx.note("warn", "handover_refused", `leader change refused: ${refusal.reason}. Hint: ${refusal.nextStep}.`, {
     code: refusal.code,
     missing: refusal.missing,
   });
@@ -34,13 +34,13 @@ export function answerRestart(ctx: StepContext, call: string, result: RestartRes
 
 export function refuseRestart(ctx: StepContext, call: string, refusal: OrderRefusal): void {
   const { code, reason, missing, nextStep } = refusal;
-  ctx.note("warn", "restart_refused", `Postgres goes on as it is: ${reason}; next: ${nextStep}`, { code, missing });
+  ctx.note("warn", "restart_refused", `PostgreSQL restart refused: ${reason}. Hint: ${nextStep}.`, { code, missing });
   answerRestart(ctx, call, { kind: "refused", refusal });
 }
 
 /**
- * A leader whose Postgres is to be restarted hands over first. A refused handover refuses the restart. Otherwise the
- * door was shut, and Postgres starts again in any case: as a follower, or as the leader of a higher term if no other
+ * A leader switches over before its PostgreSQL is restarted, and a refused switchover refuses the restart. In all other
+ * cases client access was closed and PostgreSQL restarts: as a follower, or as the leader of a higher term if no other
  * node was elected in time.
  */
 export function onHandedOver(ctx: StepContext, order: RestartOrder, result: HandoverResult): void {

@@ -1,4 +1,4 @@
-/** The election that an order asks for: its reason, the nodes that it may choose, and when the operator is answered. */
+/** Elections that an operator requests: their cause, the permitted candidates, and the reply to the operator. */
 
 import type { Term } from "../log/position.js";
 import { TERM_NONE } from "../log/position.js";
@@ -24,7 +24,7 @@ import { answerHandover, refuseHandover } from "./answers.js";
 import { areGivenUp, membersToGiveUp, namesOf, whyNotGivenUp } from "./give_up.js";
 import { underWay } from "./switchover.js";
 
-/** An operator orders another leader. The order replaces the detector's suspicion, and skips no other condition. */
+/** Handles a failover request. It replaces only failure detection; all other conditions of an election apply. */
 export function onFailover(ctx: StepContext, call: string, request: HandoverRequest): void {
   const { leaderTransfer } = ctx.volatile;
   if (leaderTransfer?.call === call) return;
@@ -52,8 +52,8 @@ export function onFailover(ctx: StepContext, call: string, request: HandoverRequ
     "warn",
     "failover_asked",
     ordered.givingUp === undefined
-      ? `an operator orders a failover${ordered.from === null ? "" : ` from ${ordered.from}`}: ${request.cause}`
-      : `an operator gives up ${namesOf(ordered.givingUp)}: ${request.cause}`,
+      ? `failover${ordered.from === null ? "" : ` from ${ordered.from}`} requested by an operator: ${request.cause}`
+      : `forced removal of ${namesOf(ordered.givingUp)} requested by an operator: ${request.cause}`,
     {
       term: Number(ordered.term),
       to: request.to,
@@ -61,7 +61,7 @@ export function onFailover(ctx: StepContext, call: string, request: HandoverRequ
   );
 }
 
-/** Why the order would fail now: a pre-vote on statuses, with the conditions of every election. No node is touched. */
+/** Runs a pre-vote for the request, which disturbs no node. Returns the refusal if the election would fail. */
 function notPossible(ctx: StepContext, ordered: LeaderTransfer): OrderRefusal | null {
   const { to, from } = ordered;
   const refusal = (code: OrderRefusal["code"], reason: string, missing: readonly NodeId[], nextStep: string) => ({
@@ -70,24 +70,36 @@ function notPossible(ctx: StepContext, ordered: LeaderTransfer): OrderRefusal | 
     missing,
     nextStep,
   });
-  if (ctx.volatile.stopping) return refusal("stopping", `${ctx.self} is being stopped`, [], "ask another node");
+  if (ctx.volatile.stopping)
+    return refusal("stopping", `${ctx.self} is shutting down`, [], "send the request to another node");
   if (ctx.volatile.notInCohort)
     return refusal(
       "not_member",
-      `no ruleset names ${ctx.self}, so it cannot run an election`,
+      `${ctx.self} is not a member, so it cannot coordinate an election`,
       [],
-      "ask a member of the cohort",
+      "send the request to a member of the cluster",
     );
   if (!hasVote(ctx))
-    return refusal("no_vote", `${ctx.self} has no vote, so it cannot run an election`, [ctx.self], "ask another node");
-  if (to !== null && to === from) return refusal("target_leads", `${to} leads already`, [to], "name another node");
+    return refusal(
+      "no_vote",
+      `${ctx.self} cannot vote, so it cannot coordinate an election`,
+      [ctx.self],
+      "send the request to another node",
+    );
+  if (to !== null && to === from)
+    return refusal("target_leads", `${to} is already the leader`, [to], "specify another node");
   const answers = answersFromStatuses(ctx.state(), reasonOf(ordered));
   const rank = byRank(ctx.state());
   if (ordered.givingUp !== undefined) return whyNotGivenUp(ctx, ordered.givingUp, answers);
   const decision = decide(answers, ctx.config.initial, rank, [], (id) => isWanted(ordered, id));
   if (decision.ok && !decision.proposal.founding) return null;
   if (decision.ok)
-    return refusal("no_cluster", "there is no cluster yet", [], "start all nodes of the configuration: they found it");
+    return refusal(
+      "no_cluster",
+      "the cluster has not been bootstrapped yet",
+      [],
+      "start all nodes in the configuration to bootstrap the cluster",
+    );
   const anybody = decide(answers, ctx.config.initial, rank);
   if (!anybody.ok) {
     const { reason, missing, nextStep } = fitted(ctx.state(), anybody.blocked);
@@ -95,16 +107,21 @@ function notPossible(ctx: StepContext, ordered: LeaderTransfer): OrderRefusal | 
   }
   const rules = inForce(ctx.postgres.rulesets)?.newest;
   if (to !== null && rules !== undefined && memberOf(rules, to)?.eligible === false)
-    return refusal("target_not_eligible", `the rules do not let ${to} lead`, [to], "name another node");
+    return refusal(
+      "target_not_eligible",
+      `${to} is not eligible to lead under the current ruleset`,
+      [to],
+      "specify another node",
+    );
   const reason =
     to === null
-      ? `only ${from} could lead now`
-      : `${to} could not lead now: it is not heard, may not lead, or has no data`;
+      ? `no node other than ${from} can become leader now`
+      : `${to} cannot become leader now: it is unreachable, is not eligible, or has no data`;
   return refusal(
     "nobody_to_lead",
     reason,
     to === null ? [] : [to],
-    "see why_not in quorate status, or name another node",
+    "check why_not in quorate status, or specify another node",
   );
 }
 
@@ -114,23 +131,24 @@ function isWanted({ to, from, givingUp }: LeaderTransfer, id: NodeId): boolean {
 }
 
 function reasonOf({ kind, call, term, from, cause, sinceMs, givingUp }: LeaderTransfer): Suspicion {
-  const what = givingUp === undefined ? kind : `${namesOf(givingUp)} given up`;
+  const what = givingUp === undefined ? kind : `forced removal of ${namesOf(givingUp)}`;
   const ordered = call === null ? cause : operatorCause(what, cause);
   return { term, leader: from, firstHand: true, cause: ordered, sinceMs };
 }
 
-/** The reason for an election that an operator ordered; null if there is no such order. */
+/** The cause of the election that an operator requested; null if none is due. */
 export function orderedElection(ctx: StepContext): Suspicion | null {
   const { leaderTransfer, following, leading, suspicion } = ctx.volatile;
   if (leaderTransfer?.stage !== "electing") return null;
-  // Another coordinator was quicker, and this node leads already.
+  // Another coordinator was faster, and this node is already the leader.
   if (leading !== null && leading.term > leaderTransfer.term && leaderTransfer.to === ctx.self) return null;
-  // The order is over once this leader is established. While it is well, another election would only depose it.
+  // The request ends once the new leader is established. While that leader is healthy, another election would only
+  // depose it.
   if (following !== null && following.term > leaderTransfer.term && suspicion === null) return null;
   return reasonOf(leaderTransfer);
 }
 
-/** Which nodes an election of this node may promote, which it prefers among equals, and which members it gives up. */
+/** Which nodes this coordinator may promote, how it breaks ties, and which members it force-removes. */
 export function candidateRule(ctx: StepContext): CandidateRule {
   const { leaderTransfer } = ctx.volatile;
   const anybody = { mayBeCandidate: anyNode, prefer: byRank(ctx.state()), givingUp: null };
@@ -141,15 +159,15 @@ export function candidateRule(ctx: StepContext): CandidateRule {
   const late = ctx.nowMs >= leaderTransfer.untilMs;
   const there = to === ctx.self || (to !== null && isFresh(ctx.state(), lookUp(ctx.volatile.peers, to)));
   if (!late && there) return { ...anybody, mayBeCandidate: (id) => id === to };
-  // The target is gone or too late: the old leader is preferred, under a new term.
+  // The target is unreachable or the deadline has passed, so the old leader is preferred, in a new term.
   if (kind === "switchover")
     return { ...anybody, prefer: (a, b) => Number(b === ctx.self) - Number(a === ctx.self) || prefer(a, b) };
   return { ...anybody, mayBeCandidate: late ? anyNode : (id) => id !== from };
 }
 
 /**
- * Whether the other nodes suffice to elect the target. Then this node, which has handed over, recruits itself late: it
- * would have to start its fenced Postgres while the next leader is being promoted.
+ * Whether the other nodes are sufficient to elect the switchover target. If so, the former leader recruits itself late,
+ * to avoid starting its fenced PostgreSQL while the successor is being promoted.
  */
 export function canElectWithoutSelf(ctx: StepContext): boolean {
   const { leaderTransfer, leading } = ctx.volatile;
@@ -160,7 +178,7 @@ export function canElectWithoutSelf(ctx: StepContext): boolean {
   return decide(others, ctx.config.initial, prefer, [], mayBeCandidate).ok;
 }
 
-/** Answers the order when a leader of a higher term is established, or when that takes too long. */
+/** Replies to the request when a leader of a higher term is established, or on timeout. */
 export function concludeLeaderTransfer(ctx: StepContext): void {
   const { leaderTransfer, stopping } = ctx.volatile;
   if (leaderTransfer === null || (leaderTransfer.stage !== "electing" && !stopping)) return;
@@ -168,11 +186,11 @@ export function concludeLeaderTransfer(ctx: StepContext): void {
   const { detectMs, establishMs } = ctx.config.timings;
   const patienceMs = detectMs + 2 * establishMs;
   if (next === null && !stopping && ctx.nowMs < leaderTransfer.untilMs + patienceMs) return;
-  // This term is not resumed: its door was shut, or is in an unknown state because shutting it failed.
-  if (isHandingOver(ctx)) stepDown(ctx, "handover_ended", `its handover to ${leaderTransfer.to} is over`);
+  // The term cannot resume: client access was closed, or is in an unknown state because closing it failed.
+  if (isHandingOver(ctx)) stepDown(ctx, "handover_ended", `the switchover to ${leaderTransfer.to} has ended`);
   if (next !== null) {
     if (leaderTransfer.givingUp !== undefined && !areGivenUp(ctx, leaderTransfer.givingUp, next.leader)) {
-      const reason = `enough nodes took part to elect ${next.leader}, so none was given up`;
+      const reason = `no node was force-removed, because enough nodes were available to elect ${next.leader}`;
       return answerHandover(ctx, leaderTransfer.call, { kind: "failed", ...next, reason });
     }
     if (isWanted(leaderTransfer, next.leader))
@@ -180,8 +198,8 @@ export function concludeLeaderTransfer(ctx: StepContext): void {
     const reason = `${leaderTransfer.to ?? "another node"} was not elected in time`;
     return answerHandover(ctx, leaderTransfer.call, { kind: "failed", ...next, reason });
   }
-  const reason = stopping ? `${ctx.self} is being stopped` : "no leader is established yet";
-  answerHandover(ctx, leaderTransfer.call, { kind: "unknown", reason, nextStep: "see quorate status" });
+  const reason = stopping ? `${ctx.self} is shutting down` : "no leader is established yet";
+  answerHandover(ctx, leaderTransfer.call, { kind: "unknown", reason, nextStep: "check quorate status" });
 }
 
 function establishedAbove(ctx: StepContext, term: Term): { leader: NodeId; term: Term } | null {
@@ -197,13 +215,13 @@ function establishedAbove(ctx: StepContext, term: Term): { leader: NodeId; term:
   return null;
 }
 
-/** Until when the order restricts which nodes may be elected; null if it does not. */
+/** Until when the request restricts the candidates; null if it does not. */
 export function candidateRuleEndsMs(ctx: StepContext): number | null {
   const { leaderTransfer, nowMs } = ctx.volatile;
   return leaderTransfer?.stage === "electing" && nowMs < leaderTransfer.untilMs ? leaderTransfer.untilMs : null;
 }
 
-/** When the order needs the next step, in ms of `nowMs`'s clock. */
+/** The times at which the request needs another step, in ms on the clock of `nowMs`. */
 export function leaderTransferTicksMs({ volatile }: State): number[] {
   const { leaderTransfer, nowMs } = volatile;
   return leaderTransfer !== null && leaderTransfer.untilMs > nowMs ? [leaderTransfer.untilMs] : [];

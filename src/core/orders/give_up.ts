@@ -1,4 +1,6 @@
-/** Which members an order gives up, or why none: each of them must be gone, and every other one must know such records. */
+/**
+ * Validates a forced removal. Each named member must be gone, and every remaining member must support forced removal.
+ */
 
 import { lookUp } from "../look_up.js";
 import type { GiveUpRequest, OrderRefusal } from "../messages/operators.js";
@@ -21,8 +23,8 @@ export function namesOf({ members }: GivingUp): string {
 }
 
 /**
- * The members that the order names. A node that was wiped may run under its old name: its old incarnation is gone all the
- * same.
+ * The members that the request names. A wiped node may be running under its old name; its old incarnation is still
+ * gone.
  */
 export function membersToGiveUp(ctx: StepContext, { nodes, policy }: GiveUpRequest): Named {
   const refused = (
@@ -40,20 +42,25 @@ export function membersToGiveUp(ctx: StepContext, { nodes, policy }: GiveUpReque
   if (unknown.length > 0)
     return refused(
       "target_unknown",
-      `no rules name ${unknown.join(" and ")}`,
+      `not a member of the cluster: ${unknown.join(" and ")}`,
       [],
-      "leave it out: only members are given up",
+      "list only members; other nodes cannot be force-removed",
     );
   const there = gone.filter(({ id, incarnation }) => shownIncarnation(ctx, id) === incarnation).map(({ id }) => id);
   if (there.length > 0)
-    return refused("not_gone", `${there.join(" and ")} runs`, [], "give up only nodes that never run again");
+    return refused(
+      "not_gone",
+      `cannot force-remove ${there.join(" and ")}: still running`,
+      [],
+      "force-remove only nodes that will never run again",
+    );
   const served = streamingFrom(ctx, gone);
   if (served !== null)
     return refused(
       "not_gone",
-      `${served.follower} streams from ${served.leader}, so that one runs`,
+      `${served.leader} is still running: ${served.follower} is streaming from it`,
       [],
-      "see quorate status",
+      "check quorate status",
     );
   const earlier = members
     .filter((member) => !isAmong(gone, member) && member.id !== ctx.self)
@@ -66,14 +73,14 @@ export function membersToGiveUp(ctx: StepContext, { nodes, policy }: GiveUpReque
   if (earlier.length > 0)
     return refused(
       "earlier_version",
-      `${earlier.join(" and ")} runs an earlier version of Quorate, which gives up no nodes`,
+      `the version of Quorate on ${earlier.join(" and ")} does not support forced removal`,
       [],
-      `upgrade ${earlier.join(" and ")}, then ask again`,
+      `upgrade Quorate on ${earlier.join(" and ")}, then retry`,
     );
   return { ok: true, givingUp: { members: gone, policy, observers: ctx.config.observers } };
 }
 
-/** A node that still receives WAL of a leader proves that the leader runs, although this node does not hear it. */
+/** A follower that still receives WAL proves that its leader is running, even if this node cannot reach that leader. */
 function streamingFrom(ctx: StepContext, gone: readonly NodeIdentity[]): { follower: NodeId; leader: NodeId } | null {
   const state = ctx.state();
   for (const [follower, peer] of Object.entries(ctx.volatile.peers)) {
@@ -85,7 +92,7 @@ function streamingFrom(ctx: StepContext, gone: readonly NodeIdentity[]): { follo
   return null;
 }
 
-/** Why nodes are not given up now: an election does without that, or would not succeed with it either. */
+/** Refuses a forced removal if an ordinary election is possible, or if the election would fail despite the removal. */
 export function whyNotGivenUp(ctx: StepContext, givingUp: GivingUp, answers: readonly Answer[]): OrderRefusal | null {
   const prefer = byRank(ctx.state());
   const ordinary = decide(answers, ctx.config.initial, prefer);
@@ -93,9 +100,9 @@ export function whyNotGivenUp(ctx: StepContext, givingUp: GivingUp, answers: rea
   if (ordinary.ok)
     return {
       code: "not_needed",
-      reason: `the nodes that run can elect a leader, and keep all commits: ${names} need not be given up`,
+      reason: `forced removal of ${names} is not needed: the running nodes can elect a leader without data loss`,
       missing: [],
-      nextStep: `once there is a leader, quorate remove takes ${names} out of the rules`,
+      nextStep: `when there is a leader, use quorate remove to remove ${names} from the cluster`,
     };
   const decision = decideGivingUp(ordinary, answers, givingUp, { prefer, failed: [], mayBeCandidate: () => true });
   if (decision.ok) return null;
@@ -103,7 +110,7 @@ export function whyNotGivenUp(ctx: StepContext, givingUp: GivingUp, answers: rea
   return { code: "not_possible", reason, missing, nextStep };
 }
 
-/** Whether the log of this leader says that all of them were given up. */
+/** Whether this leader's WAL records all these members as force-removed. */
 export function areGivenUp(ctx: StepContext, { members }: GivingUp, leader: NodeId): boolean {
   const records = leader === ctx.self ? ctx.postgres.rulesets : lookUp(ctx.volatile.peers, leader)?.status?.rulesets;
   const rules = inForce(records ?? []);

@@ -1,7 +1,7 @@
 /**
- * Before a leader shuts its door for a planned change, the poolers that listen hold their clients: then no client meets the
- * shut door, and all of them merely wait. Before a follower restarts, they lead its readers elsewhere.
- * See docs/connecting/pgbouncer.md.
+ * Before a leader closes client access for a planned change, the connected poolers pause their clients, which then wait
+ * instead of being rejected. Before a follower restarts, the poolers route its readers elsewhere. See
+ * docs/connecting/pgbouncer.md.
  */
 
 import { POOLER_SILENT_MS } from "../limits.js";
@@ -12,14 +12,14 @@ import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { refuseHandover, refuseRestart } from "./answers.js";
 
-/** What the poolers have answered since this transfer asked them to hold their clients. */
+/** The poolers that have not confirmed the current pause request. */
 interface Heard {
-  /** Clients behind these are still in a transaction. */
+  /** Poolers with clients that are still in a transaction. */
   readonly running: readonly Pooler[];
   readonly silent: readonly Pooler[];
 }
 
-/** An order that has asked the poolers. */
+/** An operator request that is waiting for poolers. */
 type Asking = Pick<LeaderTransfer, "untilMs" | "firstAskedMs" | "force">;
 
 type Verdict =
@@ -27,7 +27,9 @@ type Verdict =
   | { readonly kind: "wait"; readonly waitsFor: string }
   | { readonly kind: "refuse"; readonly refusal: OrderRefusal };
 
-/** Whether the door may be shut now. If not, the transfer waits, or was refused because a transaction runs for too long. */
+/**
+ * Whether client access may be closed now. If not, the transfer waits, or was refused because of a long transaction.
+ */
 export function holdsClients(ctx: StepContext, transfer: LeaderTransfer): boolean {
   const { poolers } = ctx.volatile;
   if (poolers.length === 0) return true;
@@ -44,7 +46,9 @@ export function holdsClients(ctx: StepContext, transfer: LeaderTransfer): boolea
   return verdict.kind === "go";
 }
 
-/** Whether a follower may stop its Postgres now. If not, the restart waits, or was refused because a reader takes too long. */
+/**
+ * Whether a follower may stop PostgreSQL now. If not, the restart waits, or was refused because of a long transaction.
+ */
 export function readersHaveLeft(ctx: StepContext, restart: RestartOrder): boolean {
   const { poolers } = ctx.volatile;
   if (poolers.length === 0) return true;
@@ -66,16 +70,26 @@ function judge(ctx: StepContext, order: Asking, askedMs: number): Verdict {
   if (patient && (running.length > 0 || silent.some((pooler) => ctx.nowMs < heardByMs(order, pooler, askedMs))))
     return { kind: "wait", waitsFor: waitsFor([...running, ...silent]) };
   if (running.length > 0 && order.force !== true) {
-    const reason = `a transaction runs for longer than ${Math.round((ctx.nowMs - askedMs) / 100) / 10} s: ${running.map(said).join("; ")}`;
-    const nextStep = "wait until it has ended, give it more time with a longer --deadline, or end it with --force";
+    const reason =
+      `a transaction is still running after ${Math.round((ctx.nowMs - askedMs) / 100) / 10} s: ` +
+      `${running.map(said).join("; ")}`;
+    const nextStep =
+      "retry when the transaction has ended, allow more time with --deadline, or terminate it with --force";
     return { kind: "refuse", refusal: { code: "too_slow", reason, missing: [], nextStep } };
   }
   for (const { name } of silent)
-    ctx.note("warn", "pooler_silent", `the pooler ${name} does not answer: its clients may see errors`, { name });
+    ctx.note(
+      "warn",
+      "pooler_silent",
+      `pooler ${name} did not respond to the pause request; its clients may receive errors`,
+      { name },
+    );
   return { kind: "go" };
 }
 
-/** Who keeps a move of databases waiting; null: all clients are held, but for those of poolers that have been silent for long. */
+/**
+ * Describes the clients that delay a migration cutover; null if all are paused, ignoring poolers that have timed out.
+ */
 export function whoseClientsRun(poolers: readonly Pooler[], askedMs: number, nowMs: number): string | null {
   const { running, silent } = heard(poolers, askedMs);
   const waited = [...running, ...(nowMs < askedMs + POOLER_SILENT_MS ? silent : [])];
@@ -90,12 +104,15 @@ function heard(poolers: readonly Pooler[], askedMs: number): Heard {
   };
 }
 
-/** One that has answered no question of this transfer is not waited for anew with each one. */
+/**
+ * The deadline for a pooler's response. It is not renewed for a pooler that has responded to no request of this
+ * transfer.
+ */
 function heardByMs({ firstAskedMs = 0 }: Asking, { answer }: Pooler, askedMs: number): number {
   return (answer !== null && answer.askedMs >= firstAskedMs ? askedMs : firstAskedMs) + POOLER_SILENT_MS;
 }
 
-/** How long transactions may run on. The rest of the deadline is for the order itself. */
+/** How long transactions may continue. The other half of the timeout is left for the operation itself. */
 function drainMs({ untilMs }: Asking, askedMs: number): number {
   return (untilMs - askedMs) / 2;
 }
@@ -105,17 +122,17 @@ function waitsFor(poolers: readonly Pooler[]): string {
 }
 
 function said({ name, answer }: Pooler): string {
-  return `behind ${name}${answer === null || answer.running === "" ? "" : ` ${answer.running}`}`;
+  return `on pooler ${name}${answer === null || answer.running === "" ? "" : ` ${answer.running}`}`;
 }
 
-/** When the poolers' time is over, in ms of `nowMs`'s clock. */
+/** The pooler deadlines of a switchover, in ms on the clock of `nowMs`. */
 export function holdTicksMs({ volatile: { leaderTransfer } }: State): readonly number[] {
   if (leaderTransfer?.stage !== "waiting" || leaderTransfer.askedMs === undefined) return [];
   const { askedMs, firstAskedMs = askedMs } = leaderTransfer;
   return [firstAskedMs, askedMs].map((ms) => ms + POOLER_SILENT_MS).concat(askedMs + drainMs(leaderTransfer, askedMs));
 }
 
-/** The same for the readers of a follower. */
+/** The pooler deadlines of a follower's restart. */
 export function readerTicksMs(restart: RestartOrder): readonly number[] {
   if (restart.stage !== "due" || restart.asked === undefined) return [];
   const { atMs } = restart.asked;

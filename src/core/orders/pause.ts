@@ -1,14 +1,14 @@
 /**
- * While elections are paused, no sidecar starts one by itself. Promises, leases and the orders of operators go on. The
- * newest order to pause or resume spreads with the statuses, and every node keeps it in its state file. So an operator
- * can pause a cluster that has no leader.
+ * While elections are paused, no sidecar starts one automatically. Promises, leases and operator requests continue. The
+ * newest pause or resume request propagates with the statuses and every node persists it, so even a cluster without a
+ * leader can be paused.
  */
 
 import type { NodeStatus, Pause } from "../messages/nodes.js";
 import type { StepContext } from "../state/step_context.js";
 import { otherSystemId } from "../view/self.js";
 
-/** An operator pauses elections, or resumes them. */
+/** Handles a request to pause or resume elections. */
 export function onSetPause(ctx: StepContext, call: string, paused: boolean): void {
   const before = ctx.durable.pause;
   if (before.paused !== paused) adopt(ctx, { paused, number: before.number + 1, by: ctx.self });
@@ -25,17 +25,12 @@ function adopt(ctx: StepContext, pause: Pause): void {
   ctx.promise({ pause });
   if (pause.paused === before.paused) return;
   if (pause.paused)
-    ctx.note(
-      "warn",
-      "paused",
-      `elections are paused by an order given to ${pause.by}: a leader that dies is not replaced`,
-      {
-        by: pause.by,
-        number: pause.number,
-      },
-    );
+    ctx.note("warn", "paused", `elections paused (requested on ${pause.by}): automatic failover is disabled`, {
+      by: pause.by,
+      number: pause.number,
+    });
   else
-    ctx.note("info", "resumed", `elections are resumed by an order given to ${pause.by}`, {
+    ctx.note("info", "resumed", `elections resumed (requested on ${pause.by})`, {
       by: pause.by,
       number: pause.number,
     });

@@ -1,9 +1,9 @@
 /**
- * A restart of this node's Postgres, ordered by an operator.
+ * Restarts the local PostgreSQL at an operator's request.
  *
- * A follower stops its Postgres cleanly. The keeper then treats it like any stopped Postgres: it starts it safely with
- * the present settings, and follows the leader again. The restart is refused if commits would have to wait for this
- * node. A leader hands over first.
+ * A follower shuts PostgreSQL down cleanly. The standby manager then treats it like any stopped server: it starts it
+ * safely with the current settings and follows the leader again. The restart is refused if commits would have to wait
+ * for this node. A leader switches over first.
  */
 
 import { RESTART_HANDOVER_MS } from "../limits.js";
@@ -27,7 +27,6 @@ import { answerRestart, refuseRestart } from "./answers.js";
 import { readersHaveLeft, readerTicksMs } from "./held_clients.js";
 import { onSwitchover, underWay } from "./switchover.js";
 
-/** An operator orders this node to restart its Postgres. */
 export function onRestart(ctx: StepContext, call: string, request: RestartRequest): void {
   const { leading, restart } = ctx.volatile;
   if (restart?.call === call) return;
@@ -41,7 +40,7 @@ export function onRestart(ctx: StepContext, call: string, request: RestartReques
   const unseen = request.pendingOnly && !looked ? notLooked() : null;
   const refusal = notNow(ctx) ?? unseen ?? (force ? null : unsafe(ctx));
   if (refusal !== null) return refuseRestart(ctx, call, refusal);
-  ctx.note("info", "restart_asked", `is to restart its Postgres: ${cause}`, { force });
+  ctx.note("info", "restart_asked", `PostgreSQL restart requested: ${cause}`, { force });
   const order = { call, force, postmasterPid: ctx.postgres.postmasterPid, untilMs: ctx.nowMs + deadlineMs, cause };
   if (leading === null) {
     const flush = ctx.background({ kind: "checkpoint" });
@@ -60,40 +59,43 @@ function no(
   return { code, reason, missing, nextStep };
 }
 
-/** This node knows of a trouble that a restart would run into. */
+/** The refusal for a detected problem that the restart would run into. */
 function troubled(ctx: StepContext, code: "setting_refused" | "would_not_start"): OrderRefusal | null {
   const trouble = ctx.postgres.troubles.find((each) => each.code === code);
   return trouble === undefined ? null : no(code, trouble.text, trouble.next);
 }
 
 function notLooked(): OrderRefusal {
-  return no("not_looked", "it is not known yet which settings wait for a restart", "ask again in a moment");
+  return no("not_looked", "the settings pending a restart have not been checked yet", "retry shortly");
 }
 
 /** The refusals that `--force` does not override. */
 function notNow(ctx: StepContext): OrderRefusal | null {
   const { stopping, restart, leaderTransfer, leading } = ctx.volatile;
   if (ctx.config.witness === true)
-    return no("no_postgres", `${ctx.self} is a witness and has no Postgres`, "name another node");
-  if (stopping) return no("stopping", `${ctx.self} is being stopped`, "start its sidecar: Postgres is started with it");
-  if (restart !== null) return no("restart_under_way", "a restart is under way", "see quorate status");
+    return no("no_postgres", `${ctx.self} is a witness and does not run PostgreSQL`, "specify another node");
+  if (stopping)
+    return no("stopping", `${ctx.self} is shutting down`, "start the sidecar, which also starts PostgreSQL");
+  if (restart !== null) return no("restart_under_way", "a restart is already in progress", "check quorate status");
   if (leaderTransfer !== null) return underWay(leaderTransfer);
   const does = postgresState(ctx.state());
   if (leading !== null || does === "running") return troubled(ctx, "would_not_start");
   return no(
     "not_running",
-    `the Postgres of ${ctx.self} does not run (${does}), and its sidecar starts it as soon as it can`,
-    "see its why_not in quorate status",
+    `PostgreSQL on ${ctx.self} is not running (${does}); the sidecar will start it as soon as possible`,
+    "check the node's why_not in quorate status",
   );
 }
 
-/** The refusals that `--force` overrides. They are checked again right before Postgres is stopped. */
+/** The refusals that `--force` overrides. They are checked again immediately before PostgreSQL is stopped. */
 function unsafe(ctx: StepContext): OrderRefusal | null {
   const { leading } = ctx.volatile;
   return leading === null ? commitsWouldWait(ctx) : (followersFirst(ctx) ?? nextWouldWait(ctx, leading));
 }
 
-/** If this node's copy counts, the leader and the other followers that stream now must be a quorum without it. */
+/**
+ * If this node counts toward the quorum, the leader and the other streaming followers must form a quorum without it.
+ */
 function commitsWouldWait(ctx: StepContext): OrderRefusal | null {
   const state = ctx.state();
   const known = knownLeader(state);
@@ -102,8 +104,8 @@ function commitsWouldWait(ctx: StepContext): OrderRefusal | null {
   if (known === null || !there)
     return no(
       "no_leader",
-      `no established leader is heard, and ${ctx.self} may be needed to elect one`,
-      "wait until a leader is established, or insist with --force",
+      `no established leader is reachable, and ${ctx.self} may be needed to elect one`,
+      "wait until a leader is established, or use --force",
     );
   const rulesInForce = inForce(leader.status.rulesets)?.rulesInForce ?? [];
   if (!rulesInForce.some((ruleset) => memberOf(ruleset, ctx.self)?.incarnation === ctx.durable.incarnation))
@@ -114,8 +116,8 @@ function commitsWouldWait(ctx: StepContext): OrderRefusal | null {
 }
 
 /**
- * While this leader restarts, the next one and the followers that stream now must be a quorum. Where every member is
- * needed anyway, or none streams, the handover itself says what is so.
+ * While this leader restarts, its successor and the streaming followers must form a quorum. If every member is required
+ * anyway, or none is streaming, the decision is left to the switchover.
  */
 function nextWouldWait(ctx: StepContext, { rulesInForce, term }: Leading): OrderRefusal | null {
   const copies = new Set(streamingBeside(ctx.state(), rulesInForce, term));
@@ -128,16 +130,18 @@ function waitsFor(ctx: StepContext, rules: readonly Ruleset[], copies: ReadonlyS
   const members = new Set(rules.flatMap(({ cohort }) => cohort.map(({ id }) => id)));
   const missing = [...members].filter((id) => id !== ctx.self && !copies.has(id));
   const who =
-    missing.length === 0 ? "it is needed" : `${missing.join(" and ")} ${missing.length > 1 ? "do" : "does"} not stream`;
+    missing.length === 0
+      ? "every quorum requires this node"
+      : `${missing.join(" and ")} ${missing.length > 1 ? "are" : "is"} not streaming`;
   return no(
     "commits_would_wait",
-    `without ${ctx.self} no commit could complete: ${who}`,
-    "bring the missing nodes back, or insist with --force: commits then wait until this node is back",
+    `commits would block without ${ctx.self}: ${who}`,
+    "bring the missing nodes back online, or use --force to let commits wait until this node has restarted",
     missing,
   );
 }
 
-/** The other followers that stream from the leader of this term, and whose copy counts. */
+/** The other followers that stream from the leader of this term and count toward the quorum. */
 function streamingBeside(state: State, rulesInForce: readonly Ruleset[], term: bigint): NodeId[] {
   return Object.entries(state.volatile.peers).flatMap(([id, peer]) => {
     if (!isFresh(state, peer) || !peer.status.voter || peer.forgotPromise) return [];
@@ -147,7 +151,7 @@ function streamingBeside(state: State, rulesInForce: readonly Ruleset[], term: b
   });
 }
 
-/** The next leader writes its own settings into the WAL. A follower with a lower value stops replay there. */
+/** The next leader writes its settings to the WAL, and a follower with a lower value stops replay at that record. */
 function followersFirst(ctx: StepContext): OrderRefusal | null {
   const { leading, peers } = ctx.volatile;
   const waiting = (leading?.ruleset.cohort ?? []).filter(({ id }) => {
@@ -158,26 +162,31 @@ function followersFirst(ctx: StepContext): OrderRefusal | null {
   const ids = waiting.map(({ id }) => id);
   return no(
     "followers_first",
-    `${ids.join(" and ")} ${ids.length > 1 ? "wait" : "waits"} for a restart that raises a setting, which a standby needs at least as high as its leader`,
+    `${ids.join(" and ")} ${ids.length > 1 ? "need" : "needs"} a restart to raise a parameter that must be at ` +
+      "least as high on a standby as on the primary",
     `restart ${ids.join(", then ")} first, then the leader`,
     ids,
   );
 }
 
-/** The checkpoint of the order is done: a stop of Postgres is short now. */
+/** The restart's checkpoint is complete, so the shutdown will be fast. */
 export function onFlushed(ctx: StepContext, op: OpId): void {
   const { restart } = ctx.volatile;
   if (restart?.stage === "flushing" && restart.flush === op) ctx.set({ restart: { ...restart, stage: "due" } });
 }
 
-/** The next step of a restart. */
 export function advanceRestart(ctx: StepContext): void {
   const { restart, stopping } = ctx.volatile;
-  // `onHandedOver` goes on from there.
+  // `onHandedOver` continues from that stage.
   if (restart === null || restart.stage === "handing_over") return;
   if (restart.stage === "returning") return awaitReturn(ctx, restart);
-  if (stopping) return refuseRestart(ctx, restart.call, no("stopping", `${ctx.self} is being stopped`, "ask again"));
-  // Postgres has died meanwhile, or is being started for another reason: the next start is the restart.
+  if (stopping)
+    return refuseRestart(
+      ctx,
+      restart.call,
+      no("stopping", `${ctx.self} is shutting down`, "retry when the sidecar is running"),
+    );
+  // PostgreSQL has exited or is being started for another reason, so the next start serves as the restart.
   if (ctx.postgres.process !== "running") return ctx.set({ restart: { ...restart, stage: "returning" } });
   if (restart.stage === "due") return considerStop(ctx, restart);
   if (ctx.nowMs >= restart.untilMs) refuseRestart(ctx, restart.call, tooSlow());
@@ -186,8 +195,8 @@ export function advanceRestart(ctx: StepContext): void {
 function tooSlow(): OrderRefusal {
   return no(
     "too_slow",
-    "its checkpoint or another operation on its Postgres takes longer than the deadline",
-    "ask again with a longer --deadline",
+    "the checkpoint or another PostgreSQL operation did not finish before the deadline",
+    "retry with a longer --deadline",
   );
 }
 
@@ -197,32 +206,36 @@ function considerStop(ctx: StepContext, restart: RestartOrder): void {
     return refuseRestart(
       ctx,
       restart.call,
-      no("leads_now", `${ctx.self} was elected meanwhile`, "ask again: it hands over first"),
+      no(
+        "leads_now",
+        `${ctx.self} has become the leader since the request`,
+        "retry; the node will then switch over first",
+      ),
     );
   const refusal = restart.force ? null : unsafe(ctx);
   if (refusal !== null) return refuseRestart(ctx, restart.call, refusal);
-  // Its settings were tried with the checkpoint.
+  // The settings were validated together with the checkpoint.
   const stays = troubled(ctx, "would_not_start");
   if (stays !== null) return refuseRestart(ctx, restart.call, stays);
   const { op, retryAtMs, postmasterPid } = ctx.postgres;
-  // The process id has to be known: the restart is done once another process runs.
+  // The postmaster PID must be known, because the restart is complete when a different process is running.
   if (pending !== null || catchUp !== null || op !== null || ctx.nowMs < retryAtMs || postmasterPid === null) {
     if (ctx.nowMs >= restart.untilMs) refuseRestart(ctx, restart.call, tooSlow());
     return;
   }
   if (!readersHaveLeft(ctx, restart)) return;
-  ctx.note("info", "restarting", "stops its Postgres, to start it again", {});
+  ctx.note("info", "restarting", "stopping PostgreSQL for a restart", {});
   ctx.operate({ kind: "stop" }, ctx.durable.promise.term);
   ctx.setPostgres(NOT_STREAMING);
   ctx.set({ restart: { ...restart, stage: "returning", postmasterPid } });
 }
 
-/** Answers the operator once clients can read again, from another process than before. */
+/** Replies to the operator once a new postmaster accepts clients. */
 function awaitReturn(ctx: StepContext, order: RestartOrder): void {
   const { call, led } = order;
   const { leading, following } = ctx.volatile;
   const { process, streaming, door, postmasterPid } = ctx.postgres;
-  // The stop failed, and the old process streams again: stop it once more.
+  // The shutdown failed and the old postmaster is streaming again, so retry it.
   if (leading === null && streaming && postmasterPid !== null && postmasterPid === order.postmasterPid)
     return ctx.set({ restart: { ...order, stage: "due" } });
   if (postmasterPid === null || postmasterPid === order.postmasterPid) return giveUpLate(ctx, order);
@@ -236,8 +249,8 @@ function awaitReturn(ctx: StepContext, order: RestartOrder): void {
 function giveUpLate(ctx: StepContext, { call, untilMs }: RestartOrder): void {
   const { stopping } = ctx.volatile;
   if (!stopping && ctx.nowMs < untilMs) return;
-  const reason = stopping ? `${ctx.self} is being stopped` : `${ctx.self} does not stream yet`;
-  answerRestart(ctx, call, { kind: "unknown", reason, nextStep: "see its why_not in quorate status" });
+  const reason = stopping ? `${ctx.self} is shutting down` : `${ctx.self} is not streaming yet`;
+  answerRestart(ctx, call, { kind: "unknown", reason, nextStep: "check the node's why_not in quorate status" });
 }
 
 function back(
@@ -245,14 +258,14 @@ function back(
   call: string,
   result: { readonly leader: NodeId; readonly term: bigint; readonly handedOver: boolean },
 ): void {
-  ctx.note("info", "restarted", `its Postgres was started again, under ${result.leader} in term ${result.term}`, {
+  ctx.note("info", "restarted", `PostgreSQL restarted; ${result.leader} is the leader of term ${result.term}`, {
     term: Number(result.term),
     leader: result.leader,
   });
   answerRestart(ctx, call, { kind: "done", ...result });
 }
 
-/** When the order needs the next step, in ms of `nowMs`'s clock. */
+/** The times at which the restart needs another step, in ms on the clock of `nowMs`. */
 export function restartTicksMs({ volatile: { restart, nowMs } }: State): readonly number[] {
   return restart === null ? [] : [restart.untilMs, ...readerTicksMs(restart)].filter((ms) => ms > nowMs);
 }

@@ -1,9 +1,9 @@
 /**
- * A planned switchover, as long as the old leader is in office.
+ * The part of a planned switchover that runs while the old leader still leads.
  *
- * The leader shuts its door, ends its sessions, and waits until the target has the rest of the log. Then it leaves
- * office, and coordinates the election of the target under a higher term. From the shut door on there is no way back
- * into the old term: whatever fails, a higher one is won, by the old leader if need be.
+ * The leader rejects new clients, terminates its sessions, and waits until the target has all WAL. It then steps down
+ * and coordinates the target's election in a higher term. Once clients are rejected, the old term cannot resume: after
+ * any failure a higher term is won, by the old leader if necessary.
  */
 
 import { LAG_CAUGHT_UP_BYTES } from "../limits.js";
@@ -25,13 +25,12 @@ import { isDoubted, isFresh } from "../view/peers.js";
 import { refuseHandover } from "./answers.js";
 import { holdsClients } from "./held_clients.js";
 
-/** Looks at Postgres since the door is shut: the first may have begun while clients were still writing. */
+/** Polls required after client access is closed. The first may have started while clients were still writing. */
 const LOOKS_NEEDED = 2;
 
-/** A leader whose commits no longer wait for a quorum hands over within this time, in ms. */
+/** Time limit for the switchover of a leader whose commits no longer wait for a quorum, in ms. */
 const HAND_OVER_WITHIN_MS = 1000;
 
-/** An operator asks this leader to let another node lead. */
 export function onSwitchover(ctx: StepContext, call: string, request: HandoverRequest): void {
   const { leading, leaderTransfer, following } = ctx.volatile;
   if (leaderTransfer?.call === call) return;
@@ -61,7 +60,7 @@ export function onSwitchover(ctx: StepContext, call: string, request: HandoverRe
   ctx.note(
     "info",
     "switchover_asked",
-    `is to hand over to ${request.to ?? "the best-placed follower"}: ${request.cause}`,
+    `switchover to ${request.to ?? "the best available follower"} requested: ${request.cause}`,
     {
       term: Number(leading.term),
       to: request.to,
@@ -72,21 +71,21 @@ export function onSwitchover(ctx: StepContext, call: string, request: HandoverRe
 export function underWay({ kind, to, stage, cause }: LeaderTransfer): OrderRefusal {
   return {
     code: "handover_under_way",
-    reason: `another ${kind}${to === null ? "" : ` to ${to}`} is under way (${stage}): ${cause}`,
+    reason: `another ${kind}${to === null ? "" : ` to ${to}`} is in progress (${stage}): ${cause}`,
     missing: [],
     nextStep:
       stage === "waiting"
-        ? "wait until it is done, or take it back with quorate cancel"
-        : "wait until it is done, then ask again",
+        ? "wait until it has finished, or cancel it with quorate cancel"
+        : "wait until it has finished, then retry",
   };
 }
 
 function notLeader(ctx: StepContext, leader: NodeId | null): OrderRefusal {
   return {
     code: "not_leader",
-    reason: `${ctx.self} does not lead, or is not established yet; an established leader hands over`,
+    reason: `${ctx.self} is not an established leader, so it cannot switch over`,
     missing: [],
-    nextStep: leader === null ? "ask again once a leader is established" : `ask ${leader}`,
+    nextStep: leader === null ? "retry when a leader is established" : `send the request to ${leader}`,
   };
 }
 
@@ -101,7 +100,7 @@ export function handOver(ctx: StepContext): void {
 
 function leftOffice(ctx: StepContext, leaderTransfer: LeaderTransfer): void {
   if (leaderTransfer.stage === "waiting") return refuseHandover(ctx, leaderTransfer.call, notLeader(ctx, null));
-  // Its Postgres died behind the shut door, or it was recruited: the target is still to lead.
+  // PostgreSQL exited after clients were rejected, or this node was recruited. The target should still be elected.
   ctx.set({ leaderTransfer: { ...leaderTransfer, stage: "electing" } });
 }
 
@@ -114,7 +113,7 @@ function considerDraining(ctx: StepContext, leading: Leading, leaderTransfer: Le
     if (!obstacle.passing || late) return refuseHandover(ctx, leaderTransfer.call, obstacle.refusal);
     const waitsFor = obstacle.refusal.reason;
     if (waitsFor === leaderTransfer.waitsFor) return;
-    // Poolers that hold their clients already let them go: this may take long.
+    // The wait may be long, so let poolers that have already paused resume their clients.
     const { askedMs: _, ...rest } = leaderTransfer;
     return ctx.set({ leaderTransfer: { ...rest, waitsFor } });
   }
@@ -125,24 +124,29 @@ function considerDraining(ctx: StepContext, leading: Leading, leaderTransfer: Le
 function drain(ctx: StepContext, leaderTransfer: LeaderTransfer): void {
   const { to, term, untilMs } = leaderTransfer;
   ctx.set({ leaderTransfer });
-  ctx.note("info", "draining", `shuts its door: ${to} takes the rest of the log, and is to lead`, {
-    term: Number(term),
-    to,
-  });
+  ctx.note(
+    "info",
+    "draining",
+    `switchover to ${to}: rejecting new client connections and waiting for ${to} to receive the remaining WAL`,
+    {
+      term: Number(term),
+      to,
+    },
+  );
   ctx.operate({ kind: "drain", deadlineMs: Math.max(0, untilMs - ctx.nowMs) }, term);
 }
 
 /**
- * Leaves office although Postgres still serves. If another node can take over, it gets the rest of the log first:
- * leaving at once would end the connections over which the followers receive it.
+ * Steps down while PostgreSQL is still running. If another node can take over, it first receives the remaining WAL,
+ * because stepping down immediately would end the replication connections.
  */
 export function leaveInOrder(ctx: StepContext, code: string, cause: string): void {
   if (!handOverByItself(ctx, cause)) stepDown(ctx, code, cause);
 }
 
 /**
- * Begins a switchover that nobody has ordered, if it can be carried out now. Returns whether it has begun.
- * @param suits which nodes may lead next.
+ * Starts an automatic switchover if one is possible now, and returns whether it started.
+ * @param suits Selects the acceptable successors.
  */
 export function handOverByItself(
   ctx: StepContext,
@@ -150,7 +154,7 @@ export function handOverByItself(
   suits: (id: NodeId) => boolean = () => true,
 ): boolean {
   const { leading, leaderTransfer } = ctx.volatile;
-  // While elections are paused a leader starts no switchover by itself.
+  // While elections are paused, a leader starts no automatic switchover.
   const may = leaderTransfer === null && ctx.postgres.op === null && !ctx.durable.pause.paused;
   const to = leading === null || !may ? null : bestPlaced(ctx, leading, suits);
   if (leading === null || to === null) return false;
@@ -173,7 +177,7 @@ export function handOverByItself(
 
 interface Obstacle {
   readonly refusal: OrderRefusal;
-  /** The obstacle may go away by itself, so the order waits until its deadline. */
+  /** The blocker may clear by itself, so the request waits until its deadline. */
   readonly passing: boolean;
 }
 
@@ -186,16 +190,16 @@ function noCandidate(ctx: StepContext, leading: Leading): Obstacle {
   if (full.length > 0)
     return obstacle(false, {
       code: "nobody_to_lead",
-      reason: `only ${full.join(" and ")} could lead, without room on the disk`,
+      reason: `all possible leaders are low on disk space: ${full.join(" and ")}`,
       missing: full,
-      nextStep: `make room there, or name ${full.join(" or ")}`,
+      nextStep: `free up disk space, or specify ${full.join(" or ")} as the target`,
     });
-  const reason = "no follower that may lead streams from this leader";
+  const reason = "no eligible follower is streaming from this leader";
   return obstacle(false, {
     code: "nobody_to_lead",
     reason,
     missing: [],
-    nextStep: "see in quorate status why none streams, then ask again",
+    nextStep: "check in quorate status why no follower is streaming, then retry",
   });
 }
 
@@ -204,23 +208,24 @@ function obstacleTo(ctx: StepContext, leading: Leading, to: NodeId): Obstacle | 
   const member = memberOf(leading.ruleset, to);
   const no = (code: OrderRefusal["code"], reason: string, nextStep: string) =>
     obstacle(false, { code, reason, missing: [to], nextStep });
-  if (to === ctx.self) return no("target_leads", `${to} leads already`, "name another node");
-  if (member === undefined) return no("target_unknown", `${to} is no member of the cohort`, "see quorate status");
-  if (!member.eligible) return no("target_not_eligible", `the rules do not let ${to} lead`, "name another node");
+  if (to === ctx.self) return no("target_leads", `${to} is already the leader`, "specify another node");
+  if (member === undefined) return no("target_unknown", `${to} is not a member of the cluster`, "check quorate status");
+  if (!member.eligible)
+    return no("target_not_eligible", `${to} is not eligible to lead under the current ruleset`, "specify another node");
   const sender = lookUp(leading.senders, to);
   const status = lookUp(ctx.volatile.peers, to)?.status;
   if (sender === undefined || lookUp(leading.liveIncarnations, to) !== member.incarnation || status == null)
     return no(
       "target_not_streaming",
-      `${to} does not stream from ${ctx.self}`,
-      `see in quorate status what ${to} lacks, or name another node`,
+      `${to} is not streaming from ${ctx.self}`,
+      `check ${to} in quorate status, or specify another node`,
     );
   if (isDoubted(lookUp(ctx.volatile.peers, to)))
     return obstacle(true, {
       code: "target_without_vote",
-      reason: `${to} may lack what it acknowledged, and has no vote until it has caught up`,
+      reason: `${to} may be missing WAL that it acknowledged, and cannot vote until it has caught up`,
       missing: [to],
-      nextStep: "wait until it has caught up, or name another node",
+      nextStep: "wait until the node has caught up, or specify another node",
     });
   const unflushed = leading.flushLsn - sender.flushLsn;
   const unreplayed = (status.flushLsn ?? 0n) - (status.replayLsn ?? status.flushLsn ?? 0n);
@@ -228,13 +233,15 @@ function obstacleTo(ctx: StepContext, leading: Leading, to: NodeId): Obstacle | 
   if (behind <= LAG_CAUGHT_UP_BYTES) return null;
   return obstacle(true, {
     code: "target_lags",
-    reason: `${to} is ${behind} bytes behind, and writes would have to wait for it`,
+    reason: `${to} has a replication lag of ${behind} bytes, which would prolong the write downtime`,
     missing: [to],
-    nextStep: "wait until it has caught up, or ask with a later deadline",
+    nextStep: "wait until the node has caught up, or retry with a longer --deadline",
   });
 }
 
-/** Why this leader cannot leave now: its rules are being changed, or too few nodes could elect the next leader. */
+/**
+ * Why this leader cannot step down now: a ruleset change is in progress, or too few nodes could elect the successor.
+ */
 function obstacleNow(ctx: StepContext, leading: Leading, to: NodeId): Obstacle | null {
   if (leading.change !== null)
     return obstacle(false, {
@@ -245,19 +252,19 @@ function obstacleNow(ctx: StepContext, leading: Leading, to: NodeId): Obstacle |
   if (leading.mark !== "durable")
     return obstacle(true, {
       code: "not_decided",
-      reason: `the ruleset that term ${leading.term} began with is not decided yet`,
+      reason: `the first ruleset of term ${leading.term} is not decided yet`,
       missing: [],
-      nextStep: "ask again in a moment",
+      nextStep: "retry shortly",
     });
   const reason = { term: leading.term, leader: ctx.self, firstHand: true, cause: "", sinceMs: ctx.nowMs };
   const answers = answersFromStatuses(ctx.state(), reason);
   const decision = decide(answers, ctx.config.initial, byRank(ctx.state()), [], (id) => id === to);
   if (decision.ok) return null;
   const { reason: why, missing, nextStep } = fitted(ctx.state(), decision.blocked);
-  return obstacle(false, { code: "not_possible", reason: `${to} could not be elected: ${why}`, missing, nextStep });
+  return obstacle(false, { code: "not_possible", reason: `${to} cannot be elected: ${why}`, missing, nextStep });
 }
 
-/** The followers that could lead, now or in a moment. */
+/** The followers that could become leader, now or shortly. */
 function ableToLead(ctx: StepContext, leading: Leading): NodeId[] {
   return Object.keys(leading.senders).filter((id) => {
     const found = obstacleTo(ctx, leading, id);
@@ -265,9 +272,7 @@ function ableToLead(ctx: StepContext, leading: Leading): NodeId[] {
   });
 }
 
-/**
- * Of the followers that could lead and have room on their disks, the one that has most of the log; among equals by rank.
- */
+/** The possible successor with the most WAL among those with free disk space. Ties are broken by rank. */
 function bestPlaced(ctx: StepContext, leading: Leading, suits: (id: NodeId) => boolean = () => true): NodeId | null {
   const byName = byRank(ctx.state());
   const able = ableToLead(ctx, leading).filter((id) => !hasFullDisk(ctx.state(), id) && suits(id));
@@ -278,7 +283,7 @@ function bestPlaced(ctx: StepContext, leading: Leading, suits: (id: NodeId) => b
   return able[0] ?? null;
 }
 
-/** After the door is shut and no commit waits, a look at Postgres shows whether the target has the whole log. */
+/** Once clients are rejected and no commit is waiting, each poll shows whether the target has all WAL. */
 export function onLook(ctx: StepContext, seen: Observation): void {
   const { leaderTransfer, leading } = ctx.volatile;
   if (
@@ -293,40 +298,50 @@ export function onLook(ctx: StepContext, seen: Observation): void {
   const drained = looks >= LOOKS_NEEDED && has >= seen.flushLsn;
   ctx.set({ leaderTransfer: { ...leaderTransfer, looks, stage: drained ? "electing" : "draining" } });
   if (!drained) return;
-  ctx.note("info", "drained", `${leaderTransfer.to} has the whole log`, {
+  ctx.note("info", "drained", `switchover target ${leaderTransfer.to} has received all WAL`, {
     term: Number(leaderTransfer.term),
     to: leaderTransfer.to,
   });
-  stepDown(ctx, "switchover", `hands over to ${leaderTransfer.to}`);
+  stepDown(ctx, "switchover", `switching over to ${leaderTransfer.to}`);
 }
 
-/** Begins the election early: when the deadline is over, the door could not be shut, or the target is gone. */
+/**
+ * Starts the election early if the deadline has passed, client access could not be closed, or the target is
+ * unreachable.
+ */
 function considerElecting(ctx: StepContext, leaderTransfer: LeaderTransfer): void {
   const { postgres, peers } = ctx.volatile;
   const gone = !isFresh(ctx.state(), lookUp(peers, leaderTransfer.to ?? ""));
   const failed = postgres.op === null && postgres.door === "open";
   if (!gone && !failed && ctx.nowMs < leaderTransfer.untilMs) return;
   const why = gone
-    ? `${leaderTransfer.to} is not heard any more`
+    ? `target ${leaderTransfer.to} is unreachable`
     : failed
-      ? "the door could not be shut"
-      : "the deadline is over";
-  // A term whose door was shut is not resumed: a higher one is won, by this node if the target is not elected in time.
-  // Where the door could not be shut, the target has less time: writes are out until a leader is established.
+      ? "could not reject client connections"
+      : "the deadline has passed";
+  // Once client access was closed, the term cannot resume. A higher one is won, by this node if the target is not
+  // elected in time. If closing failed, the target gets less time, because writes are unavailable until a leader is
+  // established.
   const untilMs = failed ? Math.min(leaderTransfer.untilMs, ctx.nowMs + HAND_OVER_WITHIN_MS) : leaderTransfer.untilMs;
   ctx.set({ leaderTransfer: { ...leaderTransfer, stage: "electing", untilMs } });
-  ctx.note("warn", "switchover_failed", `${why}: goes on under a higher term, not under ${leaderTransfer.term}`, {
-    code: gone ? "target_unreachable" : failed ? "clients_not_rejected" : "deadline",
-    term: Number(leaderTransfer.term),
-    to: leaderTransfer.to,
-  });
+  ctx.note(
+    "warn",
+    "switchover_failed",
+    `could not complete the switchover as planned: ${why}. Term ${leaderTransfer.term} ends, and a leader will be ` +
+      "elected in a higher term.",
+    {
+      code: gone ? "target_unreachable" : failed ? "clients_not_rejected" : "deadline",
+      term: Number(leaderTransfer.term),
+      to: leaderTransfer.to,
+    },
+  );
 }
 
-// A leader whose disk is full lets a node with room lead, before its Postgres can write no more.
+// A leader that is low on disk space switches over before PostgreSQL can no longer write.
 
 /**
- * The next leader needs so many times the room that is left here. Where all nodes hold the same data on equal disks, all fill
- * at the same time: a handover would only move the fault, and come back.
+ * The successor needs this many times the leader's free space. Nodes with equal disks fill up together, and a
+ * switchover would only pass the fault back and forth.
  */
 const MORE_ROOM = 4;
 
@@ -334,11 +349,11 @@ export function leaveFullDisk(ctx: StepContext): void {
   const { leading, stopping, startedMs } = ctx.volatile;
   const { room } = ctx.postgres;
   if (room?.lacking !== true || leading?.stage !== "established" || stopping) return;
-  // One handover a minute at most, however the nodes take turns to fill.
+  // At most one switchover per minute, even if the nodes fill up in turn.
   if (!hasPassed(ctx, leading.establishedMs ?? startedMs, ctx.config.timings.stallAgainMs)) return;
   const hasMore = (id: NodeId) => {
     const theirs = lookUp(ctx.volatile.peers, id)?.status?.room;
     return theirs !== undefined && !theirs.lacking && theirs.freeBytes >= MORE_ROOM * room.freeBytes;
   };
-  handOverByItself(ctx, `the disk of ${ctx.self} is full`, hasMore);
+  handOverByItself(ctx, `${ctx.self} is low on disk space`, hasMore);
 }

@@ -1,7 +1,12 @@
 /**
- * From the answers of nodes to the one proposal that is safe, or to the reason why there is none
- * (docs/development/protocol.md#sufficient-recruitments). The pre-vote asks it about statuses, the election about promises: one
- * function, so the two cannot differ.
+ * Computes a safe proposal from the nodes' replies, or the reason why there is none
+ * (docs/development/protocol.md#sufficient-recruitments). The pre-vote passes statuses and the election passes promises
+ * to the same function, so the two cannot disagree.
+ *
+ * Example: n1, n2 and n3 use `majority`, and leader n1 has failed. n2 replies with 2:0/50 and n3 with 2:0/40. n1 cannot
+ * reach a quorum without them (revocation), and together they are a quorum for n2 (candidacy). Every acknowledged
+ * commit is on one of them, so n2 is promoted at 2:0/50. If n2 were ineligible, n3 would first catch up to 2:0/50 from
+ * n2.
  */
 
 import { comparePositions, isEmptyPosition, POSITION_EMPTY, type Position } from "../log/position.js";
@@ -21,9 +26,9 @@ import type { Answer, Decision, FailedCatchUp, Proposal } from "../state/electio
 import { ifVoid, writersMissing } from "./void.js";
 
 /**
- * @param prefer orders candidates with equal positions, the best first.
- * @param failed catch-ups that failed in this attempt: none of them is tried again.
- * @param mayBeCandidate which nodes an operator's order lets lead; it only ever removes candidates.
+ * @param prefer Orders candidates with equal positions, best first.
+ * @param failed The catch-ups that failed in this attempt, which are not retried.
+ * @param mayBeCandidate The nodes that an operator request permits as leader. It can only remove candidates.
  */
 export function decide(
   answers: readonly Answer[],
@@ -39,19 +44,20 @@ export function decide(
   if (systems.length > 1) {
     return blocked(
       "mixed_clusters",
-      `the nodes hold data of different systems: ${withData.map((a) => `${a.id} of ${a.systemIdentifier}`).join(", ")}`,
+      "the nodes have different system identifiers: " +
+        `${withData.map((a) => `${a.id} has ${a.systemIdentifier}`).join(", ")}`,
       [],
-      "move the data directory of the wrong system aside, then start its node again",
+      "move the data directory with the wrong system identifier aside, then restart that node",
     );
   }
-  // Data without a ruleset is that of a cluster to be: an operator adopts it, or a node would count it as nothing.
+  // Data without a ruleset means bootstrap: it is being adopted, or its node would have reported it as empty.
   if (withData.every((a) => inForce(a.rulesets) === undefined)) {
     const hadData = answers.filter((a) => !a.stranger && a.systemIdentifier !== null && isEmptyPosition(a.position));
     return found(voters, strangers, idsOf(hadData), initial, prefer);
   }
-  // Any subset of the answers may be the recruitment. Among those whose newest position is p, the one with all nodes up
-  // to p is the best: both conditions are monotone, and all nodes at p have the same log. So one try for each p is
-  // enough.
+  // Any subset of the replies may serve as the recruitment. Among the subsets whose newest position is p, the best one
+  // has all nodes at or before p: revocation and candidacy are monotonic, and all nodes at p have the same WAL. One try
+  // per position is therefore enough.
   let first: Decision | undefined;
   for (const position of distinctPositions(withData)) {
     const recruited = voters.filter((a) => comparePositions(a.position, position) <= 0);
@@ -59,7 +65,7 @@ export function decide(
     if (decision.ok) return decision;
     first ??= decision;
   }
-  return first ?? blocked("nobody", "no node answered", [], "start the nodes");
+  return first ?? blocked("nobody", "no node responded", [], "start the nodes");
 }
 
 export interface Choice {
@@ -82,10 +88,16 @@ function decideAt(
   const newest = recruited.filter((a) => comparePositions(a.position, position) === 0);
   const rules = rulesOf(newest);
   if (rules === undefined)
-    return blocked("no_ruleset", "the newest log holds no ruleset", [], "this is a defect: please report it");
+    return blocked(
+      "no_ruleset",
+      "the newest WAL contains no ruleset",
+      [],
+      "this is a bug in Quorate; please report it",
+    );
   const asIs = choose(rules, null, position, recruited, wish);
   if (asIs !== null) return { ok: true, proposal: asIs };
-  // An undecided ruleset is finished if that is possible, even by a catch-up. Else it is void, if the answers prove it.
+  // Complete an undecided ruleset if possible, even if that needs a catch-up. Otherwise void it, if the replies prove
+  // it void.
   const voided = ifVoid(rules, recruited);
   const without = voided === null ? null : choose(voided, rules.newestNumber, position, recruited, wish);
   if (without !== null) return { ok: true, proposal: without };
@@ -100,7 +112,7 @@ export function choose(
   { prefer, failed, mayBeCandidate }: Choice,
 ): Proposal | null {
   const failures = (id: NodeId) => failed.filter(({ candidate }) => candidate === id).length;
-  // Another candidate is tried before another source: the candidate may be why a catch-up failed.
+  // Try another candidate before another source, because the candidate may have caused the failed catch-up.
   const inOrder = [...recruited].sort(
     (a, b) => failures(a.id) - failures(b.id) || mostReplayedFirst(a, b) || prefer(a.id, b.id),
   );
@@ -111,7 +123,7 @@ export function choose(
     const source = isNewest
       ? null
       : sources.find((from) => covers(from, answer) && !hasFailed(failed, candidate, from.id));
-    // An empty node would need a clone, and a clone does not end at exactly this position.
+    // An empty node would need a clone, which cannot end at exactly this position.
     if (source === undefined || (source !== null && isEmptyPosition(answer.position))) continue;
     if (!mayBeCandidate(candidate) || !mayLead(rules.newest, answer)) continue;
     if (!sufficesByIncarnation(rules, recruited, candidate)) continue;
@@ -131,7 +143,10 @@ export function choose(
   return null;
 }
 
-/** The rules of the log that all these answers have. If none has replayed it, they are provisional (docs/development/protocol.md#replay-lag). */
+/**
+ * The rulesets of replies with equal positions. They are provisional if no reply has replayed that position
+ * (docs/development/protocol.md#replay-lag).
+ */
 export function rulesOf(equal: readonly Answer[]): InForce | undefined {
   return inForce((equal.find(isReplayed) ?? equal[0])?.rulesets ?? []);
 }
@@ -140,13 +155,13 @@ export function isReplayed({ replayLsn }: Pick<Answer, "replayLsn">): boolean {
   return replayLsn === undefined;
 }
 
-/** The candidate must replay up to the newest position, whether it has that WAL already or not. */
+/** The candidate must replay up to the newest position, whether or not it already has that WAL. */
 function mostReplayedFirst(a: Answer, b: Answer): number {
   const replayed = ({ position, replayLsn }: Answer) => ({ ...position, lsn: replayLsn ?? position.lsn });
   return comparePositions(replayed(b), replayed(a)) || Number(isReplayed(b)) - Number(isReplayed(a));
 }
 
-/** A witness keeps the end of the log alone. */
+/** Whether the source still has the WAL that the candidate needs. A witness keeps only recent WAL. */
 function covers({ walFrom }: Answer, { position }: Answer): boolean {
   return walFrom === undefined || walFrom <= position.lsn;
 }
@@ -161,14 +176,15 @@ function mayLead(ruleset: Ruleset, answer: Answer): boolean {
 }
 
 /**
- * A wiped node that came back under its old name does not count in rulesets that name its old incarnation
+ * A wiped node that returned under its old name does not count in rulesets that list its old incarnation
  * (docs/development/protocol.md#h8).
  */
 function sufficesByIncarnation(rules: InForce, recruited: readonly Answer[], candidate: NodeId): boolean {
   return rules.all.every((ruleset) => {
     const known = membersAmong(ruleset, recruited);
-    // A candidate that is no member there needs a quorum of some eligible member (docs/development/protocol.md#h5). If the ruleset
-    // names another incarnation of it, its answer must not count.
+    // A candidate that is not a member of this ruleset needs the quorum of some eligible member
+    // (docs/development/protocol.md#h5). If the ruleset lists another incarnation of the candidate, its reply must not
+    // count.
     const withCandidate = memberOf(ruleset, candidate) === undefined ? new Set([...known, candidate]) : known;
     return revokes(ruleset, known) && carries(ruleset, withCandidate, candidate);
   });
@@ -191,9 +207,11 @@ function explain(
   if (wiped.length > 0) {
     return blocked(
       "wiped_node",
-      `${wiped.join(", ")} was wiped and came back under its old name: the copies and promises that it had are lost, so it does not count`,
+      `cannot count ${wiped.join(", ")} toward the quorum: a wiped node has lost its WAL and promises, even if ` +
+        "it returns under its old name",
       wiped,
-      "bring the other nodes back: their leader makes it a member again; if they are lost, bring back its old data and state directories",
+      "bring the other nodes back online so that their leader restores the membership; if they are lost, restore " +
+        "the wiped node's old data and state directories",
     );
   }
   const additions = missingBeside(rules, known);
@@ -204,20 +222,23 @@ function explain(
     const instead =
       writers.length === 0
         ? ""
-        : `; ${writers.join(" and ")}, which proposed the undecided rules, would do as well: if its log does not mark them decided, they are void`;
+        : `; alternatively, ${writers.join(" and ")} proposed the undecided ruleset and can prove it void, unless ` +
+          "it was marked as decided there";
     return blocked(
       "not_enough",
-      `${recruited.map((a) => a.id).join(", ") || "no node"} cannot prove that nothing acknowledged is lost without ${sets}${instead}`,
+      `cannot elect a leader without risking data loss: ${recruited.map((a) => a.id).join(", ") || "no node"} ` +
+        `available, but the election also needs ${sets}${instead}`,
       missing,
-      `bring ${sets} back (its sidecar must run, and be reachable)`,
+      `bring ${sets} back online (the sidecar must be running and reachable)`,
     );
   }
   if (newest.every(({ walFrom }) => walFrom !== undefined)) return onWitnessesAlone(idsOf(newest));
   return blocked(
     "needs_catch_up",
-    `the newest log is on ${newest.map((a) => a.id).join(", ")}, which may not lead, and no other node that answered could take it from there and lead`,
+    `the newest WAL is only on ${newest.map((a) => a.id).join(", ")}, which cannot become leader, and no other ` +
+      "available node can catch up and become leader",
     newest.map((a) => a.id),
-    "bring the other nodes back, so that one with this log can lead",
+    "bring the other nodes back online so that a node with this WAL can become leader",
   );
 }
 
@@ -225,13 +246,16 @@ function onWitnessesAlone(witnesses: readonly NodeId[]): Decision {
   const who = witnesses.join(" and ");
   return blocked(
     "needs_catch_up",
-    `the newest log is on ${who}, and a witness keeps its end alone: no node that answered could go on from its own data with that`,
+    `the newest WAL is only on ${who}, and a witness keeps only recent WAL: no available data node is recent ` +
+      "enough to catch up from it",
     witnesses,
-    `bring the other nodes back, so that one with this log can lead. If their data is lost for good, restore a backup; or stop ${who}, and name all of them to quorate give-up, which loses the commits that the remaining nodes lack`,
+    "bring the other nodes back online so that a node with this WAL can become leader. If their data is " +
+      `permanently lost, restore a backup, or stop ${who} and force-remove all of these nodes with quorate ` +
+      "give-up, which loses the commits that the remaining nodes do not have",
   );
 }
 
-/** A blocked node asks after every event, while the rules and the nodes that answer seldom change. */
+/** Caches `missingBeside`. A blocked node evaluates it after every event, but its inputs rarely change. */
 const missingKnown = new WeakMap<InForce, Map<string, NodeId[][]>>();
 
 function missingBeside(rules: InForce, known: ReadonlySet<NodeId>): NodeId[][] {
@@ -244,8 +268,8 @@ function missingBeside(rules: InForce, known: ReadonlySet<NodeId>): NodeId[][] {
 }
 
 /**
- * A new cluster needs all its nodes, all with the same initial ruleset (docs/development/protocol.md#h9). All are empty, or the one
- * with the newest of the data that an operator adopts leads: no other one has all that was ever acknowledged.
+ * Bootstrap requires all nodes, with the same initial ruleset (docs/development/protocol.md#h9). Either all are empty,
+ * or the node with the newest adopted data leads, because only that node has every acknowledged commit.
  */
 function found(
   voters: readonly Answer[],
@@ -258,19 +282,20 @@ function found(
   if (holders.length > 0)
     return blocked(
       "founded_already",
-      `${holders.join(" and ")} ${holders.length > 1 ? "hold" : "holds"} data, and no file and no ruleset known here names ${holders.length > 1 ? "them" : "it"}: no other cluster is founded beside it`,
+      `bootstrap refused: ${holders.join(" and ")} ${holders.length > 1 ? "have" : "has"} data, but ` +
+        `${holders.length > 1 ? "are" : "is"} not in this node's configuration or rulesets`,
       [],
-      "start the nodes that hold the data, or name them in the configuration",
+      "start the nodes that have the data, or add them to the configuration",
     );
   const missing = initial.nodes.map((n) => n.id).filter((id) => !voters.some((a) => a.id === id));
   const told = voters.filter((a) => a.initial === FOUNDS_NOTHING).map((a) => a.id);
   if (told.length > 0) return existsAlready(told, missing);
-  // To start the missing nodes as new ones is no advice for a cluster that exists.
+  // If the cluster exists, the hint must not suggest starting the missing nodes as new ones.
   if (hadData.length > 0 && missing.length > 0) return existsAlready(hadData, missing);
   if (missing.length > 0) {
     return blocked(
       "founding_incomplete",
-      `there is no cluster yet: all of its nodes found it at once; waiting for ${missing.join(", ")}`,
+      `bootstrap requires all nodes; waiting for ${missing.join(", ")}`,
       missing,
       `start ${missing.join(" and ")}`,
     );
@@ -280,9 +305,9 @@ function found(
   if (different.length > 0) {
     return blocked(
       "different_configuration",
-      `${different.join(", ")} was started with another policy or other nodes than this one`,
+      `the policy or node list on ${different.join(", ")} differs from this node's configuration`,
       different,
-      "put the same configuration file on every host and start again",
+      "install the same configuration file on every host and restart the sidecars",
     );
   }
   const ruleset = firstRules(initial, voters);
@@ -323,18 +348,32 @@ function newestOf(answers: readonly Answer[]): Position {
 
 function noFounder(holders: readonly NodeId[]): Decision {
   if (holders.length === 0)
-    return blocked("nobody", "the configuration names no node that may lead under its policy", [], "add one to it");
+    return blocked(
+      "nobody",
+      "no node in the configuration can become leader under the configured policy",
+      [],
+      "add an eligible node to the configuration",
+    );
   const who = holders.join(" and ");
-  return blocked("nobody", `${who} has the newest data, and may not lead by the configuration`, [], `let ${who} lead`);
+  return blocked(
+    "nobody",
+    `the newest data is on ${who}, which cannot become leader under the configuration`,
+    [],
+    `make ${who} eligible to lead in the configuration`,
+  );
 }
 
-/** All nodes that answer are empty, and one of them knows that the cluster exists: the data is on other nodes. */
+/** All responding nodes are empty, but one reports that the cluster exists, so the data is on other nodes. */
 function existsAlready(told: readonly NodeId[], missing: readonly NodeId[]): Decision {
   return blocked(
     "founded_already",
-    `no node that answers has the data, and ${told.join(" and ")} ${told.length > 1 ? "know" : "knows"} that the cluster exists (founded: true in the file, seen before, or data under another name): no other one is founded`,
+    `bootstrap refused: no available node has the data, but ${told.join(" and ")} ` +
+      `${told.length > 1 ? "report" : "reports"} that the cluster exists (founded: true is set, the cluster was ` +
+      "observed earlier, or there is data under another name)",
     missing,
-    `bring ${[...missing, "a node that has the data"].join(" or ")} back, and if the file got other names for the cluster or its nodes, the old ones. Only if the data is lost on every node: remove the state directories and \`founded: true\` from the files to begin anew`,
+    `bring ${[...missing, "a node that has the data"].join(" or ")} back online. If the cluster or its nodes ` +
+      "were renamed in the configuration, restore the old names. Only if the data is lost on every node, remove " +
+      `the state directories and \`founded: true\` from the configuration files to bootstrap again`,
   );
 }
 
@@ -342,7 +381,7 @@ function blocked(code: string, reason: string, missing: readonly NodeId[], nextS
   return { ok: false, blocked: { code, reason, missing, nextStep } };
 }
 
-/** The rules that a new cluster begins with. */
+/** The initial ruleset of a new cluster. */
 export function firstRules(
   initial: InitialRuleset,
   nodes: readonly Pick<Answer, "id" | "incarnation">[] = [],

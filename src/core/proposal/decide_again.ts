@@ -1,4 +1,4 @@
-/** Remembers the last decision: a blocked node asks after every event, and the answers seldom change. */
+/** Caches the last decision. A blocked node decides after every event, but the replies rarely change. */
 
 import type { NodeId } from "../ruleset/ruleset.js";
 import { sameItems } from "../same_items.js";
@@ -7,21 +7,21 @@ import type { NodeConfig } from "../state/state.js";
 import { decide } from "./decide.js";
 import { decideGivingUp } from "./give_up.js";
 
-/** What an operator's order says of an election: it only ever removes candidates. */
+/** The constraints that an operator request puts on an election. They can only remove candidates. */
 export interface CandidateRule {
   readonly mayBeCandidate: (id: NodeId) => boolean;
-  /** Orders candidates with equal positions, the best first. */
+  /** Orders candidates with equal positions, best first. */
   readonly prefer: (a: NodeId, b: NodeId) => number;
-  /** Members that are given up if no leader can be elected otherwise; null: none. */
+  /** The members to force-remove if no leader can be elected otherwise; null if none. */
   readonly givingUp: GivingUp | null;
 }
 
-/** All that a decision depends on, and the decision. */
+/** A decision together with all its inputs. */
 interface Asked {
   readonly answers: readonly Answer[];
-  /** The nodes that answered, the preferred ones first. */
+  /** The nodes that replied, in order of preference. */
   readonly order: readonly NodeId[];
-  /** Those of them that an operator's order lets lead. */
+  /** The subset that an operator request permits as leader. */
   readonly candidates: readonly NodeId[];
   readonly failed: readonly FailedCatchUp[];
   readonly givingUp: GivingUp | null;
@@ -32,8 +32,8 @@ interface Asked {
 const lastAsked = new WeakMap<NodeConfig, Asked>();
 
 /**
- * `decide`, which is pure, without deciding the last question again. Its answer is then the very same object, so that
- * `===` tells a change. This halves the time of a blocked node's step.
+ * Memoized `decide`. For unchanged inputs it returns the same object, so that `===` detects changes. This halves the
+ * duration of a blocked node's step.
  */
 export function decideAgain(
   config: NodeConfig,

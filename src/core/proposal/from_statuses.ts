@@ -1,6 +1,6 @@
 /**
- * The pre-vote (docs/development/protocol.md#pre-vote): what a recruitment would answer, read from statuses, and in which order
- * nodes coordinate.
+ * The pre-vote (docs/development/protocol.md#pre-vote): predicts the replies to a recruitment from statuses, and ranks
+ * the coordinators.
  */
 
 import { TERM_NONE } from "../log/position.js";
@@ -21,8 +21,8 @@ import { postgresState } from "../view/postgres.js";
 import { foundingText, hasVote } from "../view/self.js";
 
 /**
- * What a recruitment would probably answer, from statuses alone: the pre-vote disturbs no node.
- * If the leader is only silent, a node counts only if it hears nothing either: one cut link must not depose a leader.
+ * The probable `Recruit` replies, derived from statuses so that no node is disturbed. If the leader is merely
+ * unreachable, a peer counts only if it suspects the leader too: one broken link must not depose a leader.
  */
 export function answersFromStatuses(state: State, reason: Suspicion): Answer[] {
   const { volatile, durable, config } = state;
@@ -49,7 +49,7 @@ export function answersFromStatuses(state: State, reason: Suspicion): Answer[] {
     if (!isFresh(state, peer)) continue;
     const { status } = peer;
     const { unadopted: theirs } = status;
-    // Without an operator's word the data there is neither a copy nor nothing.
+    // Until an operator adopts it, existing data counts neither as a replica nor as empty.
     if (theirs === undefined ? status.postgres === "starting" : !isAdopting(state, theirs.systemIdentifier)) continue;
     if (!reason.firstHand && !corroborates(status.suspects, reason)) continue;
     if (hasLaterLeader(status, reason)) continue;
@@ -68,14 +68,15 @@ export function answersFromStatuses(state: State, reason: Suspicion): Answer[] {
   return answers;
 }
 
-/** Whether a peer leads or follows under a later term than the suspected one, and suspects nothing itself. */
+/** Whether a peer leads or follows in a later term than the suspected one, and has no suspicion itself. */
 function hasLaterLeader({ role, term, suspects }: NodeStatus, reason: Suspicion): boolean {
   return reason.term > TERM_NONE && role !== "none" && term > reason.term && suspects === TERM_NONE;
 }
 
 /**
- * The order in which nodes coordinate, and in which they lead among equal logs: first those that pass their health probes,
- * have room on their disks and could be followed by all others, then by readiness, by priority, and by name. All nodes judge by the same statuses, so they agree.
+ * The ranking of coordinators, and of candidates with equal positions. Nodes rank first if they pass their health
+ * probes, have free disk space and can be followed by all others. Next come readiness, priority and name. All nodes use
+ * the same statuses, so they agree.
  */
 export const byRank = remembered((state: State): ((a: NodeId, b: NodeId) => number) => {
   const { config, durable, volatile } = state;
@@ -83,7 +84,7 @@ export const byRank = remembered((state: State): ((a: NodeId, b: NodeId) => numb
   const unreached = unreachedByMembers(state);
   const lostBy = (id: NodeId) => GRAVE * unreached.filter((other) => other === id).length;
   const ownHealth = healthOf(isProbeFailing(state));
-  // Read here and not at each comparison: later ones may come when the state is another one.
+  // Computed now rather than in the comparator, which may be called after the state has changed.
   const readiness = new Map([
     [config.self, readinessOf(own) + roomOf(volatile.postgres) + ownHealth - lostBy(config.self)],
   ]);
@@ -99,38 +100,47 @@ export const byRank = remembered((state: State): ((a: NodeId, b: NodeId) => numb
   return (a, b) => ready(b) - ready(a) || priority(b) - priority(a) || (a < b ? -1 : a > b ? 1 : 0);
 });
 
-/** More than any readiness. */
+/** Outweighs any difference in readiness. */
 const GRAVE = 3;
 
-/** A node without room may be unable to lead, or even to write its promise. */
+/** A node that is low on disk space may be unable to lead, or even to persist its promise. */
 function roomOf(status: Parameters<typeof lacksRoom>[0]): number {
   return lacksRoom(status) ? 0 : GRAVE;
 }
 
-/** A node whose health probe fails may be unable to serve clients, or to write its promise. */
+/** A node whose health probe fails may be unable to serve clients, or to persist its promise. */
 function healthOf(isFailing: boolean): number {
   return isFailing ? 0 : GRAVE;
 }
 
-/** Each node as often as another member could not follow it: as a leader it might never have a quorum. */
+/** Lists each node once per member that could not follow it. As leader, such a node might never reach a quorum. */
 function unreachedByMembers(state: State): readonly NodeId[] {
   const theirs = membersHeard(state).flatMap(([, peer]) => (isFresh(state, peer) ? (peer.status.unreached ?? []) : []));
   return [...state.volatile.postgres.unreached, ...theirs];
 }
 
-/** 2: its Postgres runs, or it never had data. 1: it clones, and answers with its old data. 0: its Postgres is down. */
+/**
+ * 2: PostgreSQL is running, or the node never had data. 1: the node is cloning, and replies with its old data. 0:
+ * PostgreSQL is down.
+ */
 function readinessOf(status: Pick<NodeStatus, "postgres" | "systemIdentifier">): 0 | 1 | 2 {
   if (status.postgres === "running") return 2;
   if (status.systemIdentifier === null && status.postgres === "stopped") return 2;
   return status.postgres === "cloning" ? 1 : 0;
 }
 
-/** Whether a node can answer a recruitment at once, without starting Postgres first. One that is adopted cannot wait. */
+/**
+ * Whether a node can reply to `Recruit` without starting PostgreSQL first. A node being adopted is never recruited
+ * late.
+ */
 export function isUp(status: NodeStatus): boolean {
   return readinessOf(status) > 0 || status.unadopted !== undefined;
 }
 
-/** How many live nodes come before this one: each waits that many rank delays, so that coordinators do not duel. */
+/**
+ * The number of reachable nodes that rank before this one. It waits that many rank delays, so that coordinators do not
+ * compete.
+ */
 export function rankOf(state: State): number {
   const ids = [state.config.self];
   const rules = rulesKnown(state);

@@ -1,9 +1,12 @@
 /**
- * The proposal without members that an operator gives up (docs/development/protocol.md#force-removing-lost-nodes). It is made only where no
- * ordinary one exists.
+ * The proposal for a forced removal (docs/development/protocol.md#force-removing-lost-nodes). It is made only if no
+ * ordinary proposal exists.
  *
- * The recruitment must contain every remaining member of every ruleset in force. So two such recruitments share a node,
- * and so do such a one and any other in which a remaining member takes part: among those left, a term has one winner.
+ * The recruitment must contain every remaining member of every ruleset in effect. It thus intersects every other
+ * recruitment that includes a remaining member, so a term still has one winner among the remaining nodes.
+ *
+ * Example: n1, n2 and n3 of five members are destroyed. Both n4 and n5 must promise. The one with the newest WAL leads,
+ * under a ruleset of only these two. Commits that neither of them has are lost.
  */
 
 import type { Position } from "../log/position.js";
@@ -18,10 +21,10 @@ import type { Answer, Decision, GivingUp } from "../state/election.js";
 import type { Choice } from "./decide.js";
 import { choose, rulesOf } from "./decide.js";
 
-/** Why no ordinary proposal exists, if it is for the lack of members. */
+/** The codes of blocked decisions that are caused by missing members. */
 const FOR_LACK_OF_MEMBERS: ReadonlySet<string> = new Set(["not_enough", "wiped_node", "needs_catch_up"]);
 
-/** @param ordinary the decision on the same answers if no node were given up. */
+/** @param ordinary The decision on the same replies without a forced removal. */
 export function decideGivingUp(
   ordinary: Decision,
   answers: readonly Answer[],
@@ -33,14 +36,14 @@ export function decideGivingUp(
   if (back.length > 0)
     return blocked({
       code: "not_gone",
-      reason: `${back.join(" and ")} takes part: only nodes that are gone are given up`,
+      reason: `cannot force-remove ${back.join(" and ")}: still responding to the election`,
       missing: [],
-      nextStep: `give up the others alone, or destroy ${back.join(" and ")} first`,
+      nextStep: `force-remove only the other nodes, or permanently shut down ${back.join(" and ")} first`,
     });
   const voters = answers.filter((a) => a.voter && !a.stranger);
   const observing = answers.filter((a) => a.voter && a.stranger && observers.includes(a.id));
   const among = (logs: readonly Answer[]) => proposalAmong(logs, { members, policy, observers }, choice);
-  // If no candidate can take the log of an observer, the newest one of a member has to do.
+  // If no candidate can catch up from an observer, fall back to the newest WAL among the members.
   return (observing.length === 0 ? null : among([...voters, ...observing])) ?? among(voters) ?? ordinary;
 }
 
@@ -55,7 +58,7 @@ function proposalAmong(logs: readonly Answer[], { members, policy }: GivingUp, c
   if (!made.ok)
     return blocked({
       code: "invalid_ruleset",
-      reason: `the remaining members cannot live by this policy: ${made.fault.reason}`,
+      reason: `the remaining members cannot satisfy this policy: ${made.fault.reason}`,
       missing: [],
       nextStep: made.fault.nextStep,
     });
@@ -71,9 +74,9 @@ function mustTakePart(missing: readonly NodeId[]): Blocked {
   const nodes = missing.join(" and ");
   return {
     code: "remaining_missing",
-    reason: `${nodes} would remain, and does not take part: every remaining member must, with its vote`,
+    reason: `forced removal requires the vote of every remaining member; missing: ${nodes}`,
     missing,
-    nextStep: `bring ${nodes} back; if it is gone for good as well, name it too`,
+    nextStep: `bring ${nodes} back online, or force-remove any node that is also permanently lost`,
   };
 }
 
@@ -81,7 +84,7 @@ function newestOf(answers: readonly Answer[]): Position {
   return answers.map(({ position }) => position).reduce((a, b) => (comparePositions(a, b) < 0 ? b : a), POSITION_EMPTY);
 }
 
-/** The members of all rulesets in force that are not given up. */
+/** The members of all rulesets in effect that are not being force-removed. */
 function remainingOf(rules: InForce, gone: readonly NodeIdentity[]): Member[] {
   return rules.rulesInForce.flatMap(({ cohort }) => cohort).filter((member) => !isAmong(gone, member));
 }
@@ -93,8 +96,8 @@ export function isAmong(nodes: readonly NodeIdentity[], { id, incarnation }: Nod
 type Made = { readonly ok: true; readonly ruleset: Ruleset } | { readonly ok: false; readonly fault: FaultOfRules };
 
 /**
- * The newest rules without the nodes that are given up. If none of the others may lead, all of them may: a leader that
- * was not wanted is better than none.
+ * The newest ruleset without the force-removed nodes. If no remaining node is eligible, all data nodes become eligible,
+ * because any leader is better than none.
  */
 export function rulesWithout(newest: Ruleset, gone: readonly NodeIdentity[], policy: Policy | null): Made {
   const left = newest.cohort.filter((member) => !isAmong(gone, member));
@@ -115,12 +118,12 @@ function noDataLeft(left: readonly Member[]): FaultOfRules {
   return {
     code: "invalid_ruleset",
     path: [],
-    reason: `only ${ids} would remain, which keeps the end of the log and no data: all copies of the database would be given up`,
-    nextStep: "bring a node with data back, or restore a backup",
+    reason: `only ${ids} would remain, and a witness stores only recent WAL: every copy of the database would be removed`,
+    nextStep: "bring a data node back online, or restore a backup",
   };
 }
 
-/** Rules that a leader satisfies alone are refused, but for the last member there are no others. */
+/** A ruleset that a leader satisfies alone is normally refused, but a single remaining member has no alternative. */
 function faultOfRemaining(ruleset: Ruleset): FaultOfRules | null {
   const [only, ...others] = ruleset.cohort;
   const isLast = only !== undefined && others.length === 0;

@@ -1,33 +1,34 @@
 /**
- * Whether a stopped node has every acknowledged commit, so that it may go on as a plain primary. No I/O here.
+ * Proves that a stopped node has every acknowledged commit, so that it can continue as a standalone primary.
  *
- * It is proven as in an election (docs/development/protocol.md#sufficient-recruitments): the node led the last term that any of the
- * nodes heard of, and those that are silent are too few to have acknowledged anything without one of these.
+ * The proof is that of an election (docs/development/protocol.md#sufficient-recruitments): the node led the highest
+ * term that any reachable node has promised, and the unreachable nodes are too few to have acknowledged a commit on
+ * their own.
  */
 import { comparePositions, formatPosition, type Position, type Term } from "../log/position.js";
 import { revokes } from "../quorum/sufficiency.js";
 import { inForce } from "../ruleset/in_force.js";
 import type { NodeId, RulesetRecord } from "../ruleset/ruleset.js";
 
-/** What the sidecar of another node says. */
+/** What another node's sidecar reports. */
 export interface HeardNode {
   readonly id: NodeId;
-  /** False: it lost its data since it became a member, so it proves nothing. */
+  /** False if the node has lost its data since it became a member, so that its report proves nothing. */
   readonly member: boolean;
   readonly paused: boolean;
   readonly promise: Term;
-  /** Null: it has no data, or cannot tell. */
+  /** Null if the node has no data or its position is unknown. */
   readonly position: Position | null;
 }
 
 export interface LastLeaderFacts {
   readonly self: NodeId;
-  /** The highest term that this node promised, and the last one under which it was promoted. */
+  /** The highest term that this node promised, and the last term in which it was promoted. */
   readonly promise: Term;
   readonly promotionStarted: Term;
-  /** Where its log ends. */
+  /** The end of this node's WAL. */
   readonly position: Position;
-  /** The rules in its log. */
+  /** The ruleset records in this node's WAL. */
   readonly records: readonly RulesetRecord[];
   readonly heard: readonly HeardNode[];
 }
@@ -40,7 +41,8 @@ export interface LeaveRefusal {
 }
 
 const BEGIN_AGAIN =
-  "quorate resume, wait until quorate status shows a leader, then quorate pause, and begin with that one";
+  "run quorate resume, wait until quorate status shows a leader, run quorate pause, and start again with that " +
+  "leader";
 
 export function whyNotLastLeader(facts: LastLeaderFacts): LeaveRefusal | null {
   const { self, position, heard, promise, promotionStarted } = facts;
@@ -54,16 +56,17 @@ export function whyNotLastLeader(facts: LastLeaderFacts): LeaveRefusal | null {
   if (awake.length > 0)
     return no(
       "not_paused",
-      `${awake.join(" and ")} would elect another leader, which writes beside this one`,
-      "quorate pause, then ask again",
+      `elections are not paused on ${awake.join(" and ")}: a second primary could be elected`,
+      "run quorate pause, then retry",
       awake,
     );
   const ahead = heard.find((node) => node.position !== null && comparePositions(node.position, position) > 0);
   if (ahead?.position != null)
     return no(
       "has_more",
-      `${ahead.id} has more: its log ends at ${formatPosition(ahead.position)}, that of ${self} at ${formatPosition(position)}`,
-      `ask on the host of ${ahead.id}, and let ${self} follow it (--standby)`,
+      `${ahead.id} has more WAL: it is at ${formatPosition(ahead.position)}, and ${self} is at ` +
+        `${formatPosition(position)}`,
+      `run the command on the host of ${ahead.id}, and make ${self} its standby (--standby)`,
       [ahead.id],
     );
   const later = heard.find((node) => node.promise > position.timeline);
@@ -71,26 +74,32 @@ export function whyNotLastLeader(facts: LastLeaderFacts): LeaveRefusal | null {
     return no(
       "not_last_leader",
       later === undefined
-        ? `${self} did not lead last${ledBy(facts)}`
-        : `${later.id} has heard of term ${later.promise}, and ${self} led term ${position.timeline}`,
-      `the last leader becomes the primary, and the others follow it (--standby). If it is lost: ${BEGIN_AGAIN}`,
+        ? `${self} was not the last leader${ledBy(facts)}`
+        : `${later.id} has promised term ${later.promise}, but ${self} led term ${position.timeline}`,
+      "make the last leader the primary and the other nodes its standbys (--standby). If the last leader is " +
+        `lost, ${BEGIN_AGAIN}`,
     );
   const rules = inForce(facts.records);
   if (rules === undefined)
-    return no("no_rules", `the log of ${self} names no members`, "bring back its schema quorate, or start its sidecar");
+    return no(
+      "no_rules",
+      `the data of ${self} contains no ruleset`,
+      "restore the schema quorate on this node, or start its sidecar",
+    );
   const known = new Set([self, ...heard.filter(({ member }) => member).map(({ id }) => id)]);
   if (rules.rulesInForce.every((ruleset) => revokes(ruleset, known))) return null;
   const members = new Set(rules.rulesInForce.flatMap(({ cohort }) => cohort.map(({ id }) => id)));
   const silent = [...members].filter((id) => !known.has(id)).sort();
   return no(
     "silent",
-    `${silent.join(" and ")} ${silent.length === 1 ? "is" : "are"} silent, and may have taken commits that ${self} lacks`,
-    "start their sidecars again: while elections are paused, they only answer",
+    `${silent.join(" and ")} ${silent.length === 1 ? "is" : "are"} unreachable and may have commits that are ` +
+      `missing on ${self}`,
+    "start the sidecars on those nodes; they start no election while elections are paused",
     silent,
   );
 }
 
 function ledBy({ records, position }: LastLeaderFacts): string {
   const written = records.findLast(({ number }) => number.term === position.timeline);
-  return written === undefined ? "" : `: ${written.writtenBy} did`;
+  return written === undefined ? "" : ` (${written.writtenBy} was)`;
 }

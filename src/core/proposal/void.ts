@@ -5,18 +5,22 @@ import { compareNumbers, memberOf, sameRuleset } from "../ruleset/ruleset.js";
 import type { Answer } from "../state/election.js";
 
 /**
- * The rules without the undecided rulesets of the newest log, if the recruitment proves these void
- * (docs/development/protocol.md#voiding-a-change). It does if it contains the writer of each, and each writer's own log has its proposal
- * without a mark. A leader leaves the old rules only after its mark, which is in its own log first. So no writer has
- * left them, and once recruited none will. Null if nothing is undecided, if a writer is missing, or if one has marked
- * its ruleset.
+ * The rulesets without the undecided ones in the newest WAL, if the recruitment proves those void
+ * (docs/development/protocol.md#voiding-a-change). It does so if it contains the writer of each, and each writer's WAL
+ * has the proposal without a decided marker. A leader leaves the old ruleset only after writing the marker, which
+ * reaches its own WAL first. So no writer has left the old ruleset, and once recruited none will. Null if nothing is
+ * undecided, a writer is missing, or a writer has the marker.
+ *
+ * Example: n1 proposes a change from {n1, n2, n3} to {n3, n4, n5}, and then n4 and n5 fail. n2 and n3 cannot rule out
+ * that n1 marked the change as decided. If n1 replies too and has no marker, the old ruleset alone decides the
+ * election.
  */
 export function ifVoid(rules: InForce, recruited: readonly Answer[]): InForce | null {
   const undecided = rules.pending.filter((p) => !sameRuleset(p.ruleset, rules.decided));
   if (undecided.length === 0) return null;
   const unmarked = undecided.every(({ number, writtenBy }) => {
     const writer = recruited.find((a) => a.id === writtenBy && isNamed(rules.rulesInForce, a));
-    // The mark may be in WAL that the writer has not replayed yet.
+    // The marker may be in WAL that the writer has not replayed yet.
     if (writer?.replayLsn !== undefined) return false;
     const own = inForce(writer?.rulesets ?? []);
     return own?.pending.some((p) => compareNumbers(p.number, number) === 0) === true;
@@ -37,7 +41,7 @@ export function ifVoid(rules: InForce, recruited: readonly Answer[]): InForce | 
   };
 }
 
-/** The writers of undecided rulesets that have not answered: with their logs these rulesets could be proved void. */
+/** The writers of undecided rulesets that have not replied. Their replies could prove those rulesets void. */
 export function writersMissing(rules: InForce, recruited: readonly Answer[]): NodeId[] {
   const writers = rules.pending.filter((p) => !sameRuleset(p.ruleset, rules.decided)).map((p) => p.writtenBy);
   return [...new Set(writers)]
@@ -45,7 +49,7 @@ export function writersMissing(rules: InForce, recruited: readonly Answer[]): No
     .sort();
 }
 
-/** The writer itself, not a wiped node under its name. */
+/** Whether the reply is from the incarnation in a ruleset, rather than from a wiped node with the same name. */
 function isNamed(rulesets: readonly Ruleset[], answer: Answer): boolean {
   return rulesets.some((ruleset) => memberOf(ruleset, answer.id)?.incarnation === answer.incarnation);
 }

@@ -1,8 +1,9 @@
 /**
- * A sidecar that is restarted on purpose leaves its Postgres running (docs/development/protocol.md#sidecar-restarts).
+ * For a planned restart, the sidecar detaches and leaves PostgreSQL running
+ * (docs/development/protocol.md#sidecar-restarts).
  *
- * The Postgres of a leader may serve only while its lease runs. So the leader first asks for a lease that covers the
- * whole absence of its sidecar. If too few nodes grant it, the leader leaves office, so that the others elect at once.
+ * A primary may serve only while its lease is valid, so the leader first requests a lease that covers the whole
+ * restart. If too few nodes grant it, the leader steps down so that the others can elect immediately.
  */
 
 import { LEAVE_WITHIN_MS } from "../lease_bounds.js";
@@ -16,10 +17,13 @@ import { askedLeaseMs, mustFenceAtMs, rulesOf } from "../term/lease_held.js";
 import { stepDown } from "../term/office.js";
 import { isHandingOver } from "../view/office.js";
 
-/** `waits` for grants; `leaves`: the sidecar may end and Postgres goes on; `fences`: Postgres has to end as well. */
+/**
+ * `waits`: waiting for grants. `leaves`: the sidecar may exit and PostgreSQL keeps running. `fences`: PostgreSQL must
+ * stop too.
+ */
 export type LeaveStage = "waits" | "leaves" | "fences";
 
-/** How far a sidecar that was told to leave has come. */
+/** The progress of a sidecar that is detaching. */
 export function leaveStageOf(state: State): LeaveStage {
   const { backWithinMs, leading, lease } = state.volatile;
   if (backWithinMs === 0) return "fences";
@@ -32,32 +36,37 @@ export function onLeave(ctx: StepContext, backWithinMs: number): void {
   const doubt = whyNotLeft(ctx);
   if (doubt !== null) return endWithPostgres(ctx, doubt, []);
   ctx.set({ backWithinMs });
-  ctx.note("info", "leaving", "its sidecar ends and will be started again; Postgres goes on", {});
+  ctx.note("info", "leaving", "sidecar is exiting for a restart; PostgreSQL keeps running", {});
   const { leading, lease } = ctx.volatile;
   if (leading?.stage !== "established" || ctx.config.timings.leaseMs === 0) return;
-  // `askedMs: null` makes the next status ask at once.
+  // `askedMs: null` makes the next status request the lease immediately.
   ctx.set({ lease: { ...lease, askedMs: null, leavingSinceMs: Math.floor(ctx.nowMs) } });
 }
 
-/** Why the next sidecar would not adopt this Postgres. It has to end now: the other nodes would wait for it in vain. */
+/**
+ * Why the next sidecar would not reattach. PostgreSQL must then stop now, or the other nodes would wait for it
+ * needlessly.
+ */
 function whyNotLeft(ctx: StepContext): Objection | null {
   const { leading, following, postgres } = ctx.volatile;
-  if (isHandingOver(ctx)) return objection("handover", "it is handing over");
+  if (isHandingOver(ctx)) return objection("handover", "a switchover is in progress");
   if (leading === null)
-    return following !== null && postgres.streaming ? null : objection("not_streaming", "it neither leads nor streams");
+    return following !== null && postgres.streaming
+      ? null
+      : objection("not_streaming", "this node is neither the leader nor streaming");
   if (leading.stage !== "established" || leading.mark !== "durable")
-    return objection("ruleset_undecided", "its rules are not decided yet");
-  return leading.change !== null ? objection("ruleset_change", "its rules are being changed") : null;
+    return objection("ruleset_undecided", "the term's first ruleset is not decided yet");
+  return leading.change !== null ? objection("ruleset_change", "a ruleset change is in progress") : null;
 }
 
-/** Whether the longer lease is granted in full. Grants from before the sidecar began to leave are shorter. */
+/** Whether the extended lease is fully granted. Grants from before the sidecar started to detach are shorter. */
 function holdsLongLease(state: State, leading: Leading): boolean {
   const { leavingSinceMs } = state.volatile.lease;
   const untilMs = mustFenceAtMs(state, rulesOf(leading)) + state.config.timings.leaseFenceMs;
   return leavingSinceMs !== null && untilMs >= leavingSinceMs + askedLeaseMs(state);
 }
 
-/** Ends the Postgres of a leader that was not granted the longer lease in time, or that has left office meanwhile. */
+/** Stops PostgreSQL on a leader that was not granted the extended lease in time, or that has since stepped down. */
 export function watchLeaving(ctx: StepContext): void {
   const { backWithinMs, leading, lease } = ctx.volatile;
   const { leavingSinceMs } = lease;
@@ -69,22 +78,22 @@ export function watchLeaving(ctx: StepContext): void {
   const silent = leading === null ? [] : followersOf(rulesOf(leading), ctx.self).filter(short);
   const why =
     leading === null
-      ? objection("stepped_down", "it has left office")
-      : objection("lease_not_granted", `${silent.join(" and ")} did not grant it a lease of ${askedMs} ms`);
+      ? objection("stepped_down", "this node has stepped down")
+      : objection("lease_not_granted", `${silent.join(" and ")} did not grant a lease of ${askedMs} ms`);
   endWithPostgres(ctx, why, silent);
 }
 
 function endWithPostgres(ctx: StepContext, { code, reason: why }: Objection, silent: readonly NodeId[]): void {
   ctx.set({ backWithinMs: 0, following: null, pending: null });
-  ctx.note("warn", "not_left", `fences its Postgres, which cannot go on without a sidecar: ${why}`, {
+  ctx.note("warn", "not_left", `fencing PostgreSQL, which cannot keep running during the sidecar restart: ${why}`, {
     silent,
     code,
     reason: why,
   });
-  stepDown(ctx, "sidecar_restart", `its sidecar ends, and its Postgres cannot go on without one: ${why}`);
+  stepDown(ctx, "sidecar_restart", `PostgreSQL cannot keep running during the sidecar restart: ${why}`);
 }
 
-/** Why a running Postgres is not passed from one sidecar to the next. */
+/** Why a running PostgreSQL cannot be passed from one sidecar to the next. */
 export interface Objection {
   readonly code: string;
   readonly reason: string;

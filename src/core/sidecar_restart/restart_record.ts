@@ -1,9 +1,8 @@
 /**
- * The restart record tells the next sidecar of a leader how long its Postgres may serve, and by which rules.
+ * The restart record passes to a leader's next sidecar how long PostgreSQL may serve, and under which ruleset.
  *
- * The fuse outlives the sidecar, so the sidecar gives it the record after every step, before any effect of that step.
- * If the sidecar then dies in the middle of an effect, the record already shows whether the next sidecar may adopt the
- * term.
+ * The fencing watchdog outlives the sidecar, so it receives the record after every step, before the step's effects. If
+ * the sidecar dies during an effect, the record already shows whether the next sidecar may resume the term.
  */
 
 import { TERM_NONE } from "../log/position.js";
@@ -13,32 +12,35 @@ import type { State } from "../state/state.js";
 import { fuseAllowanceMs, mustFenceWithinMs } from "../term/lease_limits.js";
 import { isHandingOver } from "../view/office.js";
 
-/** Null for a node that does not lead, and for a term that the next sidecar must not resume. */
+/** Null on a node that is not the leader, and for a term that the next sidecar must not resume. */
 export function restartRecordOf(state: State, untilMs: number): RestartRecord | null {
   const { leading } = state.volatile;
   if (leading?.stage !== "established" || leading.mark !== "durable" || isHandingOver(state)) return null;
-  // The next sidecar would take a wiped node for the member whose name it has, and count its copy (docs/development/protocol.md#h8).
+  // The next sidecar would mistake a wiped node for the member of the same name, and count it toward the quorum
+  // (docs/development/protocol.md#h8).
   if (!leading.ruleset.cohort.every((m) => lookUp(leading.liveIncarnations, m.id) === m.incarnation)) return null;
   return { term: leading.term, untilMs, settled: leading.number };
 }
 
-/** What the sidecar tells the fuse after each step. */
+/** The message that the sidecar sends to the fencing watchdog after each step. */
 export interface FuseWord {
-  /** The fuse fences Postgres unless it hears again within so many ms. Null: the deadline given before stays. */
+  /**
+   * The watchdog fences PostgreSQL unless the next message arrives within this time. Null keeps the previous deadline.
+   */
   readonly allowanceMs: number | null;
-  /** Extra ms for a sidecar that was frozen together with the fuse, or that is fencing by itself, to report first. */
+  /** Extra time for a message from a sidecar that was frozen together with the watchdog, or that is already fencing. */
   readonly graceMs: number;
   readonly left: RestartRecord | null;
 }
 
-/** A thawed sidecar needs a turn of its event loop before it reports, several on a busy machine. */
+/** After a freeze, a sidecar needs one event loop iteration before it can report, or several on a busy host. */
 const GRACE_MS = 500;
 
 export function fuseWord(state: State, nowMs: number): FuseWord {
-  // A leader that has left office gets no more time until its Postgres is fenced.
+  // After a leader steps down, its deadline is not extended until PostgreSQL is fenced.
   if (mayServeStill(state)) return { allowanceMs: null, graceMs: 0, left: null };
   const allowanceMs = fuseAllowanceMs(state, nowMs);
-  // The other nodes may elect once the lease is over: the grace must fit into the time set aside for a fence.
+  // Other nodes may elect once the lease expires, so the grace period must fit into the time reserved for fencing.
   const leads = mustFenceWithinMs(state, nowMs) !== Number.POSITIVE_INFINITY;
   const graceMs = leads ? Math.floor(state.config.timings.leaseFenceMs / 2) : GRACE_MS;
   return { allowanceMs, graceMs, left: restartRecordOf(state, nowMs + allowanceMs) };

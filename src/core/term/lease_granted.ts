@@ -1,4 +1,4 @@
-/** The follower's half of a lease: what it grants, and what it reports of its grants when it is recruited. */
+/** The follower's side of a lease: granting it, and reporting its grants when recruited. */
 
 import { holdMs } from "../lease_bounds.js";
 import { lookUp } from "../look_up.js";
@@ -10,8 +10,8 @@ import type { StepContext } from "../state/step_context.js";
 import type { Timings } from "../timings.js";
 
 /**
- * A leader's status asks for a lease. This node grants it only to the leader that it follows, and only under the term
- * that it has promised. A newer promise ends `following` in the same step, so no grant comes after it.
+ * Grants the lease that a status requests, but only to the leader that this node follows, in the term that it promised.
+ * A newer promise clears `following` in the same step, so no grant can follow it.
  */
 export function grantLease(ctx: StepContext, leader: NodeId, status: NodeStatus): void {
   const { following, lease } = ctx.volatile;
@@ -21,7 +21,7 @@ export function grantLease(ctx: StepContext, leader: NodeId, status: NodeStatus)
   if (following.leader !== leader || following.term !== status.term) return;
   if (ctx.durable.promise.term !== status.term) return;
   const before = lookUp(lease.granted, leader);
-  // A stamp that is heard again extends nothing, unless the leader now asks for a longer lease with it.
+  // A repeated timestamp extends nothing, unless the leader now requests a longer lease with it.
   const again = before?.term === status.term && before.stampMs >= ask.stampMs;
   if (again && (before.stampMs > ask.stampMs || before.leaseMs >= leaseMs)) return;
   persistLongestLease(ctx, leaseMs);
@@ -30,14 +30,15 @@ export function grantLease(ctx: StepContext, leader: NodeId, status: NodeStatus)
   ctx.set({ lease: { ...lease, granted: { ...stillRunning(lease.granted, ctx.nowMs), [leader]: given } } });
 }
 
-/** The longest lease that this node grants: a leader whose sidecar restarts gets a longer one. */
+/** The longest lease that this node grants. A leader whose sidecar is restarting gets an extended one. */
 function longestMs({ leaseMs, backWithinMs }: Timings, { backWithinMs: asked }: NodeStatus): number {
   return leaseMs > 0 && asked > 0 ? backWithinMs : leaseMs;
 }
 
 /**
- * Persists the longest lease granted before the grant is sent: after a restart this node must still honour it, also if
- * it starts with a shorter lease or none. The value shrinks once every longer grant ends no later than an ordinary one.
+ * Persists the longest lease granted before the grant is sent. This node must honor it after a restart, even if it is
+ * then configured with a shorter lease or none. The value decreases once every longer grant expires no later than an
+ * ordinary one would.
  */
 function persistLongestLease(ctx: StepContext, grantedMs: number): void {
   const { lease } = ctx.volatile;
@@ -50,7 +51,10 @@ function persistLongestLease(ctx: StepContext, grantedMs: number): void {
   if (leaseMs > before || (leaseMs < before && !mayRunStill)) ctx.promise({ leaseMs });
 }
 
-/** The grant in this node's status: the newest stamp of its leader. Null once this node may not grant it any more. */
+/**
+ * The grant for this node's status, which echoes the leader's newest timestamp. Null once this node may no longer grant
+ * it.
+ */
 export function grantOf(state: State): LeaseGrant | null {
   const { following, lease } = state.volatile;
   if (following === null || following.term !== state.durable.promise.term) return null;
@@ -59,7 +63,10 @@ export function grantOf(state: State): LeaseGrant | null {
   return { leader: following.leader, term: given.term, stampMs: given.stampMs, leaseMs: given.leaseMs };
 }
 
-/** The grants that a recruited node cannot take back. After a restart it knows only the term that it had promised. */
+/**
+ * The unexpired grants, which a recruited node cannot revoke. After a restart, it can report only the term that it had
+ * promised.
+ */
 export function leasesLeft(state: State): LeaseLeft[] {
   const { lease, nowMs } = state.volatile;
   const left: LeaseLeft[] = Object.entries(stillRunning(lease.granted, nowMs)).map(([leader, given]) => ({

@@ -1,7 +1,7 @@
 /**
- * The leader's half of a lease. A leader serves while it and its granters together block every sufficient recruitment,
- * under every ruleset in force: then no other leader can have been elected. A new leader is not established before the
- * leases of earlier leaders are over.
+ * The leader's side of a lease. A leader serves while it and its grantors together block every sufficient recruitment
+ * under every ruleset in effect, so that no other leader can have been elected. A new leader is not established until
+ * the leases of earlier leaders have expired.
  */
 
 import { TERM_NONE } from "../log/position.js";
@@ -25,20 +25,20 @@ export interface Holder {
   readonly incarnation: Incarnation;
 }
 
-/** A term begins without grants, and with the leases that earlier leaders may still hold. */
+/** A term starts without grants, and with the leases that earlier leaders may still hold. */
 export function beginLease(ctx: StepContext, leases: readonly LeaseLeft[]): void {
   const awaited = leases.map(({ leader, term, ms }) => ({ leader, term, untilMs: ctx.nowMs + ms }));
   ctx.set({ lease: { ...ctx.volatile.lease, askedMs: null, received: {}, awaited, servesUntilMs: 0, noted: false } });
 }
 
-/** A grant counts from the stamp that it echoes: from when this leader asked, not from when the answer came. */
+/** A grant counts from the timestamp that it echoes, which is the time of the request and not of the response. */
 export function holdGrant(ctx: StepContext, from: NodeId, status: NodeStatus): void {
   const { leading, lease } = ctx.volatile;
   const { leaseGrant: grant, incarnation } = status;
   if (leading === null || grant === null || grant.leader !== ctx.self || grant.term !== leading.term) return;
-  // This leader never asked with such a stamp.
+  // This leader never sent such a timestamp.
   if (lease.askedMs === null || grant.stampMs > lease.askedMs) return;
-  // Ignore grants made to the previous sidecar: counting one would cut its longer lease short.
+  // Ignore grants made to the previous sidecar, which would cut its extended lease short.
   if (lease.servesUntilMs > 0 && grant.stampMs < (leading.establishedMs ?? 0)) return;
   const untilMs = grant.stampMs + Math.min(grant.leaseMs, askedLeaseMs(ctx));
   const before = lookUp(lease.received, from);
@@ -47,9 +47,11 @@ export function holdGrant(ctx: StepContext, from: NodeId, status: NodeStatus): v
 }
 
 /**
- * Until when these grants let a leader serve under all of the rulesets. Infinity if the leader alone blocks every
- * election, minus infinity if all grants together do not. A grant counts only from the incarnation that the ruleset
- * names.
+ * Until when these grants let a leader serve under all the rulesets. Infinity if the leader alone blocks every
+ * election, and minus infinity if all grants together do not. A grant counts only from the incarnation in the ruleset.
+ *
+ * Example: five nodes use `majority`, so the leader needs two grantors to block every election. With grants that expire
+ * at 1500, 1200 and 900 ms, it may serve until 1200 ms.
  */
 export function heldUntilMs(
   rulesets: readonly Ruleset[],
@@ -72,13 +74,13 @@ function heldUnderMs(ruleset: Ruleset, leader: Holder, held: Readonly<Record<Nod
   return Number.NEGATIVE_INFINITY;
 }
 
-/** When a leader must begin to fence unless its lease is renewed; infinity if there are no leases. */
+/** When a leader must start fencing unless its lease is renewed; infinity if leases are disabled. */
 export function mustFenceAtMs(state: State, rulesets: readonly Ruleset[]): number {
   const { config, volatile, durable } = state;
   if (config.timings.leaseMs === 0) return Number.POSITIVE_INFINITY;
   const { received } = volatile.lease;
   const { incarnation } = durable;
-  // A node that has forgotten a promise may have helped to elect another leader.
+  // A node that has lost a promise may have helped to elect another leader.
   const doubted = Object.keys(received).filter((id) => isDoubted(lookUp(volatile.peers, id)));
   const last = lastHeld.get(received);
   if (
@@ -95,7 +97,7 @@ export function mustFenceAtMs(state: State, rulesets: readonly Ruleset[]): numbe
   return atMs;
 }
 
-/** The last result of `mustFenceAtMs` for these grants, and what else it depends on: it is called four times a step. */
+/** Caches `mustFenceAtMs`, which is called four times per step, by the grants and its other inputs. */
 const lastHeld = new WeakMap<
   LeaseState["received"],
   {
@@ -107,22 +109,24 @@ const lastHeld = new WeakMap<
   }
 >();
 
-/** Whether the leader holds its lease under these rulesets. Ask this before another ruleset comes into force. */
+/** Whether the leader holds its lease under these rulesets. Check this before another ruleset takes effect. */
 export function holdsLease(ctx: StepContext, rulesets: readonly Ruleset[]): boolean {
   return !hasPassed(ctx, mustFenceAtMs(ctx.state(), rulesets));
 }
 
 /**
- * Every ruleset that a recruitment against this leader may have to satisfy: those in force, which during a change are
- * the old and the new ones, and the one that this term has proposed. If the change is given up, the old rules are
- * enough: it is never marked decided, so every recruitment that finds it has to satisfy the old rules as well.
+ * Every ruleset that a recruitment against this leader may have to satisfy: those in effect (both old and new during a
+ * change), and the one that this term proposed. If the change is being rolled back, the old ruleset is enough: the
+ * change is never marked as decided, so every recruitment that finds it must also satisfy the old ruleset.
  */
 export function rulesOf(leading: Leading): readonly Ruleset[] {
   if (isGivenUp(leading.change)) return [leading.change.before];
   return [...leading.rulesInForce, leading.ruleset];
 }
 
-/** The leases that earlier leaders may still hold. A leader whose sidecar says that its Postgres is gone holds none. */
+/**
+ * The leases that earlier leaders may still hold. A leader whose sidecar reports that PostgreSQL has exited holds none.
+ */
 export function stillAwaited({ config, volatile }: State): readonly AwaitedLease[] {
   const { lease, peers } = volatile;
   return lease.awaited.filter(({ leader, term, untilMs }) => {
@@ -131,13 +135,13 @@ export function stillAwaited({ config, volatile }: State): readonly AwaitedLease
   });
 }
 
-/** How long after the start of its term a leader may have to wait for leases of earlier ones, in ms; 0 if for none. */
+/** How long after the start of its term a leader may have to wait for earlier leases, in ms; 0 if there are none. */
 export function awaitedMs({ volatile: { lease, leading } }: Pick<State, "volatile">): number {
   if (leading === null) return 0;
   return Math.max(0, ...lease.awaited.map(({ untilMs }) => untilMs - leading.startedMs));
 }
 
-/** Whether a leader whose first record a quorum holds may be established now. */
+/** Whether the leases allow a leader to be established, once a quorum has its first record. */
 export function mayBeEstablished(ctx: StepContext, leading: Leading): boolean {
   const awaited = stillAwaited(ctx.state());
   if (awaited.length === 0 && holdsLease(ctx, rulesOf(leading))) return true;
@@ -153,15 +157,17 @@ function noteWait(ctx: StepContext, leading: Leading, awaited: readonly AwaitedL
   const leaders = awaited.map((a) => a.leader ?? "an unknown leader");
   const why =
     awaited.length > 0
-      ? `the lease of ${leaders.join(" and ")} may still run for ${waitMs} ms`
-      : `${silentGranters(ctx, rulesOf(leading)).join(" and ")} must grant it a lease first`;
-  ctx.note("info", awaited.length > 0 ? "lease_awaited" : "lease_not_held", `is not established yet: ${why}`, {
+      ? `waiting up to ${waitMs} ms for the lease of ${leaders.join(" and ")} to expire`
+      : `waiting for a lease grant from ${silentGranters(ctx, rulesOf(leading)).join(" and ")}`;
+  ctx.note("info", awaited.length > 0 ? "lease_awaited" : "lease_not_held", `not yet established as leader: ${why}`, {
     term: Number(leading.term),
     wait_ms: waitMs,
   });
 }
 
-/** Whether the next status asks for the lease with a new stamp. Each new stamp costs a status of every follower. */
+/**
+ * Whether the next status requests the lease with a new timestamp. Each new one causes a status from every follower.
+ */
 export function stampDue(state: State): boolean {
   const { volatile, config } = state;
   const { leaseMs, leaseRenewMs } = config.timings;
@@ -177,7 +183,7 @@ export function askOf(state: State): LeaseAsk | null {
   return { stampMs: askedMs, leaseMs: askedLeaseMs(state) };
 }
 
-/** The lease that this leader asks for, in ms: the ordinary one, or one that covers the restart of its sidecar. */
+/** The lease duration that this leader requests, in ms: the ordinary one, or one that covers a sidecar restart. */
 export function askedLeaseMs({ config, volatile }: Pick<State, "config" | "volatile">): number {
   const { leaseMs, backWithinMs } = config.timings;
   return volatile.lease.leavingSinceMs === null
@@ -185,7 +191,7 @@ export function askedLeaseMs({ config, volatile }: Pick<State, "config" | "volat
     : Math.max(leaseMs, Math.min(volatile.backWithinMs, backWithinMs));
 }
 
-/** The followers that have not renewed the lease in time, for the operator. */
+/** The followers that have not renewed the lease in time. For display. */
 export function silentGranters(ctx: StepContext, rulesets: readonly Ruleset[]): NodeId[] {
   const { received } = ctx.volatile.lease;
   const { leaseFenceMs } = ctx.config.timings;

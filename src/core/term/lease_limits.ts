@@ -1,9 +1,12 @@
 /**
- * Leases: quorums stop the writes of a replaced leader, leases its reads (docs/development/protocol.md#leases).
+ * Quorums stop a deposed leader's writes, and leases stop its stale reads (docs/development/protocol.md#leases).
  *
- * The status of a leader carries a stamp of its own clock, and a follower's answer echoes it. The follower then helps
- * no other leader for as long as this one counts on the grant, and a little longer. The two halves are in
- * `lease_granted.ts` and `lease_held.ts`; this file has the deadlines that follow from them.
+ * The leader's status carries a timestamp from its own clock, and the follower's status echoes it. The follower then
+ * lets no other leader become established for as long as this one relies on the grant, plus a margin. The two sides are
+ * in `lease_granted.ts` and `lease_held.ts`; this file derives the deadlines.
+ *
+ * Example, with `detect` at 1500 ms: the leader requests a lease at 0 ms. Without a renewal it starts fencing at 1077
+ * ms, and the lease expires at 1177 ms. A follower that received the request at 5 ms honors its grant until 1504 ms.
  */
 
 import type { NodeStatus } from "../messages/nodes.js";
@@ -14,42 +17,45 @@ import { StepContext } from "../state/step_context.js";
 import { grantLease } from "./lease_granted.js";
 import { holdGrant, mustFenceAtMs, rulesOf, silentGranters } from "./lease_held.js";
 
-/** A status of a leader asks for a lease, one of a follower grants it. */
+/** A leader's status requests a lease, and a follower's status grants it. */
 export function exchangeLease(ctx: StepContext, peer: NodeId, status: NodeStatus): void {
   grantLease(ctx, peer, status);
   holdGrant(ctx, peer, status);
 }
 
-/** In how many ms this node must fence. The loop keeps this deadline while it writes the state file. */
+/** The time until this node must fence, in ms. The main loop enforces this deadline while it writes the state file. */
 export function mustFenceWithinMs(state: State, nowMs: number): number {
   const { leading } = state.volatile;
   if (leading === null || leading.stage !== "established") return Number.POSITIVE_INFINITY;
   return Math.max(0, servesUntilMs(state, leading) - nowMs);
 }
 
-/** How long from `nowMs` this sidecar may be silent before the fuse fences its Postgres, in ms. */
+/** How long after `nowMs` this sidecar may be unresponsive before the watchdog fences PostgreSQL, in ms. */
 export function fuseAllowanceMs(state: State, nowMs: number): number {
   const { fuseMs, leaseMs } = state.config.timings;
-  // A lease that the previous sidecar took may be given up before the fuse hears of it: allow an ordinary one at most.
+  // The previous sidecar's lease may be dropped before the watchdog is notified, so allow at most an ordinary lease.
   const bridges = state.volatile.leading !== null && state.volatile.lease.servesUntilMs > 0;
   const bridgedMs = bridges ? leaseMs : fuseMs;
   return Math.min(fuseMs, bridgedMs, mustFenceWithinMs(state, nowMs));
 }
 
-/** Until when this leader may serve: by its own grants, or by those that the previous sidecar took with it. */
+/** Until when this leader may serve, based on its own grants or those of the previous sidecar. */
 export function servesUntilMs(state: State, leading: Leading): number {
   return Math.max(mustFenceAtMs(state, rulesOf(leading)), state.volatile.lease.servesUntilMs);
 }
 
-/** A leader's lease as an operator sees it. */
+/** A leader's lease as shown to operators. */
 export interface LeaseView {
-  /** How long the leader may serve without a new grant, in ms. Null: for ever, as no election can do without it. */
+  /**
+   * How long the leader may serve without a new grant, in ms. Null means indefinitely, because every election needs
+   * this node.
+   */
   readonly leftMs: number | null;
-  /** Followers that have granted no lease, or whose newest grant is about to end. */
+  /** Followers that have granted no lease, or whose newest grant is about to expire. */
   readonly lacks: readonly NodeId[];
 }
 
-/** Null on a node that does not lead, and where there are no leases. */
+/** Null on a node that is not the leader, or if leases are disabled. */
 export function leaseOf(state: State): LeaseView | null {
   const { leading, nowMs } = state.volatile;
   if (leading === null || state.config.timings.leaseMs === 0) return null;

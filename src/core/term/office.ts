@@ -1,4 +1,4 @@
-/** How a node takes office as the leader of a term, and how it leaves. */
+/** Becoming the leader of a term, and stepping down. */
 
 import { assert } from "../assert.js";
 import { LSN_ZERO } from "../log/lsn.js";
@@ -13,16 +13,18 @@ import { NOT_STREAMING } from "../state/postgres.js";
 import type { StepContext } from "../state/step_context.js";
 import { answerOnLeaving } from "./change_answer.js";
 
-/** Takes office. The same step raises `promotionStarted`, so that is on disk before Postgres is promoted. */
+/**
+ * Starts the promotion. The same step raises `promotionStarted`, which is thus on disk before PostgreSQL is promoted.
+ */
 export function beginLeading(ctx: StepContext, request: PromoteRequest): void {
-  assert(ctx.durable.promotionStarted === request.term, "a promotion is persisted before it begins");
+  assert(ctx.durable.promotionStarted === request.term, "a promotion started before it was persisted");
   const rulesInForce = [...request.rulesInForce];
-  // Those that answered the recruitment are there. The old leader may be dead.
+  // The recruited nodes are known to be reachable, whereas the old leader may be down.
   const counted = request.founding ? null : request.recruited.filter((id) => id !== ctx.self);
   const compiled = enforcementFor(rulesInForce, ctx.self, undefined, counted);
   if (!compiled.ok) {
-    // The coordinator checked this before it sent `Promote`: only one of another version can get here.
-    ctx.note("error", "not_enforceable", `cannot lead term ${request.term}: ${compiled.reason}`, {
+    // The coordinator checked this before sending `Promote`, so only a coordinator of another version can cause it.
+    ctx.note("error", "not_enforceable", `could not become leader of term ${request.term}: ${compiled.reason}`, {
       term: Number(request.term),
     });
     return;
@@ -42,10 +44,13 @@ export function beginLeading(ctx: StepContext, request: PromoteRequest): void {
     request.term,
   );
   ctx.setPostgres({ ...NOT_STREAMING, primaryGone: false });
-  ctx.note("info", "promoting", `is being promoted under term ${request.term}`, { term: Number(request.term), names });
+  ctx.note("info", "promoting", `promoting this node to leader of term ${request.term}`, {
+    term: Number(request.term),
+    names,
+  });
 }
 
-/** A term at its very beginning: its leader is chosen, and has done nothing yet. */
+/** The initial state of a leader that has just been chosen. */
 export function openTerm(
   ctx: StepContext,
   request: PromoteRequest,
@@ -92,18 +97,18 @@ export function openTerm(
   };
 }
 
-/** Leaves office for good: a term that has ended is never resumed. The keeper then fences Postgres. */
+/** Ends the term permanently. The standby manager then fences PostgreSQL. */
 export function stepDown(ctx: StepContext, code: string, why: string): void {
   const { leading } = ctx.volatile;
   if (leading === null) return;
   answerOnLeaving(ctx, leading, why);
   ctx.set({ leading: null, leftWhy: why });
-  // Postgres must stop serving before the lease ends. An ordinary fence would wait for the operation under way, or for
-  // the next start if the postmaster has died and left sessions behind.
+  // PostgreSQL must stop serving before the lease expires. An ordinary fence would wait for the current operation, or
+  // for the next start if the postmaster has died and left backends behind.
   if (leading.stage === "established" && ctx.config.timings.leaseMs > 0) ctx.background({ kind: "emergency_fence" });
-  // No pause after earlier failures: Postgres is fenced at once.
+  // Skip the backoff from earlier failures, so that PostgreSQL is fenced immediately.
   ctx.setPostgres({ finalPosition: null, retryAtMs: ctx.nowMs });
-  ctx.note("warn", "stepped_down", `no longer leads term ${leading.term}: ${why}`, {
+  ctx.note("warn", "stepped_down", `stepped down as leader of term ${leading.term}: ${why}`, {
     term: Number(leading.term),
     code,
     reason: why,
@@ -111,8 +116,9 @@ export function stepDown(ctx: StepContext, code: string, why: string): void {
 }
 
 /**
- * Where followers of this promotion may connect meanwhile. Those of a founder log in by roles that its first record creates.
- * A candidate with a partial record would send it on, and followers would report WAL that its timeline does not contain.
+ * The position up to which followers may connect during the promotion; null if they must wait. At bootstrap, they log
+ * in with roles that the first record creates. A candidate with a partial record would forward it, and followers would
+ * then report WAL that its timeline does not contain.
  */
 export function beginsAt({ founding, partialRecord, position }: PromoteRequest): Position | null {
   return founding || partialRecord === true ? null : position;

@@ -1,8 +1,8 @@
 /**
- * An operator takes back an order that this node has under way.
+ * Cancels operator requests in progress on this node.
  *
- * An order that still waits ends at once: nothing was done. A change of the rules that is not marked yet is given up, as
- * the leader itself would do it. From the mark, the shut door and the stopped Postgres on there is no way back.
+ * A waiting request ends immediately, since it has had no effect. A ruleset change is rolled back, as after a timeout.
+ * A request cannot be cancelled once the decided marker is written, clients are rejected or PostgreSQL is stopped.
  */
 
 import type { CancelledOrder, CancelRequest } from "../../messages/operators.js";
@@ -17,7 +17,7 @@ export function onCancelOrder(ctx: StepContext, call: string, { cause }: CancelR
   const wanted = ordersUnderWay(ctx.state()).filter((order) => cause === null || order.cause === cause);
   const orders = wanted.map((order): CancelledOrder => {
     if (order.tooLate !== null) return { order: order.order, takenBack: false, reason: order.tooLate };
-    ctx.note("info", "order_cancelled", `an operator takes back an order: ${order.order}`, { kind: order.kind });
+    ctx.note("info", "order_cancelled", `request cancelled by an operator: ${order.order}`, { kind: order.kind });
     end(ctx, order);
     return { order: order.order, takenBack: true, reason: "" };
   });
@@ -28,9 +28,9 @@ function end(ctx: StepContext, { kind, waitsFor }: OrderUnderWay): void {
   const { leading, leaderTransfer, restart } = ctx.volatile;
   const refusal = {
     code: "cancelled" as const,
-    reason: `an operator took the order back${waitsFor === "" ? "" : ` while it waited: ${waitsFor}`}`,
+    reason: `an operator cancelled the request${waitsFor === "" ? "" : ` while it was waiting: ${waitsFor}`}`,
     missing: [],
-    nextStep: "give the order again if it is still wanted",
+    nextStep: "repeat the request if it is still needed",
   };
   if (kind === "change") {
     const change = leading?.change ?? null;
@@ -38,7 +38,7 @@ function end(ctx: StepContext, { kind, waitsFor }: OrderUnderWay): void {
     updateLeading(ctx, { change: null });
     return refuseChange(ctx, change?.call ?? null, refusal);
   }
-  // A leader that is to be restarted waits for its handover: the refused handover refuses the restart.
+  // A leader's restart waits for its switchover, so refusing the switchover also refuses the restart.
   if (leaderTransfer !== null) return refuseHandover(ctx, leaderTransfer.call, refusal);
   if (restart !== null) refuseRestart(ctx, restart.call, refusal);
 }

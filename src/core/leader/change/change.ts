@@ -1,9 +1,13 @@
 /**
- * The leader changes the rules while writes go on (docs/development/protocol.md#ruleset-changes).
+ * Changes the ruleset by joint consensus while writes continue (docs/development/protocol.md#ruleset-changes). Safety
+ * depends on the order of the steps. For a change from A = {n1, n2, n3} to B = {n1, n4, n5}, led by n1:
  *
- * The order of the steps makes it safe. The names for the old and the new rules together are in force before the new
- * ruleset is written. The decided mark is written once that ruleset is durable under both, and the old rules end once
- * the mark is. `advanceChange` looks at the stage alone, and does the next thing. `state/change.ts` has the stages.
+ * 1. Set `synchronous_standby_names` so that every commit satisfies both A and B.
+ * 2. Write the proposal of B, and wait until it is durable under both: on n2 and n4, for example.
+ * 3. Write the decided marker. From here on, the change cannot be rolled back.
+ * 4. When the marker is durable under both, enforce only B.
+ *
+ * `advanceChange` selects the next step from the stage alone. The stages are defined in `state/change.ts`.
  */
 
 import type { Lsn } from "../../log/lsn.js";
@@ -41,15 +45,15 @@ export function startChange(ctx: StepContext, call: string | null, request: Rule
     noted: "",
   };
   updateLeading(ctx, { change, invited: invitedWith(ctx.volatile.leading, request) });
-  ctx.note("info", "change_asked", `a change of the rules is asked for: ${request.cause}`, { cause: request.cause });
+  ctx.note("info", "change_asked", `ruleset change requested: ${request.cause}`, { cause: request.cause });
 }
 
-/** Takes the next step of the change under way, unless Postgres is busy with an operation. */
+/** Takes the next step of the current change, unless a PostgreSQL operation is in progress. */
 export function advanceChange(ctx: StepContext): void {
   const { leading } = ctx.volatile;
   if (leading === null || leading.change === null || ctx.postgres.op !== null) return;
   const { change } = leading;
-  // The ruleset that this term began with has to be decided first.
+  // The term's first ruleset must be decided first.
   if (leading.mark !== "durable") return change.stage === "waiting" ? refuseLate(ctx, leading, change) : undefined;
   if (change.stage === "waiting") considerJoining(ctx, leading, change);
   else if (change.stage === "voided") answerVoided(ctx, leading, change);
@@ -61,14 +65,14 @@ function refuseLate(ctx: StepContext, leading: Leading, change: Waiting): void {
   updateLeading(ctx, { change: null });
   refuseChange(ctx, change.call, {
     code: "change_under_way",
-    reason: `the ruleset that term ${leading.term} began with is not decided yet`,
+    reason: `the first ruleset of term ${leading.term} is not decided yet`,
     missing: [],
-    nextStep: "ask again in a moment, or ask to wait",
+    nextStep: "retry shortly, or let the request wait",
   });
 }
 
 function advanceJoint(ctx: StepContext, leading: Leading, change: Joint): void {
-  // If another program has changed the names, the joint rules are not in force: the change waits until they are again.
+  // If `synchronous_standby_names` was changed externally, the change waits until the joint quorum is enforced again.
   const enforced = leading.syncStandbyNames === namesWanted(leading, ctx.self);
   const { givenUp } = change;
   const late = givenUp || ctx.nowMs >= change.untilMs;
@@ -79,7 +83,7 @@ function advanceJoint(ctx: StepContext, leading: Leading, change: Joint): void {
     case "writing":
       return late ? write(ctx, change, "voiding") : enforced ? write(ctx, change, "writing") : undefined;
     case "proposed":
-      // There is no way back after the mark: it is written only while the nodes that it needs are connected.
+      // The marker is irreversible, so it is written only while the nodes that must flush it are connected.
       if (!givenUp && enforced && isDurable(leading, change.proposedLsn) && isQuorumConnected(ctx, leading))
         return write(ctx, change, "marking");
       return late ? write(ctx, change, "voiding") : undefined;
@@ -95,12 +99,12 @@ function advanceJoint(ctx: StepContext, leading: Leading, change: Joint): void {
 }
 
 /**
- * Whether the WAL up to `lsn` is durable under every ruleset in force.
+ * Whether the WAL up to `lsn` is durable under every ruleset in effect.
  *
- * For the mark the new rules alone would be as safe: the proposal is durable under both, and a recruitment that finds
- * it without its mark has to satisfy both. Asking the old rules as well costs only time, if their nodes die before they
- * have the mark: the leader then gives up its term, and a node that has the mark is elected by the new rules alone
- * (`marksInVain`).
+ * For the marker, the new ruleset alone would be equally safe: the proposal is durable under both, and a recruitment
+ * that finds it without the marker must satisfy both. Also requiring the old ruleset only costs time if its nodes fail
+ * before they have the marker. The leader then starts an election, which the nodes that have the marker decide under
+ * the new ruleset alone (`marksInVain`).
  */
 function isDurable(leading: Leading, lsn: Lsn | null): boolean {
   return lsn !== null && leading.quorumLsn >= lsn;
@@ -110,7 +114,7 @@ function considerJoining(ctx: StepContext, leading: Leading, change: Waiting): v
   const judged = judge(ctx, leading, change.request);
   if (judged.kind === "may_begin" && sameRuleset(judged.target, leading.ruleset)) {
     updateLeading(ctx, { change: null });
-    ctx.note("info", "change_needless", "the rules are already what was asked for", {});
+    ctx.note("info", "change_needless", "ruleset change not needed: the requested ruleset is already in effect", {});
     return answerChange(ctx, change.call, { kind: "done", number: leading.number });
   }
   if (judged.kind === "may_begin") return join(ctx, leading, change, judged.target);
@@ -121,13 +125,13 @@ function considerJoining(ctx: StepContext, leading: Leading, change: Waiting): v
   }
   if (obstacle.refusal.reason === change.noted) return;
   updateLeading(ctx, { change: { ...change, noted: obstacle.refusal.reason } });
-  ctx.note("info", "change_waits", `the change of the rules waits: ${obstacle.refusal.reason}`, {
+  ctx.note("info", "change_waits", `ruleset change is waiting: ${obstacle.refusal.reason}`, {
     code: obstacle.refusal.code,
     missing: obstacle.refusal.missing,
   });
 }
 
-/** From here on a commit has to satisfy the old rules and the new ones. */
+/** Enters joint consensus: from here on, a commit must satisfy both the old and the new ruleset. */
 function join(ctx: StepContext, leading: Leading, was: Waiting, target: Ruleset): void {
   const { term } = leading;
   const change: Joint = {
@@ -147,9 +151,11 @@ function join(ctx: StepContext, leading: Leading, was: Waiting, target: Ruleset)
   const counted = readyFollowers(ctx, leading);
   updateLeading(ctx, { change, subterm: change.number.subterm, rulesInForce, counted });
   const compiled = enforcementFor(rulesInForce, ctx.self, leading.liveIncarnations, counted);
-  const text = `a commit has to satisfy the old rules and those of (${term}, ${change.number.subterm})`;
+  const text =
+    `ruleset change started: commits must satisfy both the old ruleset and ruleset (${term}, ` +
+    `${change.number.subterm})`;
   ctx.note("info", "change_joint", text, { term: Number(term), exact: compiled.ok && compiled.rule.exact });
-  // The joint rules may need the names that are already in force: then the next stage begins at once.
+  // If `synchronous_standby_names` already enforces the joint quorum, the next stage starts immediately.
   advanceChange(ctx);
 }
 
@@ -158,7 +164,8 @@ function write(ctx: StepContext, change: Joint, stage: "writing" | "marking" | "
     ctx.note(
       "warn",
       "change_voiding",
-      `ruleset (${change.number.term}, ${change.number.subterm}) is not durable under the old and the new rules in time: it is taken back`,
+      `rolling back ruleset (${change.number.term}, ${change.number.subterm}): it did not become durable under ` +
+        "the old and new rulesets in time",
       { term: Number(change.number.term), subterm: change.number.subterm },
     );
   }
@@ -185,7 +192,7 @@ function recordOf(ctx: StepContext, change: Joint): RulesetRecord {
   return { number, state: change.stage === "marking" ? "decided" : "void", ruleset: null, writtenBy };
 }
 
-/** The record of this stage is in the local WAL up to `lsn`. */
+/** The record of the current stage is in the local WAL, ending at `lsn`. */
 export function onChangeRecord(ctx: StepContext, change: Change, lsn: Lsn): void {
   if (change.stage !== "writing" && change.stage !== "marking" && change.stage !== "voiding") return;
   ctx.setPostgres({ rulesets: compact([...ctx.postgres.rulesets, recordOf(ctx, change)]) });
@@ -194,15 +201,20 @@ export function onChangeRecord(ctx: StepContext, change: Change, lsn: Lsn): void
   if (change.stage === "voiding") return takeBack(ctx, change, lsn);
   if (change.stage === "writing") {
     updateLeading(ctx, { change: { ...change, stage: "proposed", proposedLsn: lsn } });
-    return ctx.note("info", "change_proposed", `ruleset ${number} is written, and not decided yet`, data);
+    return ctx.note("info", "change_proposed", `ruleset ${number} is proposed, but not decided yet`, data);
   }
   updateLeading(ctx, { change: { ...change, stage: "marked", markedLsn: lsn } });
-  ctx.note("info", "change_marked", `ruleset ${number} is durable under both: its mark is written`, data);
+  ctx.note(
+    "info",
+    "change_marked",
+    `ruleset ${number} is durable under the old and new rulesets; wrote its decided marker`,
+    data,
+  );
 }
 
-/** Ends a change of which no record was written: every log has the old rules alone. */
+/** Ends a change for which no record was written, so that no node's WAL has the new ruleset. */
 function abandon(ctx: StepContext, change: Joint): void {
-  const reason = "the old and the new rules together could not be put in force in time: the old rules stay";
+  const reason = "could not enforce the old and new rulesets together in time; the old ruleset remains in effect";
   updateLeading(ctx, { change: null, rulesInForce: [change.before] });
   noteTakenBack(ctx, change, "change_abandoned", reason);
   answerChange(ctx, change.call, {
@@ -211,17 +223,22 @@ function abandon(ctx: StepContext, change: Joint): void {
   });
 }
 
-/** The void is in the leader's WAL, after the proposal if there is one: the old rules alone are in force again. */
+/**
+ * The void record is in the leader's WAL, after the proposal if there is one. Only the old ruleset is in effect again.
+ */
 function takeBack(ctx: StepContext, change: Joint, voidLsn: Lsn): void {
   const { call, request, sinceMs, number } = change;
-  const reason = `ruleset (${number.term}, ${number.subterm}) was taken back and is void: the old rules stay`;
+  const reason = `ruleset (${number.term}, ${number.subterm}) was rolled back; the old ruleset remains in effect`;
   const refusal = takenBack(ctx, change, "not_connected", reason);
   const voided: Voided = { stage: "voided", call, request, sinceMs, number, voidLsn, refusal };
   updateLeading(ctx, { change: voided, rulesInForce: [change.before] });
-  noteTakenBack(ctx, change, "change_voided", `the void of ruleset (${number.term}, ${number.subterm}) is written`);
+  noteTakenBack(ctx, change, "change_voided", `wrote the void record for ruleset (${number.term}, ${number.subterm})`);
 }
 
-/** Answers the operator once the void is durable, in a step of its own: the invariants compare the steps. */
+/**
+ * Replies to the operator once the void record is durable. This needs its own step, because the invariants compare
+ * steps.
+ */
 function answerVoided(ctx: StepContext, leading: Leading, change: Voided): void {
   if (ctx.before.leading?.change?.stage !== "voided" || !isDurable(leading, change.voidLsn)) return;
   updateLeading(ctx, { change: null });
@@ -236,8 +253,8 @@ function takenBack(ctx: StepContext, change: Joint, code: OrderRefusal["code"], 
   const missing = change.target.cohort.map((m) => m.id).filter((id) => id !== ctx.self && !streams(ctx, id));
   const nextStep =
     missing.length > 0
-      ? `bring ${missing.join(" and ")} back, then ask again`
-      : "look at the log of the leader, then ask again";
+      ? `bring ${missing.join(" and ")} back online, then retry`
+      : "check the leader's log, then retry";
   return { code, reason, missing, nextStep };
 }
 
@@ -245,7 +262,7 @@ function streams(ctx: StepContext, id: NodeId): boolean {
   return lookUp(ctx.volatile.leading?.senders, id) !== undefined;
 }
 
-/** The mark is durable under the old rules and the new ones: only now the old rules end. */
+/** The marker is durable under both rulesets, so the old one can end. */
 function leaveJointRules(ctx: StepContext, change: Joint): void {
   const { number, target } = change;
   updateLeading(ctx, { change: { ...change, stage: "enforcing" }, rulesInForce: [target], ruleset: target, number });
@@ -255,15 +272,20 @@ function leaveJointRules(ctx: StepContext, change: Joint): void {
   });
 }
 
-/** The new rules alone are in force: success is reported, and a leader that may not lead under them leaves office. */
+/** Reports success once only the new ruleset is enforced. A leader that is now ineligible steps down. */
 function finish(ctx: StepContext, leading: Leading, change: Joint): void {
   updateLeading(ctx, { change: null });
-  ctx.note("info", "change_done", `ruleset (${change.number.term}, ${change.number.subterm}) alone is in force`, {
-    term: Number(change.number.term),
-    subterm: change.number.subterm,
-    took_ms: Math.round(ctx.nowMs - change.sinceMs),
-  });
+  ctx.note(
+    "info",
+    "change_done",
+    `ruleset change complete: only ruleset (${change.number.term}, ${change.number.subterm}) is in effect`,
+    {
+      term: Number(change.number.term),
+      subterm: change.number.subterm,
+      took_ms: Math.round(ctx.nowMs - change.sinceMs),
+    },
+  );
   answerChange(ctx, change.call, { kind: "done", number: change.number });
   if (memberOf(leading.ruleset, ctx.self)?.eligible !== true)
-    stepDown(ctx, "not_eligible", "the rules in force do not let it lead any more");
+    stepDown(ctx, "not_eligible", "this node is not eligible to lead under the new ruleset");
 }

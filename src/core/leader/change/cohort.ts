@@ -1,6 +1,6 @@
 /**
- * An operator changes the policy, what the rules say of members, and who is a member. All that the order does not name
- * stays as it is at that moment.
+ * Handles a request to change the policy, the membership or the attributes of members. Anything that the request does
+ * not mention keeps its current value.
  */
 
 import { lookUp } from "../../look_up.js";
@@ -41,15 +41,15 @@ function faultOfMembers(
   cohort: readonly NodeId[],
   ordered: readonly MemberOrder[],
 ): OrderRefusal | null {
-  // A node that does not lead refuses the order itself, and names the leader.
+  // A node that is not the leader refuses the request later, and names the leader.
   const foreign = volatile.leading === null ? [] : ordered.map(({ id }) => id).filter((id) => !cohort.includes(id));
   if (foreign.length === 0) return null;
-  const reason = `${foreign.join(" and ")} would be no member: the rules say nothing of other nodes`;
+  const reason = `cannot set attributes of ${foreign.join(" and ")}: not a member of the new ruleset`;
   return {
     code: "invalid_ruleset",
     reason,
     missing: [],
-    nextStep: "let the node join in the same order, or leave it out",
+    nextStep: "add the node in the same request, or omit its attributes",
   };
 }
 
@@ -64,41 +64,48 @@ function asOrdered(member: WantedMember, ordered: readonly MemberOrder[]): Wante
   };
 }
 
-/** A member that shows another incarnation than the rules name. */
+/** Whether a member reports a different incarnation than the ruleset lists. */
 function wasWiped(ctx: StepContext, present: readonly Member[], id: NodeId): boolean {
   const shown = shownIncarnation(ctx, id);
   return shown !== undefined && present.some((member) => member.id === id && member.incarnation !== shown);
 }
 
-// Whether nodes may join under their names: Postgres must tell them apart, and every member's version must take them.
+// Names of joining nodes must be distinct to PostgreSQL, and accepted by the version that each member runs.
 
-/** Why the cluster cannot have nodes of these names, or cannot have them yet. `members` stay. */
+/** The refusal if the joining nodes' names cannot be used, or not yet. `members` are the remaining members. */
 function faultOfNames(ctx: StepContext, members: readonly NodeId[], join: readonly NodeId[]): OrderRefusal | null {
   const refusal = { code: "invalid_ruleset", missing: [] } as const;
-  // An observer streams already: its copy would count as soon as its namesake is a member.
+  // An observer is already streaming, and would count toward the quorum once a node with an equivalent name is a
+  // member.
   const served = (ctx.volatile.leading?.served ?? []).map(({ id }) => id);
   for (const id of join.filter((joining) => !members.includes(joining))) {
     const other = findNamesake(id, [...members, ...join, ...served]);
     if (other !== undefined)
-      return { ...refusal, reason: `Postgres takes ${id} and ${other} for the same name`, nextStep: HOW_NAMES_DIFFER };
+      return {
+        ...refusal,
+        reason: `PostgreSQL treats the node names ${id} and ${other} as equal`,
+        nextStep: HOW_NAMES_DIFFER,
+      };
     const old = isPlainName(id) ? [] : members.filter((member) => isEarlier(ctx, member));
     if (old.length === 0) continue;
     return {
       ...refusal,
-      reason: `${old.join(" and ")} run${old.length === 1 ? "s" : ""} an earlier version of Quorate, which takes no node named ${id}`,
-      nextStep: `upgrade ${old.join(" and ")}, then ask again`,
+      reason:
+        `${old.join(" and ")} run${old.length === 1 ? "s" : ""} an older version of Quorate that does not accept ` +
+        `the node name ${id}`,
+      nextStep: `upgrade Quorate on ${old.join(" and ")}, then retry`,
     };
   }
   return null;
 }
 
-/** Whether the member's last status came from a version that takes plain names alone. */
+/** Whether the member's last status came from a version that accepts only plain node names. */
 function isEarlier(ctx: StepContext, member: NodeId): boolean {
   const status = lookUp(ctx.volatile.peers, member)?.status ?? null;
   return status !== null && status.takesAnyName !== true;
 }
 
-/** What a change of the rules would do, for an operator who asks before giving the order. Nothing is changed. */
+/** Reports what a ruleset change would do, without changing anything. */
 function onDryRun(ctx: StepContext, call: string, request: RulesWanted): void {
   const office = officeToChange(ctx);
   if (!office.ok) return refuseChange(ctx, call, office.refusal);
@@ -108,7 +115,7 @@ function onDryRun(ctx: StepContext, call: string, request: RulesWanted): void {
   const { target } = judged;
   const mayBegin = judged.kind === "may_begin";
   const { ruleset: before, liveIncarnations, term } = leading;
-  // A node that is not there yet is taken to be there: the change waits for it.
+  // Assume that absent nodes are present, because the change would wait for them.
   const [live, ready] = mayBegin ? [liveIncarnations, readyFollowers(ctx, leading)] : [undefined, null];
   const enforced = (rulesets: readonly Ruleset[]): Enforced | null => {
     const found = enforcementFor(rulesets, ctx.self, live, ready);

@@ -1,4 +1,4 @@
-/** Whether a change may begin: a quorum of the old and the new rules together is connected and has caught up. */
+/** Preconditions of a ruleset change: a joint quorum of the old and new rulesets must be connected and caught up. */
 
 import { LAG_CAUGHT_UP_BYTES } from "../../limits.js";
 import { lookUp } from "../../look_up.js";
@@ -25,7 +25,7 @@ interface Obstacle {
 
 type Office = { readonly ok: true; readonly leading: Leading } | { readonly ok: false; readonly refusal: OrderRefusal };
 
-/** Only an established leader changes the rules, one change at a time. */
+/** Only an established leader changes the ruleset, one change at a time. */
 export function officeToChange(ctx: StepContext): Office {
   const { leading, following, leaderTransfer } = ctx.volatile;
   const refused = (code: OrderRefusal["code"], reason: string, nextStep: string): Office => ({
@@ -36,12 +36,20 @@ export function officeToChange(ctx: StepContext): Office {
     const leader = following?.leader ?? null;
     const reason =
       leading === null
-        ? `${ctx.self} does not lead; rules are changed by the leader`
-        : `${ctx.self} is not established in term ${leading.term} yet`;
-    return refused("not_leader", reason, leader === null ? "ask again once a leader is established" : `ask ${leader}`);
+        ? `${ctx.self} is not the leader, and only the leader can change the ruleset`
+        : `${ctx.self} is not yet established as leader of term ${leading.term}`;
+    return refused(
+      "not_leader",
+      reason,
+      leader === null ? "retry when a leader is established" : `send the request to ${leader}`,
+    );
   }
   if (leaderTransfer !== null)
-    return refused("handover_under_way", `a ${leaderTransfer.kind} is under way`, "ask the next leader");
+    return refused(
+      "handover_under_way",
+      `a ${leaderTransfer.kind} is in progress`,
+      "send the request to the next leader",
+    );
   if (leading.change === null) return { ok: true, leading };
   const { reason, nextStep } = changeInTheWay(leading.change);
   return refused("change_under_way", reason, nextStep);
@@ -50,7 +58,7 @@ export function officeToChange(ctx: StepContext): Office {
 type Judgement =
   | { readonly kind: "may_begin"; readonly target: Ruleset }
   | { readonly kind: "not_now"; readonly target: Ruleset; readonly obstacle: Obstacle }
-  /** The request makes no valid ruleset. */
+  /** The request does not produce a valid ruleset. */
   | { readonly kind: "no_rules"; readonly obstacle: Obstacle };
 
 export function judge(ctx: StepContext, leading: Leading, request: RulesWanted): Judgement {
@@ -69,20 +77,20 @@ export function judge(ctx: StepContext, leading: Leading, request: RulesWanted):
   return obstacle === null ? { kind: "may_begin", target } : { kind: "not_now", target, obstacle };
 }
 
-/** The followers that have caught up. The names for the old and the new rules are chosen out of them. */
+/** The followers that have caught up. The synchronous standbys for the joint quorum are chosen from them. */
 export function readyFollowers(ctx: StepContext, { senders, quorumLsn }: Leading): NodeId[] {
-  // Postgres may show a connection for a while after its node has died: the node's sidecar must be heard as well.
+  // PostgreSQL may list a connection for a while after its node has died, so the sidecar must be reachable too.
   return Object.entries(senders)
     .filter(([id, sender]) => sender.flushLsn + LAG_CAUGHT_UP_BYTES >= quorumLsn && isHeard(ctx, id))
     .map(([id]) => id)
     .sort();
 }
 
-/** Why a change to the ruleset `target` cannot begin: for good, or because its nodes are not there yet. */
+/** What prevents a change to `target`, either permanently or until its nodes are ready. */
 function obstacleTo(ctx: StepContext, leading: Leading, target: Ruleset): Obstacle | null {
   const givenUp = target.cohort.filter((member) => wasGivenUp(ctx, member)).map(({ id }) => id);
   if (givenUp.length > 0) {
-    const reason = `${givenUp.join(" and ")} was given up, and this incarnation of it never takes part again`;
+    const reason = `cannot add ${givenUp.join(" and ")}: a force-removed incarnation can never rejoin`;
     return { passing: false, refusal: { code: "invalid_ruleset", reason, missing: [], nextStep: GIVEN_UP_ADVICE } };
   }
   const unread = faultOfVersions(ctx, leading.ruleset, target);
@@ -94,9 +102,10 @@ function obstacleTo(ctx: StepContext, leading: Leading, target: Ruleset): Obstac
   if (!compiled.ok) {
     const outside = memberOf(target, ctx.self)?.eligible !== true;
     const nextStep = outside
-      ? `first switch over to a node that may lead under the new rules: the copy of ${ctx.self} would not count there`
-      : "change the rules in smaller steps, or bring the missing nodes back first";
-    const reason = `Postgres cannot be told to wait for the old and the new rules together: ${compiled.reason}`;
+      ? `first switch over to a node that is eligible under the new ruleset, in which ${ctx.self} would not count ` +
+        "toward the quorum"
+      : "change the ruleset in smaller steps, or first bring the missing nodes back online";
+    const reason = `synchronous_standby_names cannot enforce the old and new rulesets together: ${compiled.reason}`;
     return { passing: false, refusal: { code: "not_enforceable", reason, missing: [], nextStep } };
   }
   const followers = readyFollowers(ctx, leading);
@@ -112,39 +121,50 @@ function obstacleTo(ctx: StepContext, leading: Leading, target: Ruleset): Obstac
   });
   if (!satisfiedAll(liveJoint, ctx.self, ready))
     return notConnected(
-      `no quorum of the old and the new rules together is connected and caught up; missing: ${named || "members of the old rules"}`,
-      "bring the missing nodes back and wait until they stream, or ask to wait for them",
+      "no joint quorum of the old and new rulesets is connected and caught up; missing: " +
+        `${named || "members of the old ruleset"}`,
+      "bring the missing nodes back online and retry when they are streaming, or let the request wait",
     );
-  // A member without the data would be one more that has to be there, and no help.
+  // A new member without the data would raise the quorum without contributing to it.
   if (missing.some((id) => memberOf(leading.ruleset, id) === undefined && mayCatchUp(ctx, leading, id)))
     return notConnected(
       `the new member has not caught up yet; missing: ${named}`,
-      "it goes on cloning: ask again later, or ask to wait for longer",
+      "cloning continues in the background; retry later, or let the request wait longer",
     );
   return unleased(ctx, leading, target);
 }
 
-/** A node that promised a higher term follows this leader never: as a member it makes the others elect a higher one. */
+/**
+ * A node that promised a higher term never follows this leader. Once it is a member, it causes an election for a higher
+ * term.
+ */
 function mayCatchUp({ volatile }: StepContext, { term }: Leading, id: NodeId): boolean {
   return (lookUp(volatile.peers, id)?.status?.promise ?? term) <= term;
 }
 
-/** Under the joint rules a leader needs a lease against elections by the new rules as well: it must hold it before. */
+/**
+ * During joint consensus the lease must also block elections under the new ruleset, so the leader must hold it in
+ * advance.
+ */
 function unleased(ctx: StepContext, leading: Leading, target: Ruleset): Obstacle | null {
   const rulesets = [...rulesOf(leading), target];
   if (holdsLease(ctx, rulesets)) return null;
   const missing = silentGranters(ctx, rulesets);
-  const reason = `${ctx.self} holds no lease under the old and the new rules together: ${missing.join(" and ")} granted it none lately, and another leader could be elected`;
-  const nextStep = "see why the missing nodes do not answer, or ask to wait for them";
+  const reason =
+    `${ctx.self} holds no lease under the old and new rulesets together: no recent grant from ` +
+    `${missing.join(" and ")}, so another leader could be elected`;
+  const nextStep = "check why the missing nodes do not respond, or let the request wait";
   return { passing: true, refusal: { code: "lease_not_held", reason, missing, nextStep } };
 }
 
-/** While elections are paused, a leader that the new rules do not let lead would leave office without a successor. */
+/** While elections are paused, a leader that becomes ineligible would step down without a successor. */
 function noSuccessor(ctx: StepContext, target: Ruleset): Obstacle | null {
   const { pause } = ctx.durable;
   if (!pause.paused || memberOf(target, ctx.self)?.eligible === true) return null;
-  const reason = `elections are paused, by an order given to ${pause.by}: ${ctx.self} may not lead under the new rules, and would have no successor`;
-  const nextStep = "quorate resume, or first switch over to a node that may lead under the new rules";
+  const reason =
+    `elections are paused (requested on ${pause.by}): ${ctx.self} is not eligible under the new ruleset and would ` +
+    "have no successor";
+  const nextStep = "run quorate resume, or first switch over to a node that is eligible under the new ruleset";
   return { passing: true, refusal: { code: "paused", reason, missing: [], nextStep } };
 }
 
@@ -155,10 +175,9 @@ function isHeard(ctx: StepContext, id: NodeId): boolean {
 function whyMissing(ctx: StepContext, leading: Leading, id: NodeId): string {
   const sender = lookUp(leading.senders, id);
   const status = lookUp(ctx.volatile.peers, id)?.status;
-  if (!isHeard(ctx, id)) return "not heard";
+  if (!isHeard(ctx, id)) return "unreachable";
   if (sender !== undefined) return `${leading.quorumLsn - sender.flushLsn} bytes behind`;
-  if (shownIncarnation(ctx, id) === undefined || status == null) return "not heard";
-  if (status.promise > leading.term)
-    return `promised term ${status.promise}: it follows only a leader of a higher term`;
-  return status.postgres === "cloning" || status.postgres === "rewinding" ? status.postgres : "does not stream";
+  if (shownIncarnation(ctx, id) === undefined || status == null) return "unreachable";
+  if (status.promise > leading.term) return `promised term ${status.promise}, so it rejects leaders of lower terms`;
+  return status.postgres === "cloning" || status.postgres === "rewinding" ? status.postgres : "not streaming";
 }

@@ -1,4 +1,6 @@
-/** Whether every member can read the new rules: an earlier version refuses each record and message that has them. */
+/**
+ * Checks that every member can read the new ruleset. An older version rejects each record and message that contains it.
+ */
 
 import { COHORT_MAX_EARLIER } from "../../limits.js";
 import { lookUp } from "../../look_up.js";
@@ -11,11 +13,11 @@ export function faultOfVersions(ctx: StepContext, current: Ruleset, target: Rule
   return faultOfWitnesses(ctx, current, target) ?? faultOfRules(ctx, current, target);
 }
 
-/** An earlier version could lead, and change the rules without telling the witness. */
+/** An older version could become leader and change the ruleset without notifying the witness. */
 function faultOfWitnesses({ volatile, self }: StepContext, current: Ruleset, target: Ruleset): OrderRefusal | null {
   if (!target.cohort.some(({ witness }) => witness === true)) return null;
   const isOld = ({ id }: Member) => id !== self && lookUp(volatile.peers, id)?.status?.knowsWitnesses !== true;
-  // Those that are members beside a witness have been asked before, and may be away now.
+  // If the ruleset already has a witness, its members were checked earlier and may be down now.
   const members = current.cohort.some(({ witness }) => witness === true)
     ? target.cohort.filter(({ id }) => memberOf(current, id) === undefined)
     : [...current.cohort, ...target.cohort];
@@ -23,35 +25,40 @@ function faultOfWitnesses({ volatile, self }: StepContext, current: Ruleset, tar
   if (old.length < 1) return null;
   return {
     code: "invalid_ruleset",
-    reason: `${old.join(" and ")} may run an earlier version of Quorate, which knows no witnesses`,
+    reason: `${old.join(" and ")} may be running an older version of Quorate that does not support witnesses`,
     missing: [],
-    nextStep: `upgrade ${old.join(" and ")}, or start ${old.length === 1 ? "it" : "them"}, then ask again`,
+    nextStep:
+      `upgrade Quorate on ${old.join(" and ")}, or start ${old.length === 1 ? "that node" : "those nodes"}, then ` +
+      "retry",
   };
 }
 
 function faultOfRules(ctx: StepContext, current: Ruleset, target: Ruleset): OrderRefusal | null {
   const unknown = unknownToEarlier(target);
   if (unknown === null) return null;
-  // Both cohorts decide the change. A member that cannot read the present rules either is no help, and may be removed.
+  // Old and new members both decide the change. A member that cannot read the current ruleset either does not
+  // contribute, and may be removed.
   const readers = unknownToEarlier(current) === null ? [...current.cohort, ...target.cohort] : target.cohort;
   const old = [...new Set(readers.filter((member) => isEarlier(ctx, member)).map(({ id }) => id))].sort();
   if (old.length === 0) return null;
   return {
     code: "invalid_ruleset",
-    reason: `${old.join(" and ")} run${old.length === 1 ? "s" : ""} an earlier version of Quorate, which knows ${unknown}`,
+    reason:
+      `${old.join(" and ")} run${old.length === 1 ? "s" : ""} an older version of Quorate that does not support ` +
+      `${unknown}`,
     missing: [],
-    nextStep: `upgrade ${old.join(" and ")}, then ask again`,
+    nextStep: `upgrade Quorate on ${old.join(" and ")}, then retry`,
   };
 }
 
-/** What earlier versions lack to read these rules; null if they can. */
+/** The feature of this ruleset that older versions do not support; null if there is none. */
 function unknownToEarlier({ policy, cohort }: Ruleset): string | null {
-  if (policy !== "majority" && copiesAlone(policy) === null) return "no policy but majority and at_least";
-  if (cohort.some(({ priority }) => priority !== undefined)) return "no priorities";
-  return cohort.length > COHORT_MAX_EARLIER ? `no more than ${COHORT_MAX_EARLIER} members` : null;
+  if (policy !== "majority" && copiesAlone(policy) === null) return "policies other than majority and at_least";
+  if (cohort.some(({ priority }) => priority !== undefined)) return "priorities";
+  return cohort.length > COHORT_MAX_EARLIER ? `more than ${COHORT_MAX_EARLIER} members` : null;
 }
 
-/** Whether the member's last status came from a version that takes the rules of the first versions alone. */
+/** Whether the member's last status came from a version that supports only the original ruleset format. */
 function isEarlier({ volatile, self }: StepContext, { id }: Member): boolean {
   const status = lookUp(volatile.peers, id)?.status ?? null;
   return id !== self && status !== null && status.takesAnyRules !== true;

@@ -1,4 +1,4 @@
-/** The ruleset that follows from an operator's request, or the refusal of a request that makes no valid ruleset. */
+/** Builds the ruleset that an operator requests, or refuses the request if the result is invalid. */
 
 import { COHORT_MAX } from "../../limits.js";
 import type { NodeFacts } from "../../messages/nodes.js";
@@ -10,17 +10,17 @@ import type { RulesWanted, WantedMember } from "../../state/change.js";
 
 export type Wanted =
   | { readonly ok: true; readonly ruleset: Ruleset }
-  /** `passing`: the obstacle may go away by itself, so waiting makes sense. */
+  /** `passing`: the blocker may clear by itself, so the request can wait. */
   | { readonly ok: false; readonly refusal: OrderRefusal; readonly passing: boolean };
 
-/** What a node says of itself. */
+/** The attributes that a node reports about itself. */
 export interface OwnFacts extends Pick<NodeFacts, "labels" | "lead" | "priority"> {
   readonly witness: boolean;
 }
 
 /**
- * @param shown the incarnation that a node of this name shows now; undefined if it is not heard.
- * @param facts what its configuration says: a new member brings its labels, and whether it may lead.
+ * @param shown The incarnation that the node currently reports; undefined if it is unreachable.
+ * @param facts The node's configuration, which supplies a new member's labels and eligibility.
  */
 export function rulesetWanted(
   current: Ruleset,
@@ -34,7 +34,7 @@ export function rulesetWanted(
     const seen = shown(wanted.id);
     const incarnation = wanted.again ? seen : (old?.incarnation ?? seen);
     if (incarnation === undefined) return unknownMember(wanted);
-    // A node that was wiped may have come back as a witness, or as none any more.
+    // A wiped node may have changed between witness and data node.
     const own = old === undefined || wanted.again ? facts(wanted.id) : undefined;
     const witness = own?.witness ?? old?.witness === true;
     if (witness && wanted.eligible === true) return neverLeads(wanted.id);
@@ -44,7 +44,7 @@ export function rulesetWanted(
       incarnation,
       labels: wanted.labels ?? old?.labels ?? own?.labels ?? {},
       eligible: !witness && (wanted.eligible ?? old?.eligible ?? own?.lead ?? true),
-      // Earlier versions refuse a record that has the field.
+      // Older versions reject a record that has this field.
       ...(priority === PRIORITY_DEFAULT ? {} : { priority }),
       ...(witness ? { witness } : {}),
     });
@@ -65,23 +65,23 @@ function neverLeads(id: NodeId): Wanted {
     passing: false,
     refusal: {
       code: "invalid_ruleset",
-      reason: `${id} is a witness: it has no Postgres, and cannot lead`,
+      reason: `${id} is a witness: it does not run PostgreSQL and cannot become leader`,
       missing: [],
-      nextStep: "name another node",
+      nextStep: "specify another node",
     },
   };
 }
 
 function unknownMember({ id, again }: WantedMember): Wanted {
-  const what = again ? "was wiped" : "is in no ruleset in force";
+  const what = again ? "was wiped" : "is not a member";
   return {
     ok: false,
     passing: true,
     refusal: {
       code: "member_unknown",
-      reason: `${id} ${what} and is not heard, so its incarnation is not known`,
+      reason: `${id} ${what} and is unreachable, so its incarnation is unknown`,
       missing: [id],
-      nextStep: `start the sidecar of ${id}`,
+      nextStep: `start the sidecar on ${id}`,
     },
   };
 }
@@ -95,9 +95,9 @@ function faultOf(ruleset: Ruleset): OrderRefusal | null {
     nextStep,
   });
   const twice = cohort.find((m, i) => cohort[i - 1]?.id === m.id);
-  if (twice !== undefined) return invalid(`${twice.id} is named twice`, "name each node once");
+  if (twice !== undefined) return invalid(`node ${twice.id} is listed twice`, "list each node once");
   if (cohort.length > COHORT_MAX)
-    return invalid(`a cohort of ${cohort.length} nodes is above the limit of ${COHORT_MAX}`, "name fewer nodes");
+    return invalid(`${cohort.length} members exceed the limit of ${COHORT_MAX}`, "list fewer nodes");
   const fault = faultOfRules(ruleset);
   return fault === null ? null : { code: fault.code, reason: fault.reason, nextStep: fault.nextStep, missing: [] };
 }
