@@ -15,7 +15,7 @@ import { ReplayConflicts } from "./replay_conflicts.js";
 
 export interface CatchUpOptions {
   readonly instance: Instance;
-  /** Where the Postgres that stands still at the position listens. */
+  /** Address of the source standby, which has stopped replication at `position`. */
   readonly place: Place;
   readonly replicationUser: string;
   readonly credentials: Credentials;
@@ -25,14 +25,15 @@ export interface CatchUpOptions {
 }
 
 const LOOK_EVERY_MS = 20;
-/** If nothing new arrives for so long, the source has removed the WAL, or cannot be reached. */
+/** If no WAL arrives for this long, the source has removed it or is unreachable. */
 const STALLED_MS = 5_000;
 
 /**
- * Streams from a standby that stands still, until all WAL up to the position is replayed, or the signal ends it. The
- * caller then brings this Postgres to a standstill again. @throws when nothing new arrives.
+ * Streams from another standby until replay reaches the position or the signal aborts. The caller must then stop
+ * replication again.
  *
- * It needs no slot: no commit counts what a standby sends, and both nodes have promised the same attempt.
+ * No slot is needed: no commit waits for a cascading connection, and both nodes have promised the same attempt.
+ * @throws if streaming stalls.
  */
 export async function catchUp(options: CatchUpOptions): Promise<void> {
   const { instance, place, credentials, position, signal } = options;
@@ -49,7 +50,7 @@ export async function catchUp(options: CatchUpOptions): Promise<void> {
     primary_slot_name: "",
   });
   await control.reload();
-  // An election waits for this replay, so no report may hold it up.
+  // An election is waiting for this replay, so conflicting queries are canceled immediately.
   const conflicts = new ReplayConflicts(instance.session);
   let reached: Lsn = 0n;
   let patience = deadlineAfter(STALLED_MS);
@@ -62,7 +63,8 @@ export async function catchUp(options: CatchUpOptions): Promise<void> {
     reached = maxLsn(now, reached);
     if (patience.leftMs() <= 0)
       throw new Error(
-        `no WAL arrived for ${STALLED_MS} ms, before ${formatPosition(position)} was reached: the source has removed it, or cannot be reached`,
+        `could not catch up to ${formatPosition(position)}: no WAL arrived for ${STALLED_MS} ms. The source ` +
+          "standby has removed the WAL or is unreachable.",
       );
     await sleep(LOOK_EVERY_MS);
   }

@@ -4,20 +4,20 @@ import type { Target } from "../session/reach.js";
 import { ScramClient } from "../session/scram_client.js";
 import type { Identity } from "./revoke.js";
 
-/** `host` is a name, an address, or a socket directory. */
+/** `host` is a host name, an IP address or a socket directory. */
 export interface ReplicationTarget extends Target {
   readonly user: string;
-  /** Null: the hba file asks for none. */
+  /** Null if pg_hba.conf requires no password. */
   readonly password: string | null;
   readonly applicationName: string;
   readonly connectTimeoutMs: number;
-  /** Settings of the session there, as `-c name=value`. */
+  /** Session parameters, as `-c name=value`. */
   readonly options?: string;
 }
 
-/** A client in physical replication mode, which takes replication commands only. It is not connected yet. */
+/** Creates an unconnected client in physical replication mode, which accepts only replication commands. */
 export function replicationClient(target: ReplicationTarget): Client {
-  // `pg` puts `replication` into the startup packet, although its type declarations lack it.
+  // `pg` sends `replication` in the startup packet, although its type declarations omit it.
   const config: ClientConfig & { replication: string } = {
     host: target.host,
     port: target.port,
@@ -41,16 +41,16 @@ export interface Identifier {
   close(): Promise<void>;
 }
 
-/** On a standby the timeline is that of the last record replayed. */
+/** On a standby, IDENTIFY_SYSTEM reports the timeline of the last replayed record. */
 export async function openIdentifier(target: ReplicationTarget): Promise<Identifier> {
   const client = await connectedTo(target);
   return { identify: () => identify(client), close: () => client.end() };
 }
 
-/** A client that is connected. The caller ends it. */
+/** Opens a replication connection. The caller closes it. */
 export async function connectedTo(target: ReplicationTarget): Promise<Client> {
   const client = replicationClient(target);
-  // Without this listener a broken connection would end the sidecar. The pending call rejects anyway.
+  // An unhandled error event would terminate the sidecar. The pending call rejects anyway.
   client.on("error", () => undefined);
   try {
     await client.connect();
@@ -61,7 +61,7 @@ export async function connectedTo(target: ReplicationTarget): Promise<Client> {
   return client;
 }
 
-/** IDENTIFY_SYSTEM on a connection of its own. */
+/** Runs IDENTIFY_SYSTEM on a new connection. */
 export async function identifySystem(target: ReplicationTarget): Promise<Identity> {
   const identifier = await openIdentifier(target);
   try {
@@ -72,8 +72,8 @@ export async function identifySystem(target: ReplicationTarget): Promise<Identit
 }
 
 /**
- * synchronous_standby_names on a connection of its own. A walsender without a database is there in half the time of a
- * session. Commits wait for this answer, so it does not wait until the connection is closed.
+ * Reads synchronous_standby_names on a new connection. A physical walsender starts in half the time of a regular
+ * backend. Commits wait for the result, so the connection is closed in the background.
  */
 export async function shownNames(target: ReplicationTarget): Promise<string> {
   const client = await connectedTo(target);
@@ -92,7 +92,7 @@ async function namesOn(client: Client): Promise<string> {
 async function identify(client: Client): Promise<Identity> {
   const { rows } = await client.query<IdentifyRow>("IDENTIFY_SYSTEM");
   const row = rows[0];
-  if (row === undefined) throw new Error("IDENTIFY_SYSTEM answered nothing");
+  if (row === undefined) throw new Error("IDENTIFY_SYSTEM returned no row");
   const names = await namesOn(client);
   return {
     systemIdentifier: BigInt(row.systemid),

@@ -9,7 +9,7 @@ import type { LoadedNames } from "./sync_names.js";
 
 const IDENTIFY_TIMEOUT_MS = 5_000;
 
-/** Controls this node's Postgres by its settings file, a reload, and connections of their own. */
+/** Controls the local server through postgresql.auto.conf, reloads and new connections. */
 export function controlOf(instance: Instance): PostgresControl & LoadedNames {
   const { start } = instance;
   return {
@@ -21,12 +21,12 @@ export function controlOf(instance: Instance): PostgresControl & LoadedNames {
     loadedNames: () =>
       instance.entrance
         .enter(({ role }) => shownNames(ourselves(instance, role)))
-        // Backups may have all walsenders. A session is slower, and shows the same.
+        // Backups may occupy all walsenders. A regular session is slower but shows the same value.
         .catch(() => instance.fresh(async (session) => (await oneRow<SyncNamesRow>(session, SYNC_NAMES)).names)),
   };
 }
 
-/** A replication connection to this node's Postgres. The caller closes it. */
+/** Opens a replication connection to the local server. The caller closes it. */
 export function identifierOf(instance: Instance): Promise<Identifier> {
   return instance.entrance.enter(({ role }) => openIdentifier(ourselves(instance, role)));
 }

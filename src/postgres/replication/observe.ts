@@ -1,4 +1,4 @@
-/** Reads the state of a leader or a standby in one query each. `observer.ts` does so again and again. */
+/** Reads the replication state of a primary or a standby, each in one query. `observer.ts` polls these functions. */
 import type { Lsn } from "../../core/log/lsn.js";
 import { parseLsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
@@ -12,12 +12,12 @@ import {
   type ObserveStandbyRow,
 } from "../sql/replication.js";
 
-/** A row of pg_stat_replication. LSNs are null until the walsender has heard from its standby. */
+/** A row of pg_stat_replication. LSNs are null until the standby has sent a status update. */
 export interface WalsenderRow {
   readonly applicationName: string;
   readonly backendPid: number;
   readonly state: string;
-  /** The slot that it streams through. Null: it has none, and must not count. */
+  /** Null if the connection uses no slot, in which case it must not count toward the quorum. */
   readonly slot: string | null;
   readonly sentLsn: Lsn | null;
   readonly writeLsn: Lsn | null;
@@ -27,7 +27,7 @@ export interface WalsenderRow {
 
 export interface LeaderView {
   readonly kind: "leader";
-  /** synchronous_standby_names as this session has loaded it. */
+  /** synchronous_standby_names as loaded by this session. */
   readonly names: string;
   readonly flushLsn: Lsn;
   readonly walsenders: readonly WalsenderRow[];
@@ -50,9 +50,9 @@ export interface StandbyView {
   readonly receiveLsn: Lsn | null;
   readonly replayLsn: Lsn | null;
   readonly walreceiver: WalreceiverRow | null;
-  /** What the startup process waits for, e.g. `RecoveryWalStream`. */
+  /** Wait event of the startup process, such as `RecoveryWalStream`. */
   readonly startupWait: string | null;
-  /** Its walreceiver works, or waits for the disk: so it waits neither for WAL nor for its leader. */
+  /** The walreceiver is running or waiting for disk I/O, rather than waiting for the primary. */
   readonly receiverBusy: boolean;
   readonly replayPaused: boolean;
 }
@@ -60,7 +60,7 @@ export interface StandbyView {
 export async function observeLeader(session: SqlRunner): Promise<LeaderView> {
   const rows = await session.query<ObserveLeaderRow>(OBSERVE_LEADER);
   const first = rows[0];
-  if (first === undefined) throw new Error("Postgres did not say where its WAL ends");
+  if (first === undefined) throw new Error("could not read the WAL flush LSN: the query returned no row");
   return {
     kind: "leader",
     names: first.names,
@@ -116,7 +116,7 @@ function lsnOrNull(text: string | null): Lsn | null {
   return text === null ? null : parseLsn(text);
 }
 
-/** For a Postgres that may be a leader or a standby: asks which, by one more query. */
+/** Observes a server whose role is unknown, at the cost of one more query. */
 export async function observe(session: SqlRunner): Promise<LeaderView | StandbyView> {
   const { in_recovery } = await oneRow<InRecoveryRow>(session, IN_RECOVERY);
   return in_recovery ? observeStandby(session) : observeLeader(session);

@@ -1,7 +1,7 @@
 /**
- * Reports a leader's own copy to its Postgres, which makes each commit wait for a follower (docs/development/postgres.md#single-remaining-member).
- * It streams this Postgres' WAL to the sidecar, and keeps none of it. A walsender sends only what its server has flushed: so
- * what arrives is on this node's disk, and is reported as flushed.
+ * Lets the primary acknowledge its own commits when it is the only remaining member
+ * (docs/development/postgres.md#single-remaining-member). The sidecar connects as a standby and discards the WAL. A
+ * walsender sends only flushed WAL, so everything received is on this node's disk and can be reported as flushed.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Connection, Submittable } from "pg";
@@ -14,16 +14,16 @@ import { controlOf, ourselves } from "./connections.js";
 
 const AGAIN_MS = 100;
 const REPORT_EVERY_MS = 200;
-/** Microseconds from 1970 to 2000, from where Postgres counts. */
+/** The PostgreSQL epoch (2000-01-01) in microseconds since the Unix epoch. */
 const EPOCH_US = 946_684_800_000_000n;
 
-/** What `pg` has and its types lack. */
+/** A method of `pg` that its type declarations omit. */
 type CopyBoth = Connection & { sendCopyFromChunk(chunk: Buffer): void };
 
 interface Wanted {
   readonly instance: Instance;
   readonly name: string;
-  /** Aborted when it is not wanted any more, perhaps before it is connected. */
+  /** Aborted when the stream is no longer needed, possibly before it has connected. */
   readonly ending: AbortController;
 }
 
@@ -35,7 +35,7 @@ export class OwnCopy {
     this.warn = warn;
   }
 
-  /** @param names `synchronous_standby_names` in force; null: this node does not lead. */
+  /** @param names the effective `synchronous_standby_names`, or null if this node is not the leader. */
   keep(instance: Instance | null, names: string | null): void {
     const name = names === null ? null : ownCopyIn(names);
     const same = this.wanted?.instance === instance && this.wanted?.name === name;
@@ -45,13 +45,18 @@ export class OwnCopy {
     if (this.wanted !== null) void this.report(this.wanted);
   }
 
-  /** Begins again until it is not wanted any more: without this connection every commit waits. */
+  /** Reconnects for as long as the stream is needed, because every commit waits for it. */
   private async report(wanted: Wanted): Promise<void> {
     let told = "";
     while (this.wanted === wanted) {
-      const trouble = await this.stream(wanted).then(() => "the connection ended", explain);
+      const trouble = await this.stream(wanted).then(() => "the connection was closed", explain);
       if (this.wanted !== wanted) return;
-      if (trouble !== told) this.warn(`commits wait for this node's own copy: ${trouble}`, trouble);
+      if (trouble !== told)
+        this.warn(
+          "commits are blocked because the sidecar's local replication connection, which acknowledges them, failed: " +
+            `${trouble}`,
+          trouble,
+        );
       told = trouble;
       await delay(AGAIN_MS, undefined, { ref: false });
     }
@@ -65,7 +70,7 @@ export class OwnCopy {
     const reports = new Reports(timeline, lsn);
     const end = () => reports.end();
     ending.signal.addEventListener("abort", end, { once: true });
-    // A walsender counts no report that comes before it has caught up.
+    // A walsender ignores status updates until it has caught up, so repeat them.
     const again = setInterval(() => reports.reply(), REPORT_EVERY_MS).unref();
     try {
       if (ending.signal.aborted) return;
@@ -79,7 +84,7 @@ export class OwnCopy {
   }
 }
 
-/** START_REPLICATION as a query of `pg`: answers all WAL that arrives with its end. */
+/** START_REPLICATION as a `pg` query. Replies to each WAL message with its end LSN. */
 class Reports implements Submittable {
   readonly over: Promise<void>;
   readonly #command: string;

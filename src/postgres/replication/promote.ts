@@ -22,27 +22,27 @@ import { serveOnly } from "./slots.js";
 import { type LoadedNames, putNamesBeforePromotion } from "./sync_names.js";
 
 export interface PromoteOptions {
-  /** Stays open during the promotion. No setting of a user can stop it. */
+  /** Stays open during the promotion, and is unaffected by user settings. */
   readonly session: SqlRunner;
   readonly control: Pick<PostgresControl, "setAutoConf" | "reload"> & LoadedNames;
   readonly dataDir: string;
   readonly user: OsUser;
   readonly term: Term;
-  /** The answer of `finalPosition`. The promotion must start exactly there. */
+  /** The result of `finalPosition`. The new timeline must fork exactly here. */
   readonly position: Position;
   /** synchronous_standby_names of the new term; never empty. */
   readonly names: string;
-  /** The names were set before, and a connection that was opened after that showed them. */
+  /** True if `names` was set earlier and confirmed on a new connection. */
   readonly namesProven: boolean;
-  /** Another session of the sidecar, which makes the slots meanwhile. */
+  /** A second sidecar session, which creates the slots concurrently. */
   readonly slotSession: SqlRunner;
-  /** Each gets a physical slot. */
+  /** Each follower gets a physical slot. */
   readonly followers: readonly NodeIdentity[];
-  /** The sidecar's own backends. All other clients are ended, since the promotion would let them write. */
+  /** The sidecar's backends. All other client backends are terminated, since they could write after the promotion. */
   readonly keepPids: readonly number[];
-  /** Shuts the door and ends the sessions of clients. */
+  /** Rejects new client connections and terminates existing ones. */
   readonly shutDoor: () => Promise<void>;
-  /** Resolves once the state file says that this promotion begins: before that Postgres is only prepared. */
+  /** Resolves once the state file records the promotion. Until then the server is only prepared. */
   readonly permitted: Promise<void>;
   readonly deadlineMs: number;
 }
@@ -52,27 +52,30 @@ export interface Promoted {
   readonly history: History;
   /** The switch point of the new timeline. */
   readonly switchLsn: Lsn;
-  /** The flushed end of the WAL after recovery. */
+  /** The flush LSN after recovery. */
   readonly flushLsn: Lsn;
-  /** How long it took to set the names and shut the door, and then to leave recovery. */
+  /** Duration of the preparation, followed by that of ending recovery. */
   readonly namesMs: number;
   readonly recoveryMs: number;
 }
 
 export type PromoteOutcome =
   | Promoted
-  /** Postgres was not asked to promote. The reason names the next step. */
+  /** No promotion was requested. The reason includes the next step. */
   | { readonly kind: "refused"; readonly code: RefusedCode; readonly reason: string }
-  /** Postgres may have promoted, perhaps wrongly. Fence it, start it safely, and never use this term again. */
+  /**
+   * The server may have been promoted, possibly incorrectly. The caller must fence it, restart it as a standby and
+   * never reuse the term.
+   */
   | { readonly kind: "failed"; readonly reason: string };
 
 export type RefusedCode = "history_above" | "position_moved" | "not_in_recovery" | "names" | "sessions";
 
 type NotPromoted = Exclude<PromoteOutcome, Promoted>;
 
-/** Each look takes processor time from what it waits for. */
+/** Polling competes for CPU with the promotion itself. */
 const POLL_MS = 3;
-/** Repeat the request: Postgres can overlook one that arrives as the walreceiver dies. */
+/** The request is repeated because PostgreSQL can miss one that arrives while the walreceiver exits. */
 const REQUEST_EVERY_MS = 40;
 const SQLSTATE_NOT_IN_RECOVERY = "55000";
 
@@ -83,8 +86,8 @@ export async function promote(options: PromoteOptions): Promise<PromoteOutcome> 
   await options.permitted;
   const namesMs = deadline.elapsedMs();
   const left = await leaveRecovery(options.session, deadline);
-  if (left === undefined) return failed(`Postgres is still in recovery after ${options.deadlineMs} ms`);
-  // Remove the file of a request that Postgres no longer needed.
+  if (left === undefined) return failed(`PostgreSQL is still in recovery after ${options.deadlineMs} ms`);
+  // A repeated request may have left its signal file behind.
   await rm(join(options.dataDir, "promote"), { force: true });
   const recoveryMs = deadline.elapsedMs() - namesMs;
   const [verified] = await Promise.all([verify(options), restoreStandbySignal(options.dataDir, options.user)]);
@@ -97,37 +100,39 @@ const PROMOTION_START = `
          pg_last_wal_replay_lsn()::text as replay_lsn,
          (select count(*) from pg_stat_activity where backend_type = 'walreceiver') as receivers`;
 
-/** Why this Postgres may not be promoted. Changes nothing. */
+/** Checks the preconditions of a promotion without changing anything. */
 async function unfit({ session, dataDir, position, term }: PromoteOptions): Promise<NotPromoted | undefined> {
   const start = await oneRow<{ in_recovery: boolean; replay_lsn: string | null; receivers: string }>(
     session,
     PROMOTION_START,
   );
   if (!start.in_recovery)
-    return refused("not_in_recovery", "Postgres is out of recovery already: fence it and start it safely");
+    return refused("not_in_recovery", "PostgreSQL is not in recovery; it must be fenced and restarted as a standby");
   if (start.replay_lsn === null || parseLsn(start.replay_lsn) !== position.lsn) {
     return refused(
       "position_moved",
-      `replay stands at ${start.replay_lsn ?? "nothing"}, not at ${formatPosition(position)}: recruit this node again`,
+      `replay LSN is ${start.replay_lsn ?? "unknown"}, expected ${formatPosition(position)}; this node must be ` +
+        "recruited again",
     );
   }
   if (start.receivers !== "0")
-    return refused("position_moved", "a walreceiver runs: revoke and recruit this node again");
-  // The new history would claim a timeline that this node never reached: docs/development/postgres.md#trap-4
+    return refused("position_moved", "a walreceiver is running; this node must be recruited again");
+  // The new history file would list a timeline that this node never reached: docs/development/postgres.md#trap-4
   const [above] = await realHistoriesAbove(dataDir, position.timeline);
   if (above === undefined) return undefined;
   return refused(
     "history_above",
-    `pg_wal has the history of timeline ${above}, which this node never reached: start it safely, then promote to ${term}`,
+    `pg_wal contains the history file of timeline ${above}, which this node never reached; PostgreSQL must be ` +
+      `restarted as a standby before promotion to timeline ${term}`,
   );
 }
 
 /**
- * Ends every client session but the given ones, and returns those that were still there. It leaves out connections that
- * have not logged in, which Postgres 18 lists too: they meet the shut door.
+ * Terminates all client backends except those in $1, and returns their PIDs. Unauthenticated connections, which
+ * PostgreSQL 18 also lists, are skipped because pg_hba.conf rejects them.
  *
- * MATERIALIZED, because in one WHERE clause Postgres may call pg_terminate_backend before it checks the other
- * conditions, and end this very session.
+ * Without MATERIALIZED, PostgreSQL could evaluate pg_terminate_backend before the other conditions and terminate this
+ * session.
  */
 const END_CLIENTS = `
   with clients as materialized (
@@ -137,11 +142,11 @@ const END_CLIENTS = `
   )
   select pid, pg_terminate_backend(pid) from clients`;
 
-/** Does all that must be done before Postgres is asked to promote. */
+/** Performs all steps that must precede the promotion request. */
 async function prepare(options: PromoteOptions, deadline: Deadline): Promise<NotPromoted | undefined> {
   const { dataDir, term, user, position, namesProven } = options;
   const named = putNamesBeforePromotion({ ...options, proven: namesProven, deadlineMs: deadline.leftMs() });
-  // The proof of new names opens connections, which `shutDoor` would end.
+  // Confirming new names opens connections, which `shutDoor` would terminate.
   const shut = namesProven ? options.shutDoor() : named.then(options.shutDoor);
   const [names] = await Promise.all([
     named,
@@ -158,12 +163,13 @@ async function prepare(options: PromoteOptions, deadline: Deadline): Promise<Not
   if (ended === undefined)
     return refused(
       "sessions",
-      "sessions of clients do not end, and the promotion would let them write: kill their backends",
+      "could not terminate client sessions that would be able to write after the promotion. Hint: kill their " +
+        "backends.",
     );
   return undefined;
 }
 
-/** Postgres would do this during the promotion, and more slowly. */
+/** PostgreSQL would otherwise do this during the promotion, more slowly. */
 async function renameSegments({ dataDir, term, position }: PromoteOptions): Promise<void> {
   const { walSegmentBytes } = await readControlData(dataDir);
   await renameRecycled({ dataDir, term, end: position.lsn, segmentBytes: BigInt(walSegmentBytes) });
@@ -176,7 +182,7 @@ async function leaveRecovery(session: SqlRunner, deadline: Deadline): Promise<tr
       requestedAtMs = deadline.elapsedMs();
       await requestPromotion(session);
     }
-    // Poll with short queries: a long one would hold a snapshot, which replay may conflict with.
+    // Poll with short queries, because a long one would hold a snapshot that can conflict with replay.
     return (await oneRow<InRecoveryRow>(session, IN_RECOVERY)).in_recovery ? undefined : true;
   });
 }
@@ -192,7 +198,7 @@ async function requestPromotion(session: SqlRunner): Promise<void> {
   }
 }
 
-/** The promotion removed standby.signal. With the file back, any restart of this Postgres yields a standby. */
+/** Recreates the standby.signal that the promotion removed, so that any restart yields a standby. */
 export async function restoreStandbySignal(dataDir: string, user: OsUser): Promise<void> {
   const handle = await open(join(dataDir, "standby.signal"), "w", 0o600);
   try {
@@ -205,22 +211,24 @@ export async function restoreStandbySignal(dataDir: string, user: OsUser): Promi
 
 type Verified = Omit<Promoted, "namesMs" | "recoveryMs"> | Extract<PromoteOutcome, { kind: "failed" }>;
 
-/** The first eight digits of the current WAL file are the timeline of new records. pg_control_checkpoint() lags. */
+/** The first eight digits of the WAL file name are the current timeline. pg_control_checkpoint() lags behind. */
 const PROMOTION_END = `
   select pg_walfile_name(pg_current_wal_insert_lsn()) as wal_file, pg_current_wal_flush_lsn()::text as flush_lsn`;
 
-/** Postgres picks the timeline itself. So check the file that it writes to, and its new history file. */
+/** PostgreSQL chooses the timeline itself, so verify the current WAL file name and the new history file. */
 async function verify({ session, dataDir, term, position }: PromoteOptions): Promise<Verified> {
   const end = await oneRow<{ wal_file: string; flush_lsn: string }>(session, PROMOTION_END);
   const timeline = BigInt(`0x${end.wal_file.slice(0, 8)}`);
-  if (timeline !== term) return failed(`Postgres chose timeline ${timeline}, not ${term}`);
+  if (timeline !== term) return failed(`PostgreSQL chose timeline ${timeline} instead of ${term}`);
   const file = await readHistory(dataDir, term);
   if (file.kind !== "history")
-    return failed(`timeline ${term} has no history: ${file.kind === "refused" ? file.reason : file.kind}`);
+    return failed(
+      `could not read the history file of timeline ${term}: ${file.kind === "refused" ? file.reason : file.kind}`,
+    );
   const parent = file.history.ancestors.at(-1);
   if (parent === undefined || parent.timeline !== position.timeline || parent.end !== position.lsn) {
-    const branched = parent === undefined ? "nothing" : `${parent.timeline}:${formatLsn(parent.end)}`;
-    return failed(`timeline ${term} branched off ${branched}, not off ${formatPosition(position)}`);
+    const branched = parent === undefined ? "an unknown position" : `${parent.timeline}:${formatLsn(parent.end)}`;
+    return failed(`timeline ${term} forked at ${branched} instead of ${formatPosition(position)}`);
   }
   return { kind: "promoted", history: file.history, switchLsn: parent.end, flushLsn: parseLsn(end.flush_lsn) };
 }
@@ -235,5 +243,8 @@ function refused(code: RefusedCode, reason: string): NotPromoted {
 }
 
 function failed(what: string): Extract<PromoteOutcome, { kind: "failed" }> {
-  return { kind: "failed", reason: `${what}: fence, start safely and use a new term` };
+  return {
+    kind: "failed",
+    reason: `${what}; PostgreSQL must be fenced, restarted as a standby and promoted in a new term`,
+  };
 }

@@ -1,16 +1,17 @@
 import { hasCode } from "../../platform/errors.js";
 import type { SqlRunner } from "../session/runner.js";
 
-/** A cancelled query needs a moment to end. */
+/** Time for a canceled query to end. */
 const PAUSE_MS = 10;
 const CANCELLATIONS_MAX = 5;
 
 /**
- * The clients that keep replay from going on, and the startup process that waits for them. $1: the sessions to end,
- * because they did not heed a cancellation. All others are cancelled.
+ * Cancels the queries that block replay, and returns their PIDs with that of the startup process. Sessions in $1 have
+ * ignored earlier cancellations and are terminated. So are sessions that are idle in a transaction, which have no query
+ * to cancel.
  *
- * Postgres does not show which snapshots are too old. So only those with the oldest one are ended, and the caller asks
- * again. A session that is idle in its transaction has nothing to cancel, and is ended at once.
+ * PostgreSQL does not show which snapshots conflict, so only sessions with the oldest one are affected, and the caller
+ * repeats the query.
  */
 const REPLAY_CONFLICTS = `
   with blocked as materialized (
@@ -37,9 +38,8 @@ const REPLAY_CONFLICTS = `
     from blocked b left join conflicting c on true`;
 
 /**
- * Ends the queries on a standby that keep replay from going on. Ordinary replay waits for them as long as
- * `max_standby_streaming_delay` says. A failover waits for replay, and clients for the failover, so there they end at
- * once.
+ * Resolves recovery conflicts immediately instead of after `max_standby_streaming_delay`. Used during a failover, when
+ * all clients are waiting for replay.
  */
 export class ReplayConflicts {
   private readonly cancelled = new Map<number, number>();
@@ -47,7 +47,7 @@ export class ReplayConflicts {
 
   constructor(private readonly session: SqlRunner) {}
 
-  /** Called again and again, for as long as replay is blocked. */
+  /** Call repeatedly for as long as replay is blocked. */
   async end(): Promise<void> {
     const nowMs = performance.now();
     if (nowMs < this.nextMs) return;
@@ -60,7 +60,7 @@ export class ReplayConflicts {
   }
 }
 
-/** The startup process sleeps for up to a second between two looks at a conflict. Any signal ends this sleep. */
+/** The startup process sleeps for up to a second between conflict checks. Any signal interrupts the sleep. */
 function wake(startupPid: number): void {
   try {
     process.kill(startupPid, "SIGHUP");

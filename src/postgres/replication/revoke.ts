@@ -1,6 +1,6 @@
 /**
- * Stops a standby from receiving WAL, and proves where its log ends: docs/development/postgres.md#stopping-replication and
- * docs/development/postgres.md#the-final-position
+ * Stops a standby from receiving WAL and determines its final position:
+ * docs/development/postgres.md#stopping-replication and docs/development/postgres.md#the-final-position
  */
 import type { History } from "../../core/log/history.js";
 import type { Lsn } from "../../core/log/lsn.js";
@@ -13,36 +13,41 @@ import { oneRow, type SqlRunner } from "../session/runner.js";
 import { REVOCATION_STATE, type RevocationStateRow } from "../sql/replication.js";
 import { ReplayConflicts } from "./replay_conflicts.js";
 
-/** The answer of IDENTIFY_SYSTEM. */
+/** The result of IDENTIFY_SYSTEM. */
 export interface Identity {
   readonly systemIdentifier: bigint;
   readonly timeline: Term;
   readonly lsn: Lsn;
-  /** synchronous_standby_names as this connection shows it. */
+  /** synchronous_standby_names as shown on the same connection. */
   readonly names: string;
 }
 
-/** Control of a Postgres by other means than SQL on the session. */
+/** Operations on the server that do not use the sidecar's main session. */
 export interface PostgresControl {
-  /** Writes postgresql.auto.conf (ALTER SYSTEM may be off). */
+  /** Writes postgresql.auto.conf directly, since ALTER SYSTEM may be disabled. */
   setAutoConf(settings: Readonly<Record<string, string>>): Promise<void>;
-  /** Makes the postmaster reload: SIGHUP or pg_reload_conf(). */
+  /** Reloads the configuration with SIGHUP or pg_reload_conf(). */
   reload(): Promise<void>;
-  /** IDENTIFY_SYSTEM on a connection opened after the session saw the reload: `finalPosition` relies on that. */
+  /**
+   * Runs IDENTIFY_SYSTEM on a connection opened after the session observed the reload. `finalPosition` relies on this
+   * order.
+   */
   identify(): Promise<Identity>;
 }
 
 export interface RevokeOptions {
   readonly session: SqlRunner;
   readonly control: PostgresControl;
-  /** Replay may take long, and a failover waits for it: this deadline catches a hang, and does not bound the work. */
+  /** Only meant to detect a hang. Replay can take long, and a failover must wait for it. */
   readonly deadlineMs: number;
 }
 
 export interface RevocationOptions extends RevokeOptions {
-  /** Further settings for the same reload, so that a promotion needs no second one. */
+  /** Additional parameters for the same reload, which saves the promotion a second one. */
   readonly alongside?: Readonly<Record<string, string>>;
-  /** Called once, when the session has seen the reload: from now on a new connection serves `identify`. */
+  /**
+   * Called once, when the session has observed the reload. From then on the connection for `identify` may be opened.
+   */
   readonly reloaded?: () => void;
 }
 
@@ -50,27 +55,27 @@ export interface PositionOptions extends RevokeOptions {
   readonly dataDir: string;
 }
 
-/** The deadline passed, or Postgres contradicted itself. The message says what was seen, and the next step. */
+/** The deadline expired or the server's state is inconsistent. The message includes the next step. */
 export class RevokeFailed extends Error {
   override readonly name = "RevokeFailed";
 }
 
 const POLL_MS = 1;
-/** A single look without a walreceiver may be the moment between two of them. */
+/** A single poll could fall between two walreceivers. */
 const EMPTY_POLLS = 3;
-/** The startup process sleeps because it finds nothing more to read. It never does so beside a walreceiver. */
+/** Wait event of a startup process that has run out of WAL. It never occurs while a walreceiver is running. */
 export const WAIT_NOTHING_TO_READ = "RecoveryRetrieveRetryInterval";
 const PAUSED = "paused";
 const NOT_PAUSED = "not paused";
-/** A round fails only if records were replayed, so the WAL that is there limits the number of rounds. */
+/** A round is repeated only if records were replayed, so the local WAL bounds the number of rounds. */
 const ROUNDS_MAX = 1000;
 const SQLSTATES_RECOVERY_CONFLICT = ["40001", "40P01"];
 const CONFLICTS_MAX = 20;
 
 /**
- * Stops streaming for good. An empty primary_conninfo alone does not: with replay paused or in conflict, the startup
- * process does not look at it, and the walreceiver goes on and acknowledges (docs/development/postgres.md#trap-6). `finalPosition`
- * must follow: it proves that the startup process has loaded the empty value.
+ * Stops streaming replication. Clearing primary_conninfo is not enough: while replay is paused or in conflict, the
+ * startup process ignores the change and the walreceiver keeps acknowledging WAL (docs/development/postgres.md#trap-6).
+ * The caller must then run `finalPosition`, which confirms that the startup process has loaded the empty value.
  */
 export async function revoke({ session, control, deadlineMs, alongside, reloaded }: RevocationOptions): Promise<void> {
   const deadline = deadlineAfter(deadlineMs);
@@ -92,7 +97,10 @@ export async function revoke({ session, control, deadlineMs, alongside, reloaded
     return emptyPolls >= EMPTY_POLLS && seen ? true : undefined;
   });
   if (done === undefined) {
-    throw new RevokeFailed(`streaming did not stop within ${deadlineMs} ms: fence this Postgres and start it safely`);
+    throw new RevokeFailed(
+      `could not stop streaming replication within ${deadlineMs} ms; PostgreSQL must be fenced and restarted as a ` +
+        "standby",
+    );
   }
 }
 
@@ -106,15 +114,15 @@ function terminate(pid: number): void {
 }
 
 /**
- * The timeline and LSN of the last complete record of a *revoked* standby, after it has replayed all its WAL.
+ * Returns the timeline and LSN of the last complete record of a *revoked* standby, after it has replayed all its WAL.
  *
- * 1. A connection is opened after the session saw the reload. The postmaster forks it after it has signalled the reload
- *    to all its children, so the startup process has the signal too.
- * 2. The startup process sleeps because it has nothing to read. It is asked to pause, confirms, is resumed, and sleeps
- *    again at the same LSN. By then it has loaded the empty primary_conninfo, searched pg_wal once more and found no
- *    complete record. A partial last record keeps the received LSN above the replayed one, so the two are not compared.
- * 3. IDENTIFY_SYSTEM reports the timeline of replay. If replay stands at the switch point, the last record belongs to
- *    the parent timeline, as the history says.
+ * 1. Open a connection after the session has observed the reload. The postmaster forks it only after signaling all its
+ *    children, so the startup process has been signaled too.
+ * 2. Wait until the startup process runs out of WAL. Pause it, wait for confirmation, resume it, and wait until it runs
+ *    out again at the same LSN. It has then loaded the empty primary_conninfo and searched pg_wal once more. The
+ *    receive LSN is ignored, because a partial last record keeps it above the replay LSN.
+ * 3. IDENTIFY_SYSTEM reports the replay timeline. If replay is exactly at its switch point, the last record belongs to
+ *    the parent timeline.
  */
 export async function finalPosition({ session, control, dataDir, deadlineMs }: PositionOptions): Promise<Position> {
   const deadline = deadlineAfter(deadlineMs);
@@ -124,7 +132,10 @@ export async function finalPosition({ session, control, dataDir, deadlineMs }: P
     if ((await handshake(session, deadline)) !== replayed) continue;
     return { timeline: await timelineOfRecord(dataDir, identity.timeline, replayed), lsn: replayed };
   }
-  throw new RevokeFailed("replay does not come to an end: this standby still gets WAL; fence it and start it safely");
+  throw new RevokeFailed(
+    "could not determine the final WAL position: the standby is still receiving WAL; PostgreSQL must be fenced and " +
+      "restarted as a standby",
+  );
 }
 
 interface State {
@@ -137,7 +148,10 @@ interface State {
   readonly inConflict: boolean;
 }
 
-/** Replay that is far behind cancels a query at once if it conflicts with its snapshot, however short the query is. */
+/**
+ * Retries after recovery conflicts. When replay lags far behind, even the shortest conflicting query is canceled
+ * immediately.
+ */
 export async function despiteReplay<T>(query: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -169,13 +183,13 @@ async function asleepAt(session: SqlRunner, deadline: Deadline): Promise<Lsn> {
 
 export interface Replayed {
   readonly lsn: Lsn;
-  /** The startup process finds nothing more to read. */
+  /** The startup process has run out of WAL. */
   readonly hasEnded: boolean;
 }
 
 /**
- * Waits until replay has ended, or until `isFarEnough`. Resumes a paused replay, which would hide received WAL, and ends the
- * queries that replay waits for, and a late walreceiver.
+ * Waits until replay runs out of WAL or `isFarEnough` returns true. Meanwhile it resumes paused replay, which would
+ * hide received WAL, cancels conflicting queries and terminates any late walreceiver.
  */
 export async function replayUntil(
   session: SqlRunner,
@@ -189,7 +203,7 @@ export async function replayUntil(
     const state = await readState(session);
     last = state;
     if (state.pauseState !== NOT_PAUSED) await session.query(REPLAY_RESUME);
-    // The startup process began another one before it had loaded the empty primary_conninfo.
+    // The startup process started another walreceiver before it loaded the empty primary_conninfo.
     else if (state.receiverPid !== null) terminate(state.receiverPid);
     else if (state.inConflict) await conflicts.end();
     else if (state.replayLsn !== null) {
@@ -199,16 +213,17 @@ export async function replayUntil(
     return undefined;
   });
   if (replayed !== undefined) return replayed;
-  const at = last?.replayLsn === undefined || last.replayLsn === null ? "nothing" : formatLsn(last.replayLsn);
+  const at = last?.replayLsn === undefined || last.replayLsn === null ? "unknown" : formatLsn(last.replayLsn);
   throw new RevokeFailed(
-    `replay is not finished: it is at ${at} and waits for ${last?.startupWait ?? "nothing"}; end the queries that conflict with it, or ask again`,
+    `WAL replay did not finish in time (replay LSN: ${at}, wait event: ${last?.startupWait ?? "none"}). Hint: ` +
+      "cancel the queries that conflict with recovery, or retry.",
   );
 }
 
-/** Wakes the startup process, which confirms the pause in the next round of its loop. */
+/** Wakes the startup process, which confirms the pause in its next loop iteration. */
 export const REPLAY_PAUSE = "select pg_wal_replay_pause()";
 
-/** Makes the startup process look for WAL once more, and returns the LSN of replay. */
+/** Makes the startup process search for WAL once more, and returns the replay LSN. */
 async function handshake(session: SqlRunner, deadline: Deadline): Promise<Lsn> {
   await session.query(REPLAY_PAUSE);
   const conflicts = new ReplayConflicts(session);
@@ -219,7 +234,10 @@ async function handshake(session: SqlRunner, deadline: Deadline): Promise<Lsn> {
       return pauseState === PAUSED ? true : undefined;
     });
     if (paused === undefined)
-      throw new RevokeFailed("the startup process does not answer: fence this Postgres and start it safely");
+      throw new RevokeFailed(
+        "could not pause WAL replay: the startup process is unresponsive; PostgreSQL must be fenced and restarted " +
+          "as a standby",
+      );
   } finally {
     await session.query(REPLAY_RESUME);
   }
@@ -231,19 +249,22 @@ async function timelineOfRecord(dataDir: string, replayed: Term, lsn: Lsn): Prom
   switch (file.kind) {
     case "history":
       return timelineAt(file.history, lsn);
-    // A clone may lack the history file of its timeline until it streams. Its records belong to that timeline anyway.
+    // A clone may lack the history file of its timeline until it streams. Its records still belong to that timeline.
     case "missing":
       return replayed;
     case "placeholder":
       throw new RevokeFailed(
-        `timeline ${replayed} was replayed but its history file is a placeholder; clone this node again`,
+        `history file of replayed timeline ${replayed} is a placeholder. Hint: clone this node again.`,
       );
     case "refused":
       throw new RevokeFailed(file.reason);
   }
 }
 
-/** The timeline of the record that ends at `lsn`. A timeline owns the record that ends at its own switch point. */
+/**
+ * Returns the timeline of the record that ends at `lsn`. If timeline 3 forks from 2 at 0/50, the record ending at 0/50
+ * belongs to timeline 2.
+ */
 export function timelineAt(history: History, lsn: Lsn): Term {
   return history.ancestors.find((ancestor) => lsn <= ancestor.end)?.timeline ?? history.timeline;
 }

@@ -2,13 +2,15 @@ import type { Trouble } from "../../core/messages/postgres_facts.js";
 import type { UserSlot } from "../sql/slots.js";
 import { ARCHIVE_SLOT } from "./slots.js";
 
-/** From this version on Postgres copies a logical slot to followers, if it is marked for failover. */
+/** First major version that synchronizes failover slots to standbys. */
 const COPIES_SLOTS_FROM = 17;
 
-/** What is left of the WAL that a slot may hold back, when its consumer is named: there must be time to start it again. */
+/**
+ * A consumer is reported when less than this fraction of the slot's WAL limit remains, which leaves time to restart it.
+ */
 const LITTLE_LEFT = 0.25;
 
-/** What the next failover, or the next checkpoint, does to the slots of a leader. */
+/** Reports the leader's slots that the next failover or checkpoint would lose. */
 export function troublesOfLeader(slots: readonly UserSlot[], major: number): readonly Trouble[] {
   const logical = slots.filter(({ slot_type, failover }) => slot_type === "logical" && !failover);
   const copies = major >= COPIES_SLOTS_FROM;
@@ -18,22 +20,25 @@ export function troublesOfLeader(slots: readonly UserSlot[], major: number): rea
   if (logical.length > 0)
     troubles.push({
       code: copies ? "logical_slot_ends_with_leader" : "logical_slot_kept_by_leader_alone",
-      text: `a failover or switchover loses ${named(logical)}: ${copies ? "not marked for failover" : `Postgres ${major} keeps logical slots on no other node`}`,
+      text:
+        `a failover or switchover would lose ${named(logical)}: ` +
+        `${copies ? "failover is not enabled" : `PostgreSQL ${major} cannot synchronize logical slots to standbys`}`,
       next: copies
-        ? "alter subscription NAME set (failover = true), or create the slot with failover = true"
-        : "after it, create the slot again and let its subscriber copy the tables anew; Postgres 17 keeps such slots",
+        ? "run ALTER SUBSCRIPTION name SET (failover = true), or create the slot with failover = true"
+        : "after a failover, recreate the slot and resynchronize the subscriber; PostgreSQL 17 and later can " +
+          "preserve logical slots",
     });
   if (cut.length > 0)
     troubles.push({
       code: "slot_cut_off",
-      text: `Postgres removes WAL that the consumer of ${named(cut)} has not read: it is further behind than rejoin.keep_wal`,
-      next: "start the consumer again with a new slot, or drop the slot if nobody reads it",
+      text: `WAL needed by ${named(cut)} is no longer retained: the consumer's lag exceeds rejoin.keep_wal`,
+      next: "restart the consumer with a new slot, or drop the slot if it is unused",
     });
   if (behind.length > 0)
     troubles.push({
       code: "slot_far_behind",
-      text: `the consumer of ${named(behind)} is far behind, and soon Postgres removes WAL that it has not read`,
-      next: "start the consumer, or raise rejoin.keep_wal; drop the slot if its consumer has gone for good",
+      text: `the consumer of ${named(behind)} is lagging, and WAL that it has not read will soon be removed`,
+      next: "start the consumer or increase rejoin.keep_wal; drop the slot if it is no longer used",
     });
   return troubles;
 }
@@ -42,12 +47,12 @@ function isCutOff({ wal_status }: UserSlot): boolean {
   return wal_status === "lost" || wal_status === "unreserved";
 }
 
-/** What keeps the archive back is a trouble of its own. */
+/** An archive backlog is reported as a separate problem. */
 function isFarBehind({ slot_name, safe_bytes, keep_bytes }: UserSlot): boolean {
   return slot_name !== ARCHIVE_SLOT && safe_bytes !== null && safe_bytes < keep_bytes * LITTLE_LEFT;
 }
 
-/** What a follower lacks of the leader's slots. */
+/** Reports the leader's slots that would be missing or incomplete if this follower were promoted. */
 export function troublesOfFollower(
   leader: readonly UserSlot[],
   here: readonly UserSlot[],
@@ -59,21 +64,29 @@ export function troublesOfFollower(
   if (missing.length > 0)
     troubles.push({
       code: "logical_slot_not_synchronized",
-      text: `${named(missing)} ${missing.length > 1 ? "are" : "is"} not on this follower yet, and would be lost if it led`,
-      next: "let its subscriber read on; sync_replication_slots and hot_standby_feedback must be on, and wal_level logical",
+      text:
+        `${named(missing)} ${missing.length > 1 ? "are" : "is"} not yet synchronized to this follower and would be ` +
+        "lost if it were promoted",
+      next:
+        "keep the subscriber running; synchronization requires sync_replication_slots = on, hot_standby_feedback = " +
+        "on and wal_level = logical",
     });
   if (late.includes(ARCHIVE_SLOT))
     troubles.push({
       code: "archive_needs_leader",
-      text: "this follower lacks WAL that the archive does not have yet",
-      next: "let the leader archive it before a switchover to this node: quorate status says if archive_command fails",
+      text: "this follower is missing WAL that has not been archived yet",
+      next:
+        "wait for the leader to archive the WAL before a switchover to this node; quorate status reports " +
+        "archive_command failures",
     });
   const consumers = late.filter((name) => name !== ARCHIVE_SLOT);
   if (consumers.length > 0)
     troubles.push({
       code: "slot_copy_begins_late",
-      text: `this follower lacks WAL that the consumer of slot ${consumers.join(", ")} still needs`,
-      next: "let the consumer catch up before a switchover to this node, or drop the slot if its consumer has gone for good",
+      text: `this follower is missing WAL that the consumer of slot ${consumers.join(", ")} still needs`,
+      next:
+        "wait for the consumer to catch up before a switchover to this node, or drop the slot if it is no longer " +
+        "used",
     });
   return troubles;
 }

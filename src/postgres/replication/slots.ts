@@ -1,6 +1,6 @@
 /**
- * The physical slots through which followers stream. A slot admits one connection, so no follower counts twice. It also
- * keeps the WAL that an absent follower needs: docs/development/postgres.md#replication-slots
+ * Manages the followers' physical slots. A slot allows one connection, so no follower counts twice. It also retains WAL
+ * for a follower that is down: docs/development/postgres.md#replication-slots
  */
 import { formatLsn, type Lsn } from "../../core/log/lsn.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
@@ -14,19 +14,19 @@ import { SLOT_CREATE, SLOT_DROP, SLOTS_ADVANCE, SLOTS_OURS, type SlotRow } from 
 
 const SLOT_PREFIX = "quorate_";
 /**
- * Holds the WAL that the archive still lacks, on each node: a standby would remove it. An older sidecar takes it for the
- * slot of a former member, and drops it.
+ * Retains unarchived WAL on every node, since a standby would otherwise remove it. An older sidecar mistakes it for the
+ * slot of a former member and drops it.
  */
 export const ARCHIVE_SLOT = "quorate_archive";
-/** With the prefix and the longest id this makes 63 characters, the most that Postgres allows. */
+/** Together with the prefix and the longest node ID, this reaches PostgreSQL's limit of 63 characters. */
 const INCARNATION_CHARS = 14;
 const POLL_MS = 5;
 const SQLSTATE_OBJECT_IN_USE = "55006";
 
 /**
- * The slot of a follower, such as `quorate_n2_8f3a09c2b71d4e`. No two nodes have the same `nameInPostgres`, and an
- * incarnation has no `_`, so no two followers share a slot. The incarnation is part of it: a wiped node streams under its old id, and the remains of
- * the old incarnation must find no slot (docs/development/protocol.md#h8).
+ * Returns a follower's slot name, such as `quorate_n2_8f3a09c2b71d4e`. Names are unique, because `nameInPostgres` is
+ * unique and an incarnation contains no `_`. A wiped node keeps its ID, so the incarnation is included to leave
+ * leftover processes of its predecessor without a slot (docs/development/protocol.md#h8).
  */
 export function slotName({ id, incarnation }: NodeIdentity): string {
   const short = incarnation
@@ -37,8 +37,7 @@ export function slotName({ id, incarnation }: NodeIdentity): string {
 }
 
 /**
- * Creates the missing slots, and reserves their WAL at once. Replaces a slot whose WAL is gone, since no follower can
- * stream through it. Keeps the others. Returns the names created.
+ * Creates missing slots, reserving WAL immediately, and recreates lost ones. Returns the names of the created slots.
  */
 export async function ensureSlots(
   session: SqlRunner,
@@ -53,8 +52,8 @@ export async function ensureSlots(
 }
 
 /**
- * Walsenders that hold a slot of the sidecar that is not in $1, or use a follower's name (`n2@7`) without a slot. A
- * clone under way has another name (`n2-clone@7`), and goes on.
+ * Walsenders that hold a sidecar slot that is not in $1, or use a follower's name (`n2@7`) without a slot. A running
+ * clone has a different name (`n2-clone@7`) and is not affected.
  */
 const WALSENDERS_UNSERVED = `
   select r.pid
@@ -65,8 +64,9 @@ const WALSENDERS_UNSERVED = `
           and r.application_name !~ '-clone@')`;
 
 /**
- * Gives these followers a slot each, and ends every other connection that uses a slot of ours or a follower's name.
- * Without a slot it cannot come back. @throws when a connection does not end in time.
+ * Ensures a slot for each given follower, and terminates every other connection that uses a sidecar slot or a
+ * follower's name. The other slots are dropped, which prevents reconnection.
+ * @throws if a connection outlasts the deadline.
  */
 export async function serveOnly(
   session: SqlRunner,
@@ -78,18 +78,18 @@ export async function serveOnly(
     const clients = await session.query<{ pid: number }>(WALSENDERS_UNSERVED, [wanted]);
     if (clients.length > 0) await session.query(TERMINATE_BACKENDS, [clients.map(({ pid }) => pid)]);
     const others = (await ours(session)).filter(({ slot_name }) => !wanted.includes(slot_name));
-    // A slot that is still held is dropped in the next round.
+    // A slot that is still active is dropped in the next round.
     let held = 0;
     for (const { slot_name, active_pid } of others)
       if (active_pid !== null || !(await dropUnheld(session, slot_name))) held += 1;
     return clients.length === 0 && held === 0 ? true : undefined;
   });
   if (ended === undefined)
-    throw new Error(`the connection of a former follower does not end within ${deadlineMs} ms; kill its walsender`);
+    throw new Error(`could not disconnect a former follower within ${deadlineMs} ms. Hint: kill its walsender.`);
   await ensureSlots(session, liveIncarnations);
 }
 
-/** @returns false if the former follower has come back through it, which takes its walreceiver a few milliseconds. */
+/** @returns false if the former follower has reconnected to the slot, which takes only a few milliseconds. */
 async function dropUnheld(session: SqlRunner, slot: string): Promise<boolean> {
   try {
     await session.query(SLOT_DROP, [slot]);
@@ -101,16 +101,17 @@ async function dropUnheld(session: SqlRunner, slot: string): Promise<boolean> {
 }
 
 /**
- * On a standby: keeps slots for the other members, since Postgres does not copy them, and this node may lead one day.
- * Creates missing ones, moves the others, and drops those of nodes that are members no more. A lost slot is made again
- * once its node reports a position.
+ * Maintains slots for the other members on a standby, which needs them after a promotion because PostgreSQL does not
+ * replicate physical slots. Creates missing slots, advances existing ones and drops those of former members. A lost
+ * slot is recreated once its node reports a position.
  */
 export async function keepSlots(session: SqlRunner, kept: readonly KeptSlot[]): Promise<void> {
   const wanted = new Map(kept.map(({ node, has }) => [slotName(node), has]));
   const left = new Set<string>();
   for (const { slot_name, active_pid, lost, pins_rows } of await ours(session)) {
     const has = wanted.get(slot_name);
-    // A slot through which a follower streamed while this node led may still hold old rows, and pass that on.
+    // A slot used while this node was the leader may still have an xmin, which standby feedback would pass to the new
+    // leader.
     const drop = has === undefined || (lost && has !== null) || pins_rows;
     if (drop && active_pid === null) await session.query(SLOT_DROP, [slot_name]);
     else left.add(slot_name);
@@ -120,7 +121,7 @@ export async function keepSlots(session: SqlRunner, kept: readonly KeptSlot[]): 
   await session.query(SLOTS_ADVANCE, [known.map(({ name }) => name), known.map(({ has }) => has)]);
 }
 
-/** Runs now and then: a leader replaces its followers' lost slots, and a follower keeps slots for other members. */
+/** Called periodically. A leader recreates lost slots, and a follower maintains slots for the other members. */
 export async function maintainSlots(
   session: SqlRunner,
   as: "leader" | "follower",
@@ -131,7 +132,7 @@ export async function maintainSlots(
   else if (kept !== null) await keepSlots(session, kept);
 }
 
-/** Runs on a leader. @param has where the WAL begins that the archive lacks; null: nothing is archived. */
+/** Maintains the archive slot on the leader. @param has start of the unarchived WAL, or null if archiving is off. */
 export async function keepArchiveSlot(session: SqlRunner, has: Lsn | null): Promise<void> {
   const rows = await session.query<SlotRow>(SLOTS_OURS, [ARCHIVE_SLOT]);
   const useless = rows.filter(({ active_pid, lost }) => active_pid === null && (lost || has === null));

@@ -12,7 +12,7 @@ import { unreplayedPosition } from "./unreplayed.js";
 
 export interface StandStillOptions extends Pick<RevocationOptions, "alongside" | "deadlineMs"> {
   readonly instance: Instance;
-  /** Does not wait for a replay that is far behind. */
+  /** Allows returning the position without waiting for replay that lags far behind. */
   readonly acceptsUnreplayed?: boolean;
 }
 
@@ -20,16 +20,16 @@ export interface StoodStill {
   readonly position: Position;
   /** Set if replay has not reached the position. */
   readonly replayLsn?: Lsn;
-  /** `synchronous_standby_names` as shown by a connection that was opened after `alongside` was loaded. */
+  /** `synchronous_standby_names` as shown by a connection opened after `alongside` was loaded. */
   readonly names: string | null;
 }
 
-/** What Postgres has beyond its position, and would go on from. */
+/** WAL past the position from which PostgreSQL would resume streaming. */
 export type Beyond = Pick<Extract<KeeperReport, { kind: "revoked" | "caught_up" }>, "partialRecord" | "emptyTimelines">;
 
 /**
- * Stops streaming for good, and returns the final position. The proof needs a new connection, whose fork takes as long
- * as all the rest. So it is opened as early as the proof allows.
+ * Stops replication and returns the final position. This needs a new connection, whose fork takes as long as all other
+ * steps together, so it is opened at the earliest safe moment.
  */
 export async function standStill(options: StandStillOptions): Promise<StoodStill> {
   const { instance, alongside, deadlineMs, acceptsUnreplayed } = options;
@@ -50,7 +50,7 @@ export async function standStill(options: StandStillOptions): Promise<StoodStill
     },
   };
   try {
-    // If the connection fails, `identify` reports why.
+    // `identify` reports a connection failure.
     const reloaded = () => void open().catch(() => undefined);
     await revoke({ session, control, alongside: alongside ?? {}, deadlineMs, reloaded });
     const asked = { session, control, dataDir, deadlineMs };
@@ -65,8 +65,8 @@ export async function standStill(options: StandStillOptions): Promise<StoodStill
 export interface LookedBeyond {
   readonly beyond: Beyond;
   /**
-   * A newer timeline has a record here that Postgres has not replayed, so the position is not final. Older minor versions may
-   * wait for a page of the timeline before it instead. A new start replays the record.
+   * A newer timeline has an unreplayed record, so the position is not final. Older minor releases can wait for a page
+   * of the previous timeline instead of reading it. A restart replays the record.
    */
   readonly isUnread: boolean;
 }
@@ -82,7 +82,7 @@ export async function lookBeyond(end: LogEnd): Promise<LookedBeyond> {
   return { beyond: { ...part, emptyTimelines }, isUnread: (await newestTimeline(end.dataDir, timeline)) > timeline };
 }
 
-/** Runs in the background: the answer does not wait for it. */
+/** Closes the connection in the background, so that it does not delay the result. */
 async function close(opened: Promise<Identifier> | null): Promise<void> {
   await opened?.then((identifier) => identifier.close()).catch(() => undefined);
 }

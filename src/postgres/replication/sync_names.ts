@@ -1,6 +1,6 @@
 /**
- * Changes `synchronous_standby_names`, the setting by which Postgres makes a commit wait for its quorum, and proves
- * that the new value is in force: docs/development/postgres.md#changing-synchronous_standby_names
+ * Changes `synchronous_standby_names` and confirms that the new value is in effect:
+ * docs/development/postgres.md#changing-synchronous_standby_names
  */
 import { randomBytes } from "node:crypto";
 import { type Deadline, deadlineAfter, poll } from "../../platform/polling.js";
@@ -16,7 +16,7 @@ import {
 import type { PostgresControl } from "./revoke.js";
 
 export interface LoadedNames {
-  /** synchronous_standby_names on a new connection: only such a one shows what the postmaster has loaded. */
+  /** Reads synchronous_standby_names on a new connection, the only way to see what the postmaster has loaded. */
   loadedNames(): Promise<string>;
 }
 
@@ -27,33 +27,35 @@ export interface SyncNamesOptions {
   readonly deadlineMs: number;
 }
 
-/** `holdouts`: walsenders that may still release commits by older names. */
+/** `holdouts` lists walsenders that may still release commits under the previous value. */
 export type NamesOutcome =
   | { readonly kind: "in_force" }
   | { readonly kind: "failed"; readonly reason: string; readonly holdouts: readonly string[] };
 
 const POLL_MS = 2;
-/** Of a question that an open session answers: commits wait meanwhile. */
+/** Poll interval for queries on an open session. It is short because commits are waiting. */
 const SHOWN_POLL_MS = 1;
-/** The part of the deadline in which every walsender must load the gate. It usually takes some milliseconds. */
+/**
+ * Fraction of the deadline within which every walsender must load the barrier. This usually takes a few milliseconds.
+ */
 const PATIENCE = 0.4;
-/** How long the mark waits for walsenders that load the new names. */
+/** How long to wait for walsenders to load the new value before writing the WAL record that triggers status updates. */
 const MARK_WAITS_MS = 500;
 const GATE = 'ANY 1 ("gate ';
 
-/** Whether these names are those of a gate: no commit is released while they are in force. */
+/** Whether the value is a barrier, under which no commit is released. */
 export function isGate(names: string): boolean {
   return names.startsWith(GATE);
 }
 
 /**
- * For a running leader. Walsenders load a new value one after another, and one that has loaded it counts those that have
- * not: out of both lists Postgres would release commits with too few copies. So the names first become a gate, which no
- * follower satisfies. Once no walsender counts, the new names follow. After `in_force` no commit is released under the
- * old ones.
+ * Changes the value on a running primary. Walsenders reload one at a time, and one with the new value still counts
+ * those with the old one, so a mix of both lists could release a commit with too few acks. The value is therefore first
+ * set to a barrier that no follower satisfies. The new value follows once no walsender counts. After `in_force`, no
+ * commit is released under the old value.
  *
- * @param options.proven the names that are known to be in force, or null. If a walsender does not load the gate, they come
- * back, and commits go on. Without them the gate stays, and commits wait.
+ * @param options.proven the value known to be in effect, or null. It is restored if a walsender fails to load the
+ * barrier. If it is null, the barrier stays and commits wait.
  */
 export async function putNamesInForce(
   options: SyncNamesOptions & { readonly proven: string | null },
@@ -69,7 +71,8 @@ export async function putNamesInForce(
   if (holdouts.length > 0) {
     if (before === proven || before === names) await reopen(options, before, deadline);
     return failed(
-      `walsenders did not load new names in time: ${holdouts.join(", ")}; look why their followers do not answer`,
+      "could not change synchronous_standby_names: these walsenders did not reload in time: " +
+        `${holdouts.join(", ")}. Hint: check why their standbys are unresponsive.`,
       holdouts,
     );
   }
@@ -78,7 +81,7 @@ export async function putNamesInForce(
 
 type WalsenderNamedRow = { pid: number; application_name: string };
 
-/** Walsenders whose name is in the setting $1. Postgres ignores case here, and so does this query. */
+/** Walsenders listed in the value $1. Like PostgreSQL, the query ignores case. */
 const WALSENDERS_NAMED = `
   select pid, application_name
     from pg_stat_replication
@@ -86,11 +89,11 @@ const WALSENDERS_NAMED = `
      and position('"' || lower(application_name) || '"' in lower($1)) > 0`;
 
 /**
- * For a standby that is about to be promoted. No commit waits there, so a new connection that shows the names is proof
- * enough: every later walsender starts with them.
+ * Changes the value on a standby that is about to be promoted. No commits are waiting, so it is enough that a new
+ * connection shows the value: every later walsender starts with it.
  *
- * @param options.proven such a connection was seen before any follower heard of this term. So followers that are connected
- * already have the names too. Else their connections end, and they come back.
+ * @param options.proven such a connection was observed before any follower learned of this term, so existing walsenders
+ * have the value too. Otherwise they are terminated, and the followers reconnect.
  */
 export async function putNamesBeforePromotion(
   options: SyncNamesOptions & { readonly proven: boolean },
@@ -113,18 +116,25 @@ export async function putNamesBeforePromotion(
   });
   if (ended === true) return { kind: "in_force" };
   const holdouts = older.map((row) => row.application_name);
-  return failed(`the connections of ${holdouts.join(", ")} do not end; kill their walsenders`, holdouts);
+  return failed(
+    `could not terminate the replication connections of ${holdouts.join(", ")}. Hint: kill their walsenders.`,
+    holdouts,
+  );
 }
 
 function refusal(names: string, before: string): Failed | null {
   if (names === "") return failed("synchronous_standby_names must never be empty: commits would not wait for a quorum");
-  // After empty names new ones take effect late, and thousands of commits return unprotected: docs/development/postgres.md#trap-16
+  // A previously empty value takes effect late, and thousands of commits return unreplicated:
+  // docs/development/postgres.md#trap-16
   return before === ""
-    ? failed("synchronous_standby_names is empty, so a new value would take effect late: start this Postgres safely")
+    ? failed(
+        "synchronous_standby_names is empty, so a new value would take effect too late; PostgreSQL must be restarted " +
+          "as a standby",
+      )
     : null;
 }
 
-/** False: a new connection did not show the names in time. */
+/** Returns false if no new connection showed the value in time. */
 async function load(options: SyncNamesOptions, names: string, deadline: Deadline): Promise<boolean> {
   await write(options, names);
   return isShown(options, names, deadline);
@@ -135,15 +145,16 @@ async function write({ control }: SyncNamesOptions, names: string): Promise<void
   await control.reload();
 }
 
-/** The postmaster loads new settings before it takes another connection, so the first one mostly shows them. */
+/** The postmaster reloads before it accepts another connection, so the first attempt usually succeeds. */
 async function isShown({ control }: SyncNamesOptions, names: string, deadline: Deadline): Promise<boolean> {
   return (await poll(deadline, POLL_MS, async () => (await control.loadedNames()) === names || undefined)) === true;
 }
 
 /**
- * A walsender loads new settings at the top of its loop, before it reads the next report. One that slept there after the
- * postmaster had the gate has nothing older half loaded. If it has no priority in a later look, it releases nothing, and
- * nobody counts it. @returns those of which that is not known in time.
+ * Waits until no walsender counts toward a commit. A walsender reloads at the top of its loop, before it reads the next
+ * status update. If it was observed sleeping there after the postmaster loaded the barrier, no older reload is still in
+ * progress. If a later poll shows it without a priority, it neither releases commits nor is counted by others.
+ * @returns the walsenders for which this was not confirmed in time.
  */
 async function untilNoneCounts(session: SqlRunner, deadline: Deadline): Promise<readonly string[]> {
   const slept = new Set<number>();
@@ -158,9 +169,9 @@ async function untilNoneCounts(session: SqlRunner, deadline: Deadline): Promise<
 }
 
 /**
- * Puts names in place of the gate. Commits that wait need a report that comes after it: a small record brings one. It is
- * written before a new connection proves the names: until then both the gate and the names may be in force, and neither
- * releases too much.
+ * Replaces the barrier with `names`. Waiting commits need a subsequent status update, which a small WAL record
+ * triggers. The record is written before a new connection confirms the value. That is safe, because neither the barrier
+ * nor `names` releases a commit too early.
  */
 async function reopen(options: SyncNamesOptions, names: string, deadline: Deadline): Promise<boolean> {
   await write(options, names);
@@ -170,7 +181,7 @@ async function reopen(options: SyncNamesOptions, names: string, deadline: Deadli
   });
   await options.session.query(WAL_MARK);
   if (!(await isShown(options, names, deadline))) return false;
-  // A walsender that was late has missed the first record.
+  // A walsender that reloaded late has missed the first record.
   if (isCounted !== true) await options.session.query(WAL_MARK);
   return true;
 }
@@ -179,7 +190,8 @@ type Failed = Extract<NamesOutcome, { kind: "failed" }>;
 
 function notLoaded({ deadlineMs }: SyncNamesOptions): Failed {
   return failed(
-    `the new synchronous_standby_names are not in force after ${deadlineMs} ms: look for another file or ALTER SYSTEM that sets them`,
+    `new value of synchronous_standby_names did not take effect within ${deadlineMs} ms. Hint: check whether ` +
+      "another configuration file or ALTER SYSTEM overrides it.",
   );
 }
 

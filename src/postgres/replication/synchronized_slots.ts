@@ -1,7 +1,6 @@
 /**
- * Logical subscribers must not be ahead of what a failover keeps: a row that a subscriber has, and the next leader has
- * not, comes back to it as another one. From version 17 on Postgres lets slots that are marked for failover wait for
- * physical ones: docs/development/postgres.md#user-slots
+ * Keeps logical subscribers from receiving rows that a failover would lose. From PostgreSQL 17 on, failover slots can
+ * wait for physical slots: docs/development/postgres.md#user-slots
  */
 import { ownCopyIn } from "../../core/quorum/enforcement.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
@@ -11,19 +10,21 @@ import { oneRow, type SqlRunner } from "../session/runner.js";
 import { observeLeader, type WalsenderRow } from "./observe.js";
 
 const SETTING = "synchronized_standby_slots";
-/** The form in which `synchronous_standby_names` is compiled. */
+/** The form to which every policy's `synchronous_standby_names` is compiled. */
 const ANY = /^ANY (\d+) \((.*)\)$/;
 
 /**
- * Postgres waits for all slots of its list, and has no `ANY`. So the list names as many followers that stream as a commit
- * waits for. Those that were named stay, as long as they stream. Null: too few stream, so no commit returns either.
+ * PostgreSQL waits for all listed slots and has no `ANY`, so list as many streaming followers as a commit needs. Slots
+ * that are already listed are preferred. Returns null if too few followers are streaming, in which case commits block
+ * too.
  */
 export function slotsToWaitFor(
   names: string,
   walsenders: readonly WalsenderRow[],
   named: readonly string[],
 ): readonly string[] | null {
-  // The last member waits for its own copy, which no slot serves (docs/development/postgres.md#single-remaining-member).
+  // A single remaining member acknowledges its own commits without a slot
+  // (docs/development/postgres.md#single-remaining-member).
   if (ownCopyIn(names) !== null) return [];
   const [, need = "", followers = ""] = ANY.exec(names) ?? [];
   const streaming = walsenders
@@ -40,21 +41,21 @@ export function slotsToWaitFor(
 }
 
 /**
- * Logs which transactions run, if a consumer or a follower has connected within the last minute while a slot is marked for
- * failover. A follower keeps its copy of such a slot only once the slot has passed such a record, and Postgres itself writes
- * one every 15 seconds.
+ * Writes a running-transactions record if a failover slot exists and a consumer or follower connected within the last
+ * minute. A synchronized slot persists only after passing such a record, which PostgreSQL itself writes every 15
+ * seconds.
  */
 const RUNNING_TRANSACTIONS = `
   select pg_log_standby_snapshot()
    where exists (select from pg_replication_slots where failover)
      and exists (select from pg_stat_replication where backend_start > clock_timestamp() - interval '1 minute')`;
 
-/** Runs on a leader now and then: the less time passes until a follower has a copy of each slot, the fewer failovers lose one. */
+/** Called periodically on the leader, to shorten the window in which a failover would lose a new slot. */
 export async function hurryCopies(session: SqlRunner, { binaries, userSettings }: SafeStartOptions): Promise<void> {
   if (synchronizesSlots(binaries.major, userSettings)) await session.query(RUNNING_TRANSACTIONS);
 }
 
-/** Runs on a leader: before clients come in, and then now and then. */
+/** Called on the leader before it accepts clients, and periodically afterwards. */
 export async function holdSubscribersBack(session: SqlRunner, start: SafeStartOptions): Promise<void> {
   const chosen = Object.keys(start.userSettings ?? {}).some((name) => name.toLowerCase() === SETTING);
   if (chosen || !synchronizesSlots(start.binaries.major, start.userSettings)) return;

@@ -1,4 +1,4 @@
-/** The final position of a revoked standby that is behind in replay: docs/development/postgres.md#replay-lag */
+/** Determines the final position of a revoked standby with replay lag: docs/development/postgres.md#replay-lag */
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Position } from "../../core/log/position.js";
 import { deadlineAfter } from "../../platform/polling.js";
@@ -14,23 +14,23 @@ export interface Unreplayed {
   readonly replayLsn: Lsn;
 }
 
-/** A smaller backlog is replayed about as quickly as the files are read. */
+/** A smaller backlog is replayed about as fast as the files can be scanned. */
 const SEGMENTS_AHEAD_MIN = 2n;
 const POLL_MS = 2;
-/** The first LSN may be older than the reload, and the second may belong to a record that began before it. */
+/** The first LSN may predate the reload, and the second may belong to a record whose replay began before it. */
 const LSNS_UNTIL_RELOADED = 3;
 
 const READ_AHEAD = "select setting as bytes from pg_settings where name = 'wal_decode_buffer_size'";
 
 /**
- * Null: replay has ended or is about to, and `finalPosition` applies.
+ * Returns null if replay has finished or is about to, in which case `finalPosition` applies.
  *
- * The files show the final position only if no walreceiver can start any more. The proof:
- * 1. A new connection shows that the startup process was sent the reload, as in `finalPosition`.
- * 2. The startup process handles signals between two records. So once its LSN has advanced twice, it has loaded the empty
- *    primary_conninfo.
- * 3. When it next opens a segment, it ends a walreceiver that it had requested, and reads `pg_wal`. From then on a
- *    restartpoint recycles no segment either, which could replace one that the interim receiver has created.
+ * The WAL files show the final position only if no walreceiver can start anymore. These steps ensure that:
+ * 1. A new connection shows that the startup process has been signaled to reload, as in `finalPosition`.
+ * 2. The startup process handles signals between records, so it has loaded the empty primary_conninfo once its LSN has
+ *    advanced twice.
+ * 3. When it opens the next segment, it stops any walreceiver that it had requested and reads `pg_wal`. From then on
+ *    restartpoints recycle no segments either, which could replace one created by the interim receiver.
  */
 export async function unreplayedPosition(options: PositionOptions): Promise<Unreplayed | null> {
   const { session, control, dataDir } = options;
@@ -42,14 +42,14 @@ export async function unreplayedPosition(options: PositionOptions): Promise<Unre
   const reloaded = await until((lsn) => lsns.add(lsn).size >= LSNS_UNTIL_RELOADED);
   if (reloaded.hasEnded) return null;
   const segmentBytes = BigInt((await readControlData(dataDir)).walSegmentBytes);
-  // The reader is ahead of replay by what it has decoded, with the page headers in that, and by the page that it is on.
+  // The WAL reader is ahead of replay by its decode buffer, the page headers within that range, and the current page.
   const readAhead =
     2n *
     (BigInt((await despiteReplay(() => oneRow<{ bytes: string }>(session, READ_AHEAD))).bytes) + BigInt(PAGE_BYTES));
   const unopened = ((reloaded.lsn + readAhead) / segmentBytes + 1n) * segmentBytes;
   const opened = await until((lsn) => lsn > unopened);
   if (opened.hasEnded) return null;
-  // PostgreSQL starts its first walreceiver only once it has replayed the WAL that it found at its start.
+  // PostgreSQL starts its first walreceiver only after replaying the WAL that it found at startup.
   const isIntact = (await despiteReplay(() => observeStandby(session))).receiveLsn !== null;
   const replayed = { timeline, lsn: opened.lsn };
   const position = await endOfLog(dataDir, replayed, { segmentsAhead: SEGMENTS_AHEAD_MIN, isIntact });

@@ -1,6 +1,6 @@
 /**
- * The slots of users belong on the leader: `pg_receivewal`, Barman, change data capture connect to the leader. Each
- * follower keeps a copy of the leader's physical slots, and what a former leader had ends with its role:
+ * Manages user slots on followers. Consumers such as `pg_receivewal`, Barman and CDC clients connect to the leader.
+ * Each follower copies the leader's physical slots, and a former leader drops the slots that it had:
  * docs/development/postgres.md#user-slots
  */
 import { parseLsn } from "../../core/log/lsn.js";
@@ -10,19 +10,16 @@ import { SLOT_CREATE, SLOT_DROP, SLOTS_ADVANCE } from "../sql/slots.js";
 
 export interface SlotPlan {
   readonly drop: readonly string[];
-  /** Without a reservation nothing has streamed through the leader's slot yet, and this one holds no WAL. */
+  /** `reserve` is false if the leader's slot has never been used and retains no WAL. */
   readonly create: readonly { readonly name: string; readonly reserve: boolean }[];
   readonly advance: readonly { readonly name: string; readonly has: string }[];
-  /** The slots that are known to belong to the leader's role. Users may have others here, for their own purposes. */
+  /** Slots known to originate on a leader. Users may have created others on this follower. */
   readonly ofLeader: readonly string[];
-  /** Logical slots that end here, and that the leader does not have. */
+  /** Logical slots that are dropped here and do not exist on the leader. */
   readonly gone: readonly UserSlot[];
 }
 
-/**
- * What a follower does about the slots of users. It touches only slots that a leader has or had: `ofLeader` says which
- * those are. A slot that somebody uses here stays.
- */
+/** Plans a follower's changes to user slots. Only inactive slots that a leader has or had (`ofLeader`) are dropped. */
 export function planSlots(
   leader: readonly UserSlot[],
   here: readonly UserSlot[],
@@ -42,16 +39,16 @@ export function planSlots(
     advance: [...copies.values()].flatMap(({ slot_name, restart_lsn }) =>
       restart_lsn === null ? [] : [{ name: slot_name, has: restart_lsn }],
     ),
-    // Forget a slot only once it is gone on both sides.
+    // Stop tracking a slot only when it exists on neither node.
     ofLeader: [...known].filter((name) => kept.has(name) || leader.some(({ slot_name }) => slot_name === name)).sort(),
     gone: drop.filter((s) => s.slot_type === "logical" && !leader.some(({ slot_name }) => slot_name === s.slot_name)),
   };
 }
 
 /**
- * A logical slot of a former leader serves nobody: here it can only hold back WAL and old rows, and it keeps Postgres
- * from copying the leader's slot of the same name. A physical one is useless if the leader has none of this name, if its
- * WAL is gone, if it reserves nothing yet while the leader's does, or if it holds old rows back.
+ * A former leader's logical slot only retains WAL and dead rows, and blocks synchronization of the leader's slot with
+ * the same name. A physical slot is obsolete if the leader has none with that name, if it is lost, if it reserves no
+ * WAL while the leader's does, or if it has an xmin.
  */
 function isUseless(slot: UserSlot, copied: UserSlot | undefined): boolean {
   if (slot.slot_type === "logical" || copied === undefined) return true;
@@ -65,8 +62,8 @@ export async function carryOut(session: SqlRunner, { drop, create, advance }: Sl
 }
 
 /**
- * Copies that begin later than their consumers stand. After a failover these would miss WAL, unless this node still has
- * it: `hasWalAt` says so.
+ * Returns the copied slots that start after the leader's restart_lsn. Their consumers would miss WAL after a failover,
+ * unless `hasWalAt` shows that this node still has it.
  */
 export function beginTooLate(
   leader: readonly UserSlot[],

@@ -1,18 +1,18 @@
 /**
- * The role by which `quorate feed` logs in, unless its user names another: it reads all tables, and changes none. The
- * superuser's rights would be those of everybody whose tables a feed reads.
+ * The default role of `quorate feed`, which can read all tables and modify none. Connecting as a superuser would expose
+ * superuser privileges to the owner of every table that is read.
  */
 import { createHmac } from "node:crypto";
 import type { Credentials } from "../../runtime/ports.js";
 
 export const FEED_ROLE = "quorate_feed";
 
-/** By this comment the leader knows its role from one that a user gave the same name. */
+/** Distinguishes the managed role from a user's role with the same name. */
 export const FEED_ROLE_COMMENT = "quorate feed logs in by it; the leader sets its password";
 
 /**
- * Each node knows it without being told, also one of an earlier version that is upgraded. Whoever knows the replication
- * password has all data anyway.
+ * Derived from the replication password, so every node can compute it, including one upgraded from an older version.
+ * That password already gives access to all data.
  */
 export function feedPassword({ replicationPassword }: Pick<Credentials, "replicationPassword">): string {
   return createHmac("sha256", replicationPassword).update(FEED_ROLE).digest("base64url");

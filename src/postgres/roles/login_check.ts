@@ -1,32 +1,38 @@
-/** Decides, for each way in which a role logs in today, whether the same client can log in under other pg_hba.conf rules. */
+/**
+ * Determines, for each way in which a role can currently log in, whether the same client can log in under new
+ * pg_hba.conf rules.
+ */
 
 import { BlockList, isIP } from "node:net";
 import { lookUp } from "../../core/look_up.js";
 import type { HbaRule, PasswordKind, RoleLogin } from "../sql/authentication.js";
 
-/** One rule by which a role logs in today. */
+/** One rule under which a role can currently log in. */
 export interface LoginPath {
   /** `remote`: over TCP from other hosts. */
   readonly from: "remote" | "loopback" | "socket";
   readonly method: string;
-  /** `needs_password`: it works only if the client has the role's password, which it does not send today. */
+  /** `needs_password`: the client must start sending the role's password. */
   readonly outcome: "accepted" | "needs_password" | "rejected";
-  /** The methods of the new rules that such a client can reach. */
+  /** The authentication methods of the new rules that can match such a client. */
   readonly methodsAfter: readonly string[];
 }
 
-/** The stored passwords that each method can verify. */
+/** The kinds of stored password that each method can verify. */
 const VERIFIES: Readonly<Record<string, readonly PasswordKind[]>> = {
   "scram-sha-256": ["scram"],
   md5: ["scram", "md5"],
   password: ["scram", "md5"],
 };
-/** The client presents no credential. */
+/** Methods in which the client presents no credential. */
 const WITHOUT_CREDENTIAL = ["trust", "peer", "ident"];
 
 export const usesPassword = (method: string): boolean => Object.hasOwn(VERIFIES, method);
 
-/** Empty: the role cannot log in today. @param passwordAfter the role's password under the new rules. */
+/**
+ * Returns an empty list if the role cannot currently log in. @param passwordAfter the role's password under the new
+ * rules.
+ */
 export function loginPaths({ password, before, after }: RoleLogin, passwordAfter: PasswordKind): readonly LoginPath[] {
   const works = ({ method }: HbaRule) =>
     method !== "reject" && (password === "unknown" || (lookUp(VERIFIES, method)?.includes(password) ?? true));
@@ -35,7 +41,7 @@ export function loginPaths({ password, before, after }: RoleLogin, passwordAfter
     .map((rule) => {
       const onlyLocal = rule.assumed === true && after.every((each) => originOf(each) !== "remote");
       const from = onlyLocal ? "loopback" : originOf(rule);
-      // A client on the old server's own host has an unknown address for the new one.
+      // The new server does not know the address of a client on the old server's host.
       const candidates = from === "remote" ? reachable(after, rule) : reachable(after);
       const methodsAfter = candidates.filter(({ type }) => type !== "local" || from === "socket").map((r) => r.method);
       const verified = methodsAfter.some((method) => lookUp(VERIFIES, method)?.includes(passwordAfter));
@@ -47,8 +53,8 @@ export function loginPaths({ password, before, after }: RoleLogin, passwordAfter
 }
 
 /**
- * The first matching rule decides, so an earlier rule hides a later one that it covers.
- * @param clients only the clients that this rule matches count.
+ * Removes rules that are shadowed by an earlier rule, since the first match wins.
+ * @param clients restricts the analysis to clients that match this rule.
  */
 function reachable(rules: readonly HbaRule[], clients?: HbaRule): readonly HbaRule[] {
   const relevant = rules.filter((rule) => clients === undefined || overlap(rule, clients));
@@ -71,7 +77,7 @@ function coversAddress(wide: HbaRule, narrow: HbaRule): boolean {
   return list.check(inner.address, inner.family);
 }
 
-/** Whether a rule can match a remote client. A host name or `samenet` may stand for any address. */
+/** Whether a rule can match one of the remote clients. A host name or `samenet` may match any address. */
 function overlap(rule: HbaRule, clients: HbaRule): boolean {
   if (originOf(rule) !== "remote") return false;
   if (rule.type === `hostno${clients.type.slice(4)}` || clients.type === `hostno${rule.type.slice(4)}`) return false;

@@ -13,96 +13,100 @@ import {
 } from "../sql/roles.js";
 import { FEED_ROLE, FEED_ROLE_COMMENT, feedPassword } from "./feed_role.js";
 
-/** Something that an administrator changed and that the next failover needs. */
+/** Statements that undo an administrator's change that would break the next failover. */
 export interface Repair {
   readonly statements: readonly string[];
-  /** What was wrong, and what is so again. Null: nothing was wrong, the role is new in this version. */
+  /** Log message describing the repair. Null if nothing was wrong, as for a role that is new in this version. */
   readonly said: string | null;
-  /** Why the role is left as it is. */
+  /** Why the role was left unchanged. */
   readonly refused?: string;
 }
 
-/** What to do about a refused repair. */
-export const RENAME_ROLE = "rename or drop that role, and the leader creates its own";
+/** Hint for a refused repair. */
+export const RENAME_ROLE = "rename or drop the role; the leader then creates its own";
 
-/** A role with CREATEROLE may have created it under the sidecar's name, and would receive the privilege too. */
+/** A user with CREATEROLE may have created a role with the sidecar's name, and would gain the privilege through it. */
 function refuseShared(name: string, privilege: string): Repair {
-  const refused = `refusing to give ${privilege} to role ${name}, which has members or owns objects`;
+  const refused = `refusing to grant ${privilege} to role ${name}, which has members or owns objects`;
   return { statements: [], said: null, refused };
 }
 
-/** The role by which the sidecar looks after its own Postgres. */
+/** Repairs the role with which the sidecar manages the local server. */
 export function repairSidecarRole(role: RoleFactsRow): Repair | null {
   if (role.name === null) return { statements: [createSidecarRole(SIDECAR_ROLE)], said: null };
   if (role.shared) return refuseShared(SIDECAR_ROLE, "SUPERUSER");
-  const faults = [...faultsOf(role), ...(role.superuser ? [] : ["it was no superuser"])];
-  // Someone who knows a password could log in as a superuser, if a line of the operator lets this role in.
+  const faults = [...faultsOf(role), ...(role.superuser ? [] : ["SUPERUSER had been revoked"])];
+  // With a password, anyone who knows it could log in as a superuser if a user-defined pg_hba.conf line matches this
+  // role.
   const password = role.verifier === null ? [] : [`alter role "${SIDECAR_ROLE}" password null`];
-  if (role.verifier !== null) faults.push("it had a password");
+  if (role.verifier !== null) faults.push("a password had been set");
   if (faults.length === 0) return null;
   const statements = [restoreRole(SIDECAR_ROLE, "superuser"), ...resetRole(SIDECAR_ROLE), ...password];
-  return { statements, said: `role ${SIDECAR_ROLE} is the sidecar's own and is restored: ${faults.join(", ")}` };
+  return { statements, said: `repaired sidecar role ${SIDECAR_ROLE}: ${faults.join(", ")}` };
 }
 
 export interface ReplicationRole {
   readonly name: string;
   readonly password: string;
-  /** A founder drew the password, so it needs no slow hash. */
+  /** The password was generated randomly at bootstrap, so it needs no slow hash. */
   readonly made: boolean;
   /** The password has changed in the configuration. */
   readonly rotated: boolean;
 }
 
-/** The role by which followers stream, clone and rewind. */
+/** Repairs the role that followers use to stream, clone and rewind. */
 export function repairReplicationRole(role: RoleFactsRow, wanted: ReplicationRole): Repair | null {
   const { name, password, rotated } = wanted;
   const verifier = () => scramVerifier(password, wanted.made ? ITERATIONS_RANDOM : ITERATIONS);
   if (role.name === null) {
     const statements = [createReplicationRole(name, verifier()), grantConnect(name)];
-    return { statements, said: `role ${name}, by which the followers log in, was missing and is made again` };
+    return { statements, said: `recreated missing replication role ${name}` };
   }
   if (role.shared && !role.replication) return refuseShared(name, "REPLICATION");
   const statements: string[] = [];
-  const faults = [...faultsOf(role), ...(role.replication || role.superuser ? [] : ["it had no right to replicate"])];
+  const faults = [...faultsOf(role), ...(role.replication || role.superuser ? [] : ["REPLICATION had been revoked"])];
   if (faults.length > 0) statements.push(restoreRole(name, "replication"), ...resetRole(name));
   if (role.connects === false) {
     statements.push(grantConnect(name));
-    faults.push("it could not connect to database postgres, as pg_rewind does");
+    faults.push("CONNECT on database postgres, which pg_rewind needs, had been revoked");
   }
   if (!verifies(role.verifier, password)) {
     statements.push(alterRolePassword(name, verifier()));
     if (!rotated) faults.push(ANOTHER_PASSWORD);
   }
   if (statements.length === 0) return null;
-  const said = `role ${name}, by which the followers log in, is restored: ${faults.join(", ")}`;
+  const said = `repaired replication role ${name}: ${faults.join(", ")}`;
   return { statements, said: faults.length === 0 ? null : said };
 }
 
-/** The role of `quorate feed`. No failover needs it, so an administrator may lock it. */
+/** Repairs the role of `quorate feed`. No failover needs it, so an administrator may disable it. */
 export function repairFeedRole(role: RoleFactsRow, { name, password, made }: ReplicationRole): Repair | null {
   if (name === FEED_ROLE) return null;
   const own = feedPassword({ replicationPassword: password });
   const verifier = () => scramVerifier(own, made ? ITERATIONS_RANDOM : ITERATIONS);
   if (role.name === null) return { statements: createFeedRole(FEED_ROLE, verifier(), FEED_ROLE_COMMENT), said: null };
-  // A user's own role of this name goes on as it is, and the feed logs in as the superuser.
+  // A user's role with this name is left unchanged, and the CDC stream connects as the superuser.
   if (role.comment !== FEED_ROLE_COMMENT || verifies(role.verifier, own)) return null;
   return { statements: [alterRolePassword(FEED_ROLE, verifier())], said: null };
 }
 
-/** The password of the configuration has changed. If the old one had expired, the new one would let nobody in. */
+/**
+ * Applies a changed superuser password. An expired VALID UNTIL is removed, since it would also block the new password.
+ */
 export function rotateSuperuser(name: string, password: string, expired: boolean): Repair {
   const statements = [alterRolePassword(name, scramVerifier(password, ITERATIONS))];
   return { statements: expired ? [...statements, neverExpire(name)] : statements, said: null };
 }
 
 const ANOTHER_PASSWORD =
-  "it had another password than the cluster's (to change that one, write it into postgres.replication.password_file of each node, and restart the sidecars one by one)";
+  "the password differed from the cluster's (to change it, update postgres.replication.password_file on every " +
+  "node and restart the sidecars one at a time)";
 
 function faultsOf({ login, connection_limit, expires, has_settings }: RoleFactsRow): string[] {
   return [
-    ...(login ? [] : ["it could not log in"]),
-    ...(connection_limit === -1 ? [] : [`it had a limit of ${connection_limit} connections`]),
-    ...(expires ? ["its password had an end"] : []),
-    ...(has_settings ? ["it had settings of its own"] : []),
+    ...(login ? [] : ["LOGIN had been revoked"]),
+    ...(connection_limit === -1 ? [] : [`CONNECTION LIMIT had been set to ${connection_limit}`]),
+    ...(expires ? ["VALID UNTIL had been set"] : []),
+    ...(has_settings ? ["role-specific parameters had been set"] : []),
   ];
 }

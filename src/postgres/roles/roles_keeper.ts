@@ -1,7 +1,7 @@
 /**
- * What the sidecars stand on inside the database is their own: a superuser for their sessions, a role for the followers,
- * and the database with their tables. A standby cannot change any of them, so the leader puts them right before the next
- * failover needs them: docs/security/roles.md#automatic-repair
+ * Repairs the database objects that the sidecars depend on: the sidecar's superuser, the replication role and the
+ * database with their tables. A standby cannot change them, so the leader repairs them before the next failover needs
+ * them: docs/security/roles.md#automatic-repair
  */
 
 import type { Trouble } from "../../core/messages/postgres_facts.js";
@@ -21,11 +21,11 @@ import {
   rotateSuperuser,
 } from "./repairs.js";
 
-/** A standby that starts before the leader has looked may be unable to read its rules. */
+/** Kept short, because a standby that starts before the repair may be unable to read its rulesets. */
 const LOOK_EVERY_MS = 1_000;
-/** A failover without such trouble is over by then, and does not pay for the look. */
+/** A normal failover has finished by then, so the check does not slow it down. */
 const SOON_MS = 500;
-/** One failure may be a lock of a user, or a door that is being shut. */
+/** A single failure may be caused by a user's lock or by client access being closed. */
 const FAILURES_TOLD = 3;
 const LOCK_TIMEOUT_MS = 1_000;
 const SOURCE = "roles";
@@ -37,28 +37,28 @@ const CONFIGURED: Readonly<Record<keyof Credentials, string>> = {
   replicationPassword: "postgres.replication.password_file (or QUORATE_REPLICATION_PASSWORD)",
 };
 
-/** The passwords of the sidecars: `CredentialFile`. */
+/** Implemented by `CredentialFile`. */
 export interface Passwords {
   current(): Credentials | null;
   learn(credentials: Credentials): Promise<void>;
-  /** Configured passwords that are not in force yet. */
+  /** Configured passwords that have not been applied yet. */
   readonly changed: Partial<Credentials>;
   readonly replicationMade: boolean;
-  /** The roles for which the configuration names a password that is in force no more, and that nobody will apply. */
+  /** Returns the credentials whose configured password has been superseded and will not be applied. */
   outdated(): readonly (keyof Credentials)[];
 }
 
 export interface RolesKeeperOptions {
-  /** The Postgres that this node leads with, from its promotion on; null: it leads none. */
+  /** The local server from its promotion on, or null if this node is not the leader. */
   readonly leading: () => Instance | null;
-  /** Whether clients write here. Only then a configured password is put in force: this leader stays. */
+  /** A changed password is applied only by an established leader, whose changes will persist. */
   readonly established: () => boolean;
   readonly names: { readonly superuser: string; readonly replicationUser: string };
   readonly passwords: Passwords;
   readonly warn: (text: string, cause: unknown) => void;
   readonly said: (text: string) => void;
   readonly troubles: (source: string, troubles: readonly Trouble[]) => void;
-  /** Aborted when the sidecar ends. */
+  /** Aborted when the sidecar shuts down. */
   readonly ending: AbortSignal;
 }
 
@@ -74,12 +74,12 @@ export class RolesKeeper {
     options.ending.addEventListener("abort", () => clearInterval(timer), { once: true });
   }
 
-  /** For a leader that is new: its followers may be unable to log in, and then it is never established. */
+  /** Called on a new leader, which cannot become established if its followers cannot log in. */
   lookSoon(): void {
     setTimeout(() => void this.look(), SOON_MS).unref();
   }
 
-  /** Looks now. Never rejects: what cannot be put right is a trouble of this node. */
+  /** Runs a check now. Never rejects; a failed repair is reported as a problem. */
   look(): Promise<void> {
     this.looking ??= this.lookOnce().finally(() => {
       this.looking = null;
@@ -95,14 +95,14 @@ export class RolesKeeper {
       this.failures = 0;
       this.tell("");
     } catch (error) {
-      // If this Postgres ended or leads no more, the next leader looks after it.
+      // If the server stopped or this node stepped down, the next leader does the repair.
       if (this.options.leading() !== instance) return;
       this.failures++;
       if (this.failures >= FAILURES_TOLD) this.tell(explain(error));
     }
   }
 
-  /** An administrator believes the configuration: say where it names a password that is not in force. */
+  /** Warns when the configuration contains a password that is not in effect, which would mislead an administrator. */
   private tellOutdated(): void {
     const { passwords, leading, warn } = this.options;
     const waiting = leading() === null ? (Object.keys(passwords.changed) as (keyof Credentials)[]) : [];
@@ -112,12 +112,14 @@ export class RolesKeeper {
       ...(outdated.length === 0
         ? []
         : [
-            `this node's configuration names a password that is in force no more; write the present one into ${named(outdated)}`,
+            `the password configured on this node is no longer in effect: update ${named(outdated)} to the ` +
+              "current password",
           ]),
       ...(waiting.length === 0
         ? []
         : [
-            `a new password waits for the leader; write it on that host too, into ${named(waiting)}, and restart the sidecar there`,
+            "a new password is configured on this node, but only the leader can apply it: set it in " +
+              `${named(waiting)} on the leader too, and restart the leader's sidecar`,
           ]),
     ];
     const text = texts.join("; ");
@@ -128,9 +130,8 @@ export class RolesKeeper {
   private tell(trouble: string): void {
     if (trouble === this.trouble) return;
     this.trouble = trouble;
-    const text = `the roles and the database of the sidecars could not be checked or put right: ${trouble}`;
-    const next =
-      "mend the cause, or the next failover may find no leader; docs/security/roles.md lists what the sidecars need";
+    const text = `could not check or repair the sidecar's roles and database: ${trouble}`;
+    const next = "fix the cause, or the next failover may fail; docs/security/roles.md lists the required roles";
     this.options.troubles(SOURCE, trouble === "" ? [] : [{ code: "roles_damaged", text, next }]);
     if (trouble !== "") this.options.warn(text, trouble);
   }
@@ -143,7 +144,7 @@ export class RolesKeeper {
     if (sidecar === undefined || sidecar.in_recovery) return;
     if (!sidecar.allows) {
       await this.openHome(instance, sidecar.present);
-      // What roles may do in the database was not known without it.
+      // Privileges on the database could not be checked while it was unavailable.
       [sidecar, replication, superuser, feed] = await facts();
     }
     await instance.goHome();
@@ -171,9 +172,9 @@ export class RolesKeeper {
       repairs.filter((repair) => repair !== null),
     );
     if (Object.keys(changed).length > 0) {
-      // The followers hear of it from `Follow`. Until then those that stream go on.
+      // Followers receive the password with `Follow`. Existing replication connections are unaffected.
       await passwords.learn(wanted);
-      this.options.said(`the configuration's new password is in force: ${Object.keys(changed).join(", ")}`);
+      this.options.said(`applied the new password from the configuration: ${Object.keys(changed).join(", ")}`);
     }
     const refused = repairs.find((repair) => repair?.refused !== undefined)?.refused;
     if (refused !== undefined) throw new Error(`${refused}; ${RENAME_ROLE}`);
@@ -182,7 +183,7 @@ export class RolesKeeper {
   private async carryOut(instance: Instance, repairs: readonly Repair[]): Promise<void> {
     const statements = repairs.flatMap((repair) => repair.statements);
     if (statements.length === 0) return;
-    // Not on the observer's session: other queries would run inside this transaction.
+    // Use a separate session, or the observer's queries would run inside this transaction.
     await instance.fresh((session) =>
       localTransaction(session, async () => {
         for (const statement of statements) await session.query(statement);
@@ -191,14 +192,14 @@ export class RolesKeeper {
     for (const { said } of repairs) if (said !== null) this.options.warn(said, said);
   }
 
-  /** Neither statement runs inside a transaction, and neither may wait for a quorum. */
+  /** These statements run outside a transaction block and must not wait for a quorum. */
   private async openHome(instance: Instance, present: boolean): Promise<void> {
     await instance.fresh((session) => session.query(present ? HOME_ALLOW : HOME_CREATE), {
       synchronousCommit: "local",
       lockTimeoutMs: LOCK_TIMEOUT_MS,
     });
-    const what = present ? "took no connections, and takes them again" : "was dropped, and is made again";
-    const text = `database postgres, which has the tables of the sidecars, ${what}`;
+    const what = present ? "did not allow connections and has been re-enabled" : "was dropped and has been recreated";
+    const text = `database postgres, which contains the sidecar's tables, ${what}`;
     this.options.warn(text, text);
   }
 }

@@ -1,28 +1,28 @@
 /**
- * Whether the superuser gets in with the password that the sidecars keep. Anybody may change it by SQL, and a dump of
- * another Postgres does so in its first lines: docs/security/roles.md#restoring-a-dump
+ * Checks and restores the superuser password that the sidecars store. It can be changed by SQL, which a dump of another
+ * cluster does in its first lines: docs/security/roles.md#restoring-a-dump
  */
 import { Entrance } from "../session/entrance.js";
 import { ITERATIONS, refutes, scramVerifier } from "../session/scram_verifier.js";
 import { alterRolePassword, type FactsRow, neverExpire, permitLogin, ROLE_FACTS } from "../sql/roles.js";
 
-/** A node of this machine. */
+/** A node on this host. */
 export interface SuperuserPlace {
   readonly socketDir: string;
   readonly port: number;
   readonly superuser: string;
 }
 
-/** Its settings are known to every later version too. */
+/** All later versions also accept this version's session parameters. */
 const OLDEST_MAJOR = 15;
 const LOCK_TIMEOUT_MS = 5_000;
 
-/** False only if Postgres surely refuses it. @throws if this Postgres cannot be asked. */
+/** Returns false only if PostgreSQL would certainly reject the login. @throws if the server cannot be queried. */
 export async function letsIn(place: SuperuserPlace, password: string): Promise<boolean> {
   return inside(place, async ({ login, expired, verifier }) => login && !expired && !refutes(verifier, password));
 }
 
-/** Makes the password the superuser's again. False: this Postgres follows, and can change nothing. */
+/** Restores the superuser's password and ability to log in. Returns false on a standby, which is read-only. */
 export async function putInForce(place: SuperuserPlace, password: string): Promise<boolean> {
   return inside(place, async ({ in_recovery }, query) => {
     if (in_recovery) return false;
@@ -42,7 +42,7 @@ async function inside(
   const session = await entrance.open({ lockTimeoutMs: LOCK_TIMEOUT_MS });
   try {
     const [role] = await session.query<FactsRow>(ROLE_FACTS, [[superuser]]);
-    if (role === undefined || role.name === null) throw new Error(`there is no role ${superuser}`);
+    if (role === undefined || role.name === null) throw new Error(`role ${superuser} does not exist`);
     return await work(role, (statement) => session.query(statement));
   } finally {
     await session.close();

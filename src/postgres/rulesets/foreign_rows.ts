@@ -1,12 +1,13 @@
 /**
- * Rulesets that this cluster never had. Who loads a dump of another cluster with `--clean` has them in the table, under
- * the numbers of our own, and an election would ask for the nodes of that cluster: docs/development/postgres.md#rulesets-in-the-wal
+ * Detects and removes another cluster's rulesets. Restoring its dump with `--clean` inserts them under this cluster's
+ * ruleset numbers, and an election would then require that cluster's nodes:
+ * docs/development/postgres.md#rulesets-in-the-wal
  */
 import { compact } from "../../core/ruleset/in_force.js";
 import { compareNumbers, type RulesetRecord, sameRuleset } from "../../core/ruleset/ruleset.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 
-/** Whether a table with these rows, and then our records, says the same as our records alone. */
+/** Whether `rows` followed by `ours` yields the same effective rulesets as `ours` alone. */
 export function agrees(rows: readonly RulesetRecord[], ours: readonly RulesetRecord[]): boolean {
   const [said, meant] = [compact([...rows, ...ours]), compact(ours)];
   return said.length === meant.length && said.every((record, i) => isSame(record, meant[i]));
@@ -25,11 +26,14 @@ function givenUpText({ givenUp = [] }: RulesetRecord): string {
     .join();
 }
 
-/** `to_regclass`: only a cluster that gave nodes up has that table. */
+/** quorate.given_up exists only if nodes have been force-removed. */
 const PRESENT = "select to_regclass($1) is not null as present";
 const LAST = "select coalesce(max(seq), 0)::text as seq from quorate.ruleset_history";
 
-/** Empties what belongs to the rows, and returns the last of them: ours come behind it, so that readers see new numbers. */
+/**
+ * Empties the related tables and returns the highest `seq`. The new rows are inserted after it, so that readers notice
+ * the change.
+ */
 export async function lastForeignRow(session: SqlRunner): Promise<string> {
   for (const table of ["quorate.given_up", "quorate.leadership_history"]) {
     const { present } = await oneRow<{ present: boolean }>(session, PRESENT, [table]);

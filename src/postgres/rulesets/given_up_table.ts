@@ -1,10 +1,10 @@
-/** The nodes that were given up: they belong to a ruleset record, and stand in a table of their own. */
+/** Stores the force-removed nodes of each ruleset record. */
 import type { NodeIdentity, RulesetNumber, RulesetRecord } from "../../core/ruleset/ruleset.js";
 import type { SqlRunner } from "../session/runner.js";
 
 /**
- * The nodes that were given up, by the ruleset record that did it. A table of its own: earlier versions refuse a ruleset
- * with a field that they do not know, and a new column would lock readers out (docs/development/postgres.md#rulesets-in-the-wal).
+ * A separate table, because older versions reject a ruleset with unknown fields and adding a column would block readers
+ * (docs/development/postgres.md#rulesets-in-the-wal).
  */
 const GIVEN_UP_CREATE = `
   create table if not exists quorate.given_up (
@@ -20,7 +20,7 @@ const GIVEN_UP_INSERT = `
   select $1::bigint, $2::integer, node, incarnation from unnest($3::text[], $4::text[]) as given (node, incarnation)
       on conflict do nothing`;
 
-/** In the transaction that writes the record, so that both are durable together. */
+/** Must run in the transaction that writes the record, so that both become durable together. */
 export async function insertGivenUp(
   session: SqlRunner,
   { term, subterm }: RulesetNumber,
@@ -35,8 +35,8 @@ const GIVEN_UP_SELECT = `
   select term::text, subterm, node, incarnation from quorate.given_up order by term, subterm, node, incarnation`;
 
 /**
- * Called after the records were read: a record that is among them has its nodes in the table by then.
- * @throws when the table cannot be read: without it the old rules would seem to bind.
+ * Must be called after reading the records, so that each record's nodes are already visible.
+ * @throws if the table cannot be read, since the old rulesets would otherwise appear to still apply.
  */
 export async function withGivenUp<Row extends RulesetRecord>(session: SqlRunner, rows: readonly Row[]): Promise<Row[]> {
   const found = await session.query<{ term: string; subterm: number; node: string; incarnation: string }>(

@@ -1,7 +1,6 @@
 /**
- * The history of leaders, for people: no sidecar decides anything by it. It is a table, so it travels in the WAL like
- * the rulesets. It survives restarts and failovers, every node can show it, and a wiped node gets it back with its
- * data.
+ * The leadership history, which is informational and affects no decision. As a table it is replicated like the
+ * rulesets: it survives restarts and failovers, every node can show it, and a wiped node regains it with its clone.
  */
 import * as z from "zod";
 import type { LeadershipLog, LoggedRecord } from "../../core/status/leaderships.js";
@@ -12,7 +11,7 @@ import { SCHEMA_CREATE } from "../sql/ruleset_schema.js";
 import { localTransaction } from "./ruleset_table.js";
 import { mayReadSchema, schemaState } from "./schema_owner.js";
 
-/** The rows of one answer: some thousand terms, and far less than a message may hold. */
+/** Limits a response to a size far below the maximum message size. */
 const ROWS_MAX = 2_000;
 const SQLSTATES_NO_TABLE = ["42P01", "3F000"];
 
@@ -31,7 +30,7 @@ const EVIDENCE = z.object({
   establish_ms: ms,
 });
 
-/** A table for people: no sidecar decides by it. `evidence` is JSON, so that new fields need no new column. */
+/** `evidence` is JSON, so that new fields need no new column. */
 const LEADERSHIP_CREATE = `
   create table if not exists quorate.leadership_history (
     term bigint primary key,
@@ -47,14 +46,14 @@ const LEADERSHIP_INSERT = `
 const LEADERSHIP_PRESENT = "select to_regclass('quorate.leadership_history') is not null as present";
 
 /**
- * Writes one row for a term. Does not wait for a quorum, nor for a lock beyond the lock timeout.
- * @throws any error of Postgres. The history then shows this term without its phases.
+ * Inserts the row for a term. Waits neither for a quorum nor beyond the lock timeout.
+ * @throws any PostgreSQL error. The history then shows the term without phase durations.
  */
 export async function keepEvidence(session: SqlRunner, evidence: TermEvidence): Promise<void> {
   await localTransaction(session, () => writeEvidence(session, evidence));
 }
 
-/** The statements of that transaction. */
+/** The statements of `keepEvidence`, for use in an open transaction. */
 export async function writeEvidence(session: SqlRunner, evidence: TermEvidence): Promise<void> {
   const { term, leader } = evidence;
   const json: z.infer<typeof EVIDENCE> = {
@@ -70,7 +69,7 @@ export async function writeEvidence(session: SqlRunner, evidence: TermEvidence):
     promote_ms: evidence.promoteMs,
     establish_ms: evidence.establishMs,
   };
-  // Only the transaction that writes the rulesets again may replace an untrusted schema: it may hold the current ones.
+  // An untrusted schema may hold the current rulesets, so only the transaction that rewrites them may replace it.
   const { present, untrusted_owner } = await schemaState(session);
   if (untrusted_owner !== null)
     throw new Error(`schema quorate is controlled by role ${JSON.stringify(untrusted_owner)}`);
@@ -82,7 +81,7 @@ export async function writeEvidence(session: SqlRunner, evidence: TermEvidence):
 
 type LeadershipSelectRow = { term: string; leader: string; evidence: string };
 
-/** The JSON as text: a user may have written something else there, and the reader checks it. */
+/** Returns the JSON as text for the reader to validate, since a user may have changed it. */
 const LEADERSHIP_SELECT = `
   select term::text, leader, evidence::text
     from quorate.leadership_history
@@ -98,7 +97,7 @@ type RulesetLogRow = {
   at: string;
 };
 
-/** The newest rows first: which leader wrote them, when and why. */
+/** Author, time and cause of the ruleset records, newest first. */
 const RULESET_LOG = `
   select term::text, subterm, state, written_by, cause,
          to_char(written_at at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"') as at
@@ -106,7 +105,7 @@ const RULESET_LOG = `
    order by quorate.ruleset_history.seq desc
    limit $1::bigint`;
 
-/** Works on a standby. A missing table counts as empty. @throws when the table cannot be read now. */
+/** Works on a standby. A missing table counts as empty. @throws if a table cannot be read. */
 export async function readLeadershipLog(session: SqlRunner): Promise<LeadershipLog> {
   if (!(await mayReadSchema(session))) return { records: [], evidence: [] };
   const records = await rowsOf<RulesetLogRow>(session, RULESET_LOG);
@@ -128,7 +127,7 @@ function recordOf({ term, subterm, state, written_by, cause, at }: RulesetLogRow
   return [{ number: { term: BigInt(term), subterm }, state, writtenBy: written_by, cause, at }];
 }
 
-/** Ignores a row that no sidecar wrote. */
+/** Ignores a row that does not match the schema. */
 function evidenceOf({ term, leader, evidence }: LeadershipSelectRow): TermEvidence[] {
   const parsed = EVIDENCE.safeParse(JSON.parse(evidence));
   if (!parsed.success) return [];

@@ -1,4 +1,4 @@
-/** Finds out what of a user keeps the sidecar's own statements from being carried out, and what helps. */
+/** Diagnoses which user object or setting made the sidecar's setup statements fail, and suggests a fix. */
 import { basename } from "node:path";
 import { lookUp } from "../../core/look_up.js";
 import { explain, hasCode } from "../../platform/errors.js";
@@ -9,22 +9,22 @@ export interface Refusal {
   readonly nextStep: string;
 }
 
-/** What Postgres tells of an error beside its message. */
+/** Additional fields of a PostgreSQL error. */
 interface Told {
-  /** The source file that raised it, without a folder. */
+  /** Base name of the source file that raised the error. */
   readonly file?: string | undefined;
-  /** The functions that were running. */
+  /** The error context, which lists the running functions. */
   readonly where?: string | undefined;
 }
 
-/** The settings by which a library lets the sidecars' statements pass. */
+/** For each known library, the setting that makes it accept the sidecar's statements. */
 const LETS_PASS: Readonly<Record<string, string>> = { credcheck: "credcheck.encrypted_password_allowed: on" };
 
 const LOCKED = "55P03";
 
 /**
- * The event triggers that fire in a session of the sidecar, and are named in $1. An ordinary one does not fire there:
- * `session_replication_role` is `replica`.
+ * Event triggers that fire in a sidecar session and whose function appears in $1. Ordinary triggers do not fire there,
+ * because `session_replication_role` is `replica`.
  */
 const TRIGGERS_NAMED = `
   select quote_ident(evtname) as name, evtenabled = 'A' as always from pg_event_trigger
@@ -35,50 +35,53 @@ type TriggerRow = { name: string; always: boolean };
 
 const LIBRARIES = "select current_setting('shared_preload_libraries') as names";
 
-/** @param session may be over: then the error alone is told. */
+/** @param session may be closed, in which case only the error itself is reported. */
 export async function refusalOf(session: SqlRunner, error: unknown): Promise<Refusal> {
   const { file, where } = (error instanceof Error ? error : {}) as Told;
   const said = explain(error);
-  // Only errors of Postgres itself have a severity.
+  // Only errors from the server have a severity.
   if (!(error instanceof Error && "severity" in error))
     return {
-      reason: `the first statements of a leader got no answer: ${said}`,
-      nextStep: "see the log of its Postgres",
+      reason: `PostgreSQL did not respond to the leader's setup statements: ${said}`,
+      nextStep: "check the PostgreSQL log on that node",
     };
   const named = where === undefined ? [] : await rowsOf<TriggerRow>(session, TRIGGERS_NAMED, [where]);
   const [trigger] = named;
   if (trigger !== undefined) {
     const { name, always } = trigger;
     return {
-      reason: `its event trigger ${name} refuses the first statements of a leader: ${said}`,
+      reason: `event trigger ${name} rejects the leader's setup statements: ${said}`,
       nextStep: always
-        ? `run ALTER EVENT TRIGGER ${name} ENABLE: without ALWAYS it still fires for users, and not for the sidecar`
+        ? `run ALTER EVENT TRIGGER ${name} ENABLE; without ALWAYS, the trigger still fires for users but not for ` +
+          "the sidecar"
         : `run ALTER EVENT TRIGGER ${name} DISABLE`,
     };
   }
   if (hasCode(error, LOCKED))
     return {
-      reason: `a lock holds up the first statements of a leader: ${said}`,
-      nextStep: "end the transaction that holds it, as pg_locks shows, and ask again",
+      reason: `a lock blocks the leader's setup statements: ${said}`,
+      nextStep: "end the transaction that holds the lock (see pg_locks), then retry",
     };
   const loaded = (await rowsOf<{ names: string }>(session, LIBRARIES)).flatMap(({ names }) => librariesIn(names));
   const library = loaded.find((name) => `${name}.c` === file);
   if (library === undefined)
     return {
-      reason: `it refuses the first statements of a leader: ${said}`,
-      nextStep: `mend what it says: a superuser must be able to make roles, a schema and tables${loaded.length === 0 ? "" : ` (it loads ${loaded.join(", ")})`}`,
+      reason: `PostgreSQL rejects the leader's setup statements: ${said}`,
+      nextStep:
+        "fix the reported error; a superuser must be able to create roles, a schema and " +
+        `tables${loaded.length === 0 ? "" : ` (loaded libraries: ${loaded.join(", ")})`}`,
     };
   const setting = lookUp(LETS_PASS, library);
   return {
-    reason: `its library ${library} refuses the first statements of a leader: ${said}`,
+    reason: `library ${library} rejects the leader's setup statements: ${said}`,
     nextStep:
       setting === undefined
-        ? `let ${library} pass them by its settings in postgres.settings, or load it no more`
-        : `write ${setting} into postgres.settings of every node, and restart the sidecars`,
+        ? `configure ${library} in postgres.settings to allow these statements, or stop loading it`
+        : `add ${setting} to postgres.settings on every node, and restart the sidecars`,
   };
 }
 
-/** The names in `shared_preload_libraries`, without folders and endings. */
+/** Returns the names in `shared_preload_libraries`, without directories and extensions. */
 function librariesIn(setting: string): readonly string[] {
   const paths = setting.split(",").map((path) => path.trim().replace(/^"(.*)"$/, "$1"));
   return paths.filter((path) => path !== "").map((path) => basename(path, ".so"));

@@ -10,7 +10,7 @@ const TREE = z.unknown().transform((value, context): Policy => {
   return z.NEVER;
 });
 
-/** The first versions know the first two kinds alone, and refuse a record with another one. */
+/** The earliest versions support only the first two kinds, and reject a record with any other. */
 const POLICY = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("majority") }).strict(),
   z.object({ kind: z.literal("at_least"), copies: z.number().int().positive() }).strict(),
@@ -30,7 +30,7 @@ const MEMBER = z
 
 const RULESET = z.object({ policy: POLICY, cohort: z.array(MEMBER).min(1) }).strict();
 
-/** @throws if `parseRuleset` would refuse the ruleset: the leader writes none that no node can read. */
+/** @throws if `parseRuleset` would reject the result, so that a leader never writes an unreadable ruleset. */
 export function formatRuleset({ policy, cohort }: Ruleset): string {
   const record = { policy: policyRecord(policy), cohort };
   RULESET.parse(record);
@@ -43,7 +43,7 @@ function policyRecord(policy: Policy): z.input<typeof POLICY> {
   return copies === null ? { kind: "tree", tree: policy } : { kind: "at_least", copies };
 }
 
-/** Strict: if a ruleset has a field that this version does not know, the known rest must not decide alone. */
+/** Rejects unknown fields, because acting on a partially understood ruleset would be unsafe. */
 export function parseRuleset(text: string): { readonly ruleset: Ruleset } | { readonly fault: string } {
   const parsed = RULESET.safeParse(JSON.parse(text));
   if (!parsed.success) return { fault: z.prettifyError(parsed.error) };

@@ -1,6 +1,6 @@
 /**
- * The table of rulesets, which the leader writes and every node reads. Users may lock, drop or change the table, so
- * each function here copes with that: docs/development/postgres.md#rulesets-in-the-wal
+ * The ruleset table, which the leader writes and every node reads. Each function handles users locking, dropping or
+ * modifying it: docs/development/postgres.md#rulesets-in-the-wal
  */
 import type { Lsn } from "../../core/log/lsn.js";
 import { parseLsn } from "../../core/log/lsn.js";
@@ -18,21 +18,21 @@ import { ensureSchema, mayReadSchema, schemaState } from "./schema_owner.js";
 import { tellWitnesses } from "./wal_message.js";
 
 export interface RulesetRow extends RulesetRecord {
-  /** Why the leader wrote it, for people. */
+  /** Human-readable reason for the record. */
   readonly cause: string;
 }
 
-/** The rows of the table. `none`: the table is empty or does not exist. */
+/** `none`: the table is empty or does not exist. */
 export type RulesetsRead =
   | { readonly kind: "none" }
   | { readonly kind: "rows"; readonly rows: readonly RulesetRow[] }
-  /** A user changed the table. The reason names the row and what is wrong with it. */
+  /** A user modified the table. The reason identifies the invalid row. */
   | { readonly kind: "damaged"; readonly reason: string };
 
 export interface FoundingOptions {
-  /** Null: it keeps its password, since others log in with it. */
+  /** Null leaves the superuser's password unchanged, because other clients use it. */
   readonly superuser: { readonly name: string; readonly password: string } | null;
-  /** `random`: the sidecar drew the password, so it needs no thousands of hash iterations. */
+  /** `random`: the sidecar generated the password, so it needs no slow hash. */
   readonly replication: { readonly name: string; readonly password: string; readonly random: boolean };
   readonly ruleset: Ruleset;
   readonly term: bigint;
@@ -41,8 +41,8 @@ export interface FoundingOptions {
 }
 
 /**
- * These rows do not wait for a quorum: the leader judges by positions whether they are durable, never by a COMMIT. One message,
- * since a failover waits for each.
+ * Ruleset rows commit without waiting for a quorum; the leader determines their durability from LSNs. The statements
+ * are sent together, since each round trip delays a failover.
  */
 const BEGIN_LOCAL = `
   begin isolation level read committed read write;
@@ -56,12 +56,12 @@ const SQLSTATES_NO_TABLE = ["42P01", "3F000"];
 
 const ROLE_EXISTS = "select exists (select from pg_roles where rolname = $1) as present";
 
-/** Writes the roles, the schema and the first ruleset in one transaction. Returns the LSN that a quorum must pass. */
+/** Creates the roles, the schema and the first ruleset in one transaction. Returns the LSN that a quorum must flush. */
 export function foundCluster(session: SqlRunner, options: FoundingOptions): Promise<Lsn> {
   return localTransaction(session, () => writeFounding(session, options));
 }
 
-/** The statements of that transaction. */
+/** The statements of `foundCluster`, for use in an open transaction. */
 export async function writeFounding(session: SqlRunner, options: FoundingOptions): Promise<void> {
   const { superuser, replication, term, ruleset, writtenBy, cause } = options;
   if (superuser !== null)
@@ -78,13 +78,13 @@ export async function writeFounding(session: SqlRunner, options: FoundingOptions
 }
 
 /**
- * Writes a row and flushes it, without waiting for a quorum. Returns the LSN that a quorum must pass for the row to be
- * durable. No other query may use the session meanwhile. If a user dropped the table, it is made again. If a session
- * holds a lock on it, that session is ended.
+ * Writes and flushes a row without waiting for a quorum, and returns the LSN that a quorum must flush to make it
+ * durable. The caller must not use the session concurrently. A dropped table is recreated, and sessions that lock it
+ * are terminated.
  *
- * @param standing the rulesets in force, oldest first. If one of their proposals is missing from the table, all of them
- * are written before the row. Alone, the row would be the first ruleset of the log, which counts as decided. Rows that
- * would give them another meaning are removed.
+ * @param standing the effective rulesets, oldest first. If any of their proposals is missing from the table, all are
+ * rewritten first. Otherwise the new row could become the first ruleset, which counts as decided. Rows that contradict
+ * them are deleted.
  */
 export async function writeRuleset(
   session: SqlRunner,
@@ -110,8 +110,8 @@ export async function writeRuleset(
 }
 
 /**
- * Whether the table has rows that are not ours. Only a leader that missed its records asks, by writing a proposal that
- * stands already: the whole table is read, and no failover waits for that.
+ * Whether the table contains foreign or damaged rows. This reads the whole table, so it runs only when a leader
+ * rewrites an existing proposal after finding its records missing, and never delays a failover.
  */
 async function contradicts(session: SqlRunner, row: RulesetRow, standing: readonly RulesetRecord[]): Promise<boolean> {
   const isAgain = standing.some(({ state, number }) => state === row.state && compareNumbers(number, row.number) === 0);
@@ -120,7 +120,7 @@ async function contradicts(session: SqlRunner, row: RulesetRow, standing: readon
   return found.kind === "damaged" || (found.kind === "rows" && !agrees(found.rows, [...standing, row]));
 }
 
-/** The newest ruleset that was marked decided. The first one of a log counts as decided. */
+/** The newest decided ruleset. The first ruleset in the table counts as decided. */
 const RULESET_CURRENT_CREATE = `
   create or replace view quorate.current_ruleset as
     select p.term, p.subterm, p.ruleset, p.written_by, p.cause, p.written_at
@@ -132,7 +132,7 @@ const RULESET_CURRENT_CREATE = `
      order by p.seq desc
      limit 1`;
 
-/** `seq` uses no sequence: its numbers may repeat after a failover (docs/development/postgres.md#trap-24). */
+/** `seq` is not a sequence, whose values may repeat after a failover (docs/development/postgres.md#trap-24). */
 const RULESET_HISTORY_CREATE = `
   create table if not exists quorate.ruleset_history (
     seq bigint primary key,
@@ -146,7 +146,7 @@ const RULESET_HISTORY_CREATE = `
     check ((state = 'proposed') = (ruleset is not null))
   )`;
 
-/** Makes the table if it is missing, and locks out other writers until the transaction ends. */
+/** Creates the table if it is missing, and blocks other writers until the transaction ends. */
 async function lockTable(session: SqlRunner): Promise<void> {
   if (!(await ensureSchema(session))) {
     for (const part of [RULESET_HISTORY_CREATE, RULESET_CURRENT_CREATE]) await session.query(part);
@@ -154,7 +154,7 @@ async function lockTable(session: SqlRunner): Promise<void> {
   await session.query(RULESET_LOCK);
 }
 
-/** Counts the proposals in the table that have one of the numbers ($1, $2), taken pair by pair. */
+/** Counts the proposals whose (term, subterm) is among the pairs from $1 and $2. */
 const RULESET_NUMBERS = `
   select count(distinct (h.term, h.subterm))::integer as found
     from unnest($1::bigint[], $2::integer[]) as wanted (term, subterm)
@@ -169,7 +169,7 @@ async function holdsAll(session: SqlRunner, records: readonly RulesetRecord[]): 
 }
 
 function again(record: RulesetRecord): RulesetRow {
-  return { ...record, cause: "written again, since it was missing from the table" };
+  return { ...record, cause: "rewritten because it was missing from the table" };
 }
 
 const RULESET_INSERT = `
@@ -183,38 +183,41 @@ async function insertRow(session: SqlRunner, row: RulesetRow): Promise<void> {
   if (givenUp !== undefined) await insertGivenUp(session, number, givenUp);
 }
 
-/** Commits without waiting for a quorum. Runs no trigger, and waits 50 ms for a lock. Returns the LSN it ends at. */
+/**
+ * Runs `work` in a transaction that fires no ordinary triggers, has a 50 ms lock timeout and commits without waiting
+ * for a quorum. Returns the flush LSN after the commit.
+ */
 export async function localTransaction(session: SqlRunner, work: () => Promise<void>): Promise<Lsn> {
   try {
     await session.query(BEGIN_LOCAL);
     await work();
-    // A local commit waits for its own flush, so the flushed end of the WAL is at or after the commit record.
+    // A local commit waits for its own flush, so the flush LSN is at or after the commit record.
     return parseLsn((await oneRow<FlushLsnRow>(session, COMMIT)).flush_lsn);
   } catch (error) {
-    // If the session is gone, the rollback fails as well, and the first error says more.
+    // The rollback fails if the connection is lost, and the original error is more informative.
     await session.query("rollback").catch(() => undefined);
     throw error;
   }
 }
 
-/** Of a transaction that is only tried: a session of a user may hold a lock, and a trigger of a user may hang. */
+/** Timeouts for a dry run, since a user's session may hold a lock and a user's trigger may hang. */
 const TRIED_LIMITS = "set local lock_timeout = '1s'; set local statement_timeout = '3s'";
 
 /**
- * Runs the work in a transaction like `localTransaction`, and undoes it. A rollback waits for no standby.
- * @throws what Postgres says against it.
+ * Runs `work` like `localTransaction`, but rolls it back. A rollback waits for no standby.
+ * @throws any error that PostgreSQL raises.
  */
 export async function triedTransaction(session: SqlRunner, work: () => Promise<void>): Promise<void> {
   try {
     await session.query(`${BEGIN_LOCAL}; ${TRIED_LIMITS}`);
     await work();
   } finally {
-    // If this fails, the session is gone, and Postgres undoes the transaction by itself.
+    // If this fails, the connection is lost and PostgreSQL rolls back on its own.
     await session.query("rollback").catch(() => undefined);
   }
 }
 
-/** `pid` is null for a prepared transaction, which no signal ends. */
+/** `pid` is null for a prepared transaction, which cannot be terminated. */
 const RULESET_LOCK_HOLDERS = `
   select distinct pid
     from pg_locks
@@ -228,13 +231,17 @@ async function endLockHolders(session: SqlRunner): Promise<void> {
   const holders = await session.query<{ pid: number | null }>(RULESET_LOCK_HOLDERS);
   if (holders.some((holder) => holder.pid === null)) {
     throw new Error(
-      "a prepared transaction holds a lock on quorate.ruleset_history: roll it back (ROLLBACK PREPARED, see pg_prepared_xacts)",
+      "a prepared transaction holds a lock on quorate.ruleset_history. Hint: find it in pg_prepared_xacts and " +
+        "run ROLLBACK PREPARED.",
     );
   }
   await session.query(TERMINATE_BACKENDS, [holders.map((holder) => holder.pid)]);
 }
 
-/** Far more rows than one term writes. The table grows for ever, and the leader reads these every two seconds. */
+/**
+ * Far more rows than one term writes. The limit matters because the table only grows and the leader reads it every two
+ * seconds.
+ */
 const ROWS_MAX = 16;
 
 /** The newest rows of `RULESET_SELECT`, in the same order. */
@@ -248,16 +255,18 @@ const RULESET_NEWEST = `
    order by place`;
 
 /**
- * The newest rows, by which a leader checks whether its own are still there. `locked`: a session held a lock on the
- * table, and is ended. A follower that has replayed such a lock, and not its end, cannot read its rules in the next
- * recruitment.
+ * Reads the newest rows, so that the leader can check that its records still exist. `locked` means that a session held
+ * a lock on the table and was terminated: a follower that has replayed such a lock but not its release cannot read its
+ * rulesets in the next election.
  */
 export async function readNewest(session: SqlRunner): Promise<RulesetsRead | { readonly kind: "locked" }> {
   const { present, untrusted_owner } = await schemaState(session);
   if (untrusted_owner !== null)
     return {
       kind: "damaged",
-      reason: `role ${JSON.stringify(untrusted_owner)} is not a superuser and owns schema quorate or a table in it. The leader renames the schema to quorate_untrusted_* and creates a new one`,
+      reason:
+        `role ${JSON.stringify(untrusted_owner)} is not a superuser and owns schema quorate or a table in it. The ` +
+        "leader renames the schema to quorate_untrusted_* and creates a new one",
     };
   if (!present) {
     await refuseIfElsewhere(session);
@@ -272,11 +281,11 @@ export async function readNewest(session: SqlRunner): Promise<RulesetsRead | { r
   }
 }
 
-/** The oid is part of the answer: a table that was dropped and made again has other rows under the same numbers. */
+/** Includes the OID, because a recreated table has different rows under the same numbers. */
 const RULESET_END = `
   select 'quorate.ruleset_history'::regclass::oid || '/' || coalesce(max(seq), 0) as seq from quorate.ruleset_history`;
 
-/** A text that changes with every new row; null: the table is missing, locked or untrusted. */
+/** Returns a token that changes with every new row, or null if the table is missing, locked or untrusted. */
 export async function rulesetsEnd(session: SqlRunner): Promise<string | null> {
   if (!(await mayReadSchema(session))) return null;
   try {
@@ -295,11 +304,11 @@ type RulesetSelectRow = {
   ruleset: string | null;
   written_by: string;
   cause: string;
-  /** Whether nodes were ever given up: only then there is a table of them. */
+  /** Whether the table of force-removed nodes exists. */
   gave_up: boolean;
 };
 
-/** The JSON as text: a user may have changed it, and the parser then says what is wrong. */
+/** Returns the JSON as text for the parser to validate, since a user may have changed it. */
 const RULESET_SELECT = `
   select seq::text, term::text, subterm, state, ruleset::text, written_by, cause,
          to_regclass('quorate.given_up') is not null as gave_up
@@ -307,8 +316,8 @@ const RULESET_SELECT = `
    order by quorate.ruleset_history.seq`;
 
 /**
- * All rows, oldest first. Works on a standby. The owner is not checked: a standby cannot repair it, and a cluster whose tables
- * a superuser gave to another role must still be able to elect a leader.
+ * Reads all rows, oldest first. Works on a standby. The owner is not checked: a standby cannot repair it, and a cluster
+ * must still be able to elect a leader after a superuser has reassigned the tables.
  */
 export async function readRulesets(session: SqlRunner): Promise<RulesetsRead> {
   try {
@@ -316,16 +325,17 @@ export async function readRulesets(session: SqlRunner): Promise<RulesetsRead> {
   } catch (cause) {
     if (!hasCode(cause, SQLSTATE_LOCK_NOT_AVAILABLE)) throw cause;
     throw new Error(
-      "quorate.ruleset_history is locked by a transaction that was open when the old leader died; only the next leader can end it",
+      "could not read the rulesets: quorate.ruleset_history is locked by a transaction that was open when the " +
+        "previous leader failed, and only the next leader can release the lock",
       { cause },
     );
   }
 }
 
-/** The same as a list. @throws if the table is damaged. */
+/** Like `readRulesets`, but returns a list. @throws if the table is damaged. */
 export async function listRulesets(session: SqlRunner): Promise<readonly RulesetRow[]> {
   const read = await readRulesets(session);
-  if (read.kind === "damaged") throw new Error(`the table of rulesets is damaged: ${read.reason}`);
+  if (read.kind === "damaged") throw new Error(`ruleset table is damaged: ${read.reason}`);
   return read.kind === "rows" ? read.rows : [];
 }
 
@@ -349,18 +359,20 @@ async function read(session: SqlRunner, statement: string): Promise<RulesetsRead
   return { kind: "rows", rows: found.some((row) => row.gave_up) ? await withGivenUp(session, rows) : rows };
 }
 
-/** Whether the tables of the sidecars are in another database than this session. */
+/** Whether this session is connected to a different database than the one with the sidecar's tables. */
 const HOME_UNREACHABLE =
   "select current_database() <> 'postgres' and exists (select from pg_database where datname = 'postgres') as unreachable";
 
 /**
- * The session may stand in another database, because the one with the table takes no connections. Then nobody knows
- * whether the table has rows, and "none" would be a lie that elections believe.
+ * The session may be in the fallback database because `postgres` rejects connections. The table's contents are then
+ * unknown, and an election would wrongly trust a result of "none".
  */
 async function refuseIfElsewhere(session: SqlRunner): Promise<void> {
   if (!(await oneRow<{ unreachable: boolean }>(session, HOME_UNREACHABLE)).unreachable) return;
   throw new Error(
-    "the rules are in database postgres, which takes no connections on this copy; on the leader, run ALTER DATABASE postgres ALLOW_CONNECTIONS true, then remove the data of this node: it clones",
+    "could not read the rulesets: database postgres does not allow connections on this node. Hint: run ALTER " +
+      "DATABASE postgres ALLOW_CONNECTIONS true on the leader, then remove this node's data so that it is cloned " +
+      "again.",
   );
 }
 
@@ -373,7 +385,7 @@ function parseRow(row: RulesetSelectRow): RulesetRow | string {
     cause: row.cause,
   };
   if (state !== "proposed") return { ...shared, state, ruleset: null };
-  if (row.ruleset === null) return "a proposed ruleset without a ruleset";
+  if (row.ruleset === null) return "proposed record contains no ruleset";
   const parsed = parseRuleset(row.ruleset);
   return "fault" in parsed ? parsed.fault : { ...shared, state, ruleset: parsed.ruleset };
 }

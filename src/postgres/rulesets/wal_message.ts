@@ -1,8 +1,8 @@
 /**
- * Tells witnesses the rules by the WAL, since they have no table to read: docs/development/postgres.md#rulesets-on-witnesses
+ * Sends rulesets through the WAL to witnesses, which have no tables: docs/development/postgres.md#rulesets-on-witnesses
  *
- * Each transaction that writes a record also writes all records in force as a message. Any role may write such a message. So
- * a restore point stands beside it in the same transaction, and only a superuser may make one.
+ * Each transaction that writes a record also emits all effective records as a logical message. Any role can emit one,
+ * so the transaction authenticates it with a restore point, which only a superuser can create.
  */
 import * as z from "zod";
 import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
@@ -13,8 +13,9 @@ export const MESSAGE_PREFIX = "quorate";
 export const RESTORE_POINT = "quorate rules";
 
 /**
- * The transaction gets its number first: the restore point carries it. Postgres would log each restore point. And a statement that
- * is a transaction of its own must not wait for the witness that it is meant for.
+ * The transaction ID is assigned first, so that the restore point carries it. `log_min_messages` suppresses the log
+ * line for the restore point. `synchronous_commit` keeps a standalone statement from waiting for the witness that it is
+ * meant for.
  */
 const TELL = `
   select pg_current_xact_id(),
@@ -23,7 +24,7 @@ const TELL = `
          pg_create_restore_point('${RESTORE_POINT}'),
          pg_logical_emit_message(true, '${MESSAGE_PREFIX}', $1::text)`;
 
-/** Call it in the transaction that writes the last of these records. Without a witness in them nothing is written. */
+/** Must run in the transaction that writes the last of these records. Does nothing if they include no witness. */
 export async function tellWitnesses(session: SqlRunner, records: readonly RulesetRecord[]): Promise<void> {
   const named = records.some(({ ruleset }) => ruleset?.cohort.some(({ witness }) => witness === true) === true);
   if (named) await tellRules(session, records);
@@ -35,7 +36,7 @@ export async function tellRules(session: SqlRunner, records: readonly RulesetRec
 
 const IDENTITY = z.object({ id: z.string(), incarnation: z.string() }).strict();
 
-/** Strict, as the table: what this version does not know must not be left out. */
+/** Strict like the table's parser, because unknown fields must not be ignored. */
 const RECORDS = z.array(
   z
     .object({
@@ -61,13 +62,13 @@ export function rulesText(records: readonly RulesetRecord[]): string {
   return JSON.stringify(rows);
 }
 
-/** @throws if it says something that this version does not know. */
+/** @throws if the message is invalid or has fields that this version does not support. */
 export function readRulesText(text: string): readonly RulesetRecord[] {
   return RECORDS.parse(JSON.parse(text)).map((row) => {
     const { term, subterm, state, written_by: writtenBy, given_up: givenUp } = row;
     const shared = { number: { term: BigInt(term), subterm }, state, writtenBy };
     if (state !== "proposed") return { ...shared, ruleset: null };
-    if (row.ruleset === null) throw new Error("a proposed ruleset without a ruleset");
+    if (row.ruleset === null) throw new Error("proposed record contains no ruleset");
     const parsed = parseRuleset(row.ruleset);
     if ("fault" in parsed) throw new Error(parsed.fault);
     return { ...shared, ruleset: parsed.ruleset, ...(givenUp === undefined ? {} : { givenUp }) };

@@ -1,4 +1,6 @@
-/** Reads and changes what Postgres notes in `pg_wal/archive_status`: `.ready` waits for the archive, `.done` is there. */
+/**
+ * Reads and changes the status files in `pg_wal/archive_status`: `.ready` awaits archiving, and `.done` is archived.
+ */
 import { readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { History } from "../../core/log/history.js";
@@ -14,7 +16,7 @@ function folderOf(dataDir: string): string {
   return join(dataDir, "pg_wal", "archive_status");
 }
 
-/** The files with this mark, oldest timeline first, without the mark. */
+/** Returns the names of the WAL files with this status, oldest timeline first. */
 export async function filesMarked(dataDir: string, mark: Mark): Promise<readonly string[]> {
   const ending = `.${mark}`;
   const names = await readdir(folderOf(dataDir));
@@ -24,7 +26,7 @@ export async function filesMarked(dataDir: string, mark: Mark): Promise<readonly
     .sort();
 }
 
-/** Replaces the marks of these files. Returns how many were still there: Postgres may remove a file at any moment. */
+/** Changes the status of these files and returns how many still existed. PostgreSQL may remove a file at any time. */
 export async function markAgain(dataDir: string, files: readonly string[], from: Mark, to: Mark): Promise<number> {
   const folder = folderOf(dataDir);
   let marked = 0;
@@ -40,7 +42,7 @@ export async function markAgain(dataDir: string, files: readonly string[], from:
   return marked;
 }
 
-/** Removes the marks of files that are gone, as Postgres' archiver does. Returns the others. */
+/** Removes orphaned status files, as PostgreSQL's archiver does, and returns the files that still exist. */
 export async function stillThere(dataDir: string, ready: readonly string[]): Promise<readonly string[]> {
   const present = new Set(await readdir(join(dataDir, "pg_wal")));
   const gone = ready.filter((file) => !present.has(file));
@@ -49,12 +51,12 @@ export async function stillThere(dataDir: string, ready: readonly string[]): Pro
 }
 
 const HISTORY_FILE = /^([0-9A-F]{8})\.history$/;
-/** A file that Postgres writes for each backup, next to the segment in which the backup began. */
+/** Matches a segment or a backup history file, which is named after the segment in which the backup began. */
 const OF_SEGMENT = /^([0-9A-F]{24})(?:\.[0-9A-F]{8}\.backup)?$/;
 
 /**
- * Whether a file of pg_wal belongs to the leader's own past. That is a segment of its timeline, a segment that lies
- * wholly before the end of an ancestor, or a history file of one of them. A placeholder belongs to no past.
+ * Whether a file in pg_wal belongs to the leader's history: a segment of its timeline, a segment entirely before the
+ * end of an ancestor, or the history file of one of these timelines. Placeholders never do.
  */
 export function isPast(file: string, history: History, segmentBytes: bigint): boolean {
   const timeline = timelineOf(file);
@@ -66,8 +68,8 @@ export function isPast(file: string, history: History, segmentBytes: bigint): bo
 }
 
 /**
- * Whether a timeline of this history ends within the segment. What lies behind that end is different on each node. The
- * segment of the next timeline begins with the same records, so the archive needs only that one.
+ * Whether an ancestor timeline ends within the segment. The rest of such a segment differs between nodes. The next
+ * timeline's segment starts with the same records, so the archive needs only that one.
  */
 export function holdsAnEnd(file: string, history: History, segmentBytes: bigint): boolean {
   const segment = segmentOf(file, segmentBytes);
@@ -75,7 +77,7 @@ export function holdsAnEnd(file: string, history: History, segmentBytes: bigint)
   return segment !== null && end !== null && end / segmentBytes === segment.number && end % segmentBytes !== 0n;
 }
 
-/** Marks files as archived, whatever their mark was. Postgres would archive a file without one at some checkpoint. */
+/** Marks files as archived, including those without a status file, which a checkpoint would otherwise mark as ready. */
 export async function markDone(dataDir: string, user: OsUser, files: readonly string[]): Promise<void> {
   const done = new Set(await filesMarked(dataDir, "done"));
   let created = false;
@@ -90,8 +92,8 @@ export async function markDone(dataDir: string, user: OsUser, files: readonly st
 }
 
 /**
- * Whether a former leader may still archive a file under a leader with this history: it lies wholly before the point
- * where the successor's timeline began. Of a segment that holds this point, the nodes may have different contents.
+ * Whether a former leader may still archive a file, given the current leader's history. The file must lie entirely
+ * before the switch point, because the segment containing it can differ between nodes.
  */
 export function mayFollowerArchive(file: string, history: History, segmentBytes: bigint): boolean {
   const timeline = timelineOf(file);
@@ -101,7 +103,7 @@ export function mayFollowerArchive(file: string, history: History, segmentBytes:
   return segment !== null && end !== null && (segment.number + 1n) * segmentBytes <= end;
 }
 
-/** Where the oldest segment that waits begins; null: none waits. */
+/** Returns the start LSN of the oldest unarchived segment, or null if there is none. */
 export function oldestWaiting(ready: readonly string[], segmentBytes: bigint): Lsn | null {
   let oldest: Lsn | null = null;
   for (const file of ready) {

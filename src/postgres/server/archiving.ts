@@ -1,6 +1,6 @@
 /**
- * Only an established leader archives: two nodes that archive different contents under one name ruin a backup.
- * Everywhere else `archive_command` is empty, and Postgres keeps the segments that wait:
+ * Only an established leader archives, because two nodes archiving different contents under one name would corrupt a
+ * backup. On all other nodes `archive_command` is empty, which makes PostgreSQL retain unarchived segments:
  * docs/development/postgres.md#wal-archiving-and-restore
  */
 import { readdir } from "node:fs/promises";
@@ -12,10 +12,12 @@ import { readControlData } from "../data_directory/control_data.js";
 import type { SqlRunner } from "../session/runner.js";
 import { filesMarked, holdsAnEnd, isPast, markAgain, markDone } from "./archive_status.js";
 
-/** Every start puts this in force. */
+/** Applied at every start. */
 export const NOT_ARCHIVING = { archive_command: "" } as const;
 
-/** The operator's command; null: none is set. https://www.postgresql.org/docs/current/continuous-archiving.html */
+/**
+ * Returns the configured archive_command, or null. https://www.postgresql.org/docs/current/continuous-archiving.html
+ */
 export function archiveCommandOf(settings: Readonly<Record<string, string>> = {}): string | null {
   const [, command = ""] = Object.entries(settings).find(([name]) => name.toLowerCase() === "archive_command") ?? [];
   return command.trim() === "" ? null : command;
@@ -28,13 +30,13 @@ interface Archiving {
 }
 
 /**
- * Called when the door is open: a leader's door opens once it is established.
+ * Called once the leader is established and accepts clients.
  *
- * A follower marks received segments as archived, although its leader may have died before it archived them. Recovery to
- * a point in time would then end early without an error. So the new leader first offers all that it still has of its own
- * past again. If the archive has a file already, the operator's command must return 0.
+ * A standby marks received segments as archived, although its primary may have failed before archiving them.
+ * Point-in-time recovery would then end early without an error. The new leader therefore first marks all remaining WAL
+ * of its history as ready again. The archive_command must succeed for a file that is already archived.
  *
- * @param history of the timeline that this node leads.
+ * @param history the history of this leader's timeline.
  */
 export async function beginArchiving(
   options: Archiving,
@@ -46,15 +48,15 @@ export async function beginArchiving(
   if (command === null) return;
   const fromMs = performance.now();
   const offered = await offerAgain(options, history);
-  // The reload wakes the archiver, which looks for what is ready.
+  // The reload wakes the archiver.
   await writeAutoConf(options.dataDir, { archive_command: command }, options.user);
   await instance.session.query("SELECT pg_reload_conf()");
-  timed(`archiving: begun, ${offered} files offered again`, performance.now() - fromMs);
+  timed(`archiving: started, ${offered} files queued again`, performance.now() - fromMs);
 }
 
 async function offerAgain({ dataDir, user }: Archiving, history: History): Promise<number> {
   const segmentBytes = BigInt((await readControlData(dataDir)).walSegmentBytes);
-  // The archive may have another node's, and refuses a second one with other contents for ever.
+  // The archive may hold another node's version of these segments, and would reject different contents forever.
   const torn = (await readdir(join(dataDir, "pg_wal"))).filter((file) => holdsAnEnd(file, history, segmentBytes));
   await markDone(dataDir, user, torn);
   const past = (await filesMarked(dataDir, "done")).filter((file) => isPast(file, history, segmentBytes));

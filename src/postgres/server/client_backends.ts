@@ -1,45 +1,48 @@
 /**
- * Finds the sessions of clients in the process table. A connection that has not sent its startup packet yet is in no
- * view of Postgres, and would be let in later: docs/development/postgres.md#trap-20
+ * Finds client backends in the process table. A connection that has not yet sent its startup packet appears in no
+ * system view, and would be admitted later: docs/development/postgres.md#trap-20
  */
 import type { ProcessId } from "../../platform/proc_table.js";
 import { HAS_PROC, listChildren, title } from "../../platform/proc_table.js";
 import type { Session } from "../session/session.js";
 
 /**
- * The titles of auxiliary processes, after the prefix and cluster_name. pg_stat_activity does not list them in their
- * first moments, and to end one of them ends Postgres.
+ * Process titles of auxiliary processes, after the prefix and cluster_name. They are briefly missing from
+ * pg_stat_activity after they start, and terminating one would shut down the server.
  */
 const AUXILIARY =
   /^(?:\S+: )?(?:archiver|autovacuum launcher|autovacuum worker(?: \S+)?|background writer|checkpointer|io worker(?: \d+)?|logger|logical replication launcher|slotsync worker|startup(?: (?:recovering|waiting for) \S+)?|walreceiver(?: streaming \S+)?|walsummarizer|walwriter)\s*$/;
 
 const WALSENDER = /^(?:\S+: )?walsender (\S+)/;
 
-/** A child that shows no title so many times in a row is a client: an auxiliary process sets its title at once. */
+/**
+ * A child that has no title in this many consecutive polls is a client, since auxiliary processes set theirs
+ * immediately.
+ */
 const UNTITLED_SIGHTINGS = 3;
 
 export interface ClientsOptions {
   readonly session: Session;
   readonly postmasterPid: number;
   readonly spare?: readonly number[];
-  /** `ours`: only connections of these roles go on. */
+  /** `ours` keeps only the walsenders of the roles in `ours`. */
   readonly walsenders: "keep" | "end" | "ours";
   readonly ours: ReadonlySet<string>;
-  /** How often each child was seen without a title. The caller keeps this map from one look to the next. */
+  /** How often each child was observed without a title. The caller keeps this map between polls. */
   readonly sightings: Map<string, number>;
 }
 
 export interface Clients {
   readonly sessions: readonly ProcessId[];
-  /** Children too young to tell; the caller looks again. */
+  /** Children that are too new to classify. The caller polls again. */
   readonly undecided: readonly ProcessId[];
 }
 
 type Kind = "ours" | "client" | "undecided";
 
-/** Every child of the postmaster that is neither an auxiliary process nor the sidecar's own session. */
+/** Lists the postmaster's children that are neither auxiliary processes nor sidecar sessions. */
 export async function listClients(options: ClientsOptions): Promise<Clients> {
-  // Read the process table before the view: an auxiliary process in the table then had time to appear in the view.
+  // Read the process table first, so that an auxiliary process in it has had time to appear in the view.
   const children = listChildren(options.postmasterPid);
   const rows = await options.session.query<{ pid: number; backend_type: string; usename: string | null }>(
     "SELECT pid, backend_type, usename FROM pg_stat_activity",
@@ -60,7 +63,7 @@ export async function listClients(options: ClientsOptions): Promise<Clients> {
   return { sessions, undecided };
 }
 
-/** The background worker of an extension is not ended: Postgres would only start it again. */
+/** An extension's background worker is spared, since PostgreSQL would only restart it. */
 function kindOfListed(backendType: string, role: string, options: ClientsOptions): Kind {
   if (backendType === "walsender") return kindOfWalsender(role, options);
   if (backendType === "client backend" || backendType === "parallel worker") return "client";
@@ -72,7 +75,10 @@ function kindOfWalsender(role: string, { walsenders, ours }: ClientsOptions): Ki
   return walsenders === "keep" || (walsenders === "ours" && ours.has(role)) ? "ours" : "client";
 }
 
-/** A child that is in no view: before its startup packet, in authentication, or just born. */
+/**
+ * Classifies a child that is not in pg_stat_activity: it was just forked, awaits its startup packet or is
+ * authenticating.
+ */
 function kindOfUnlisted(child: ProcessId, options: ClientsOptions): Kind {
   const shown = title(child.pid);
   if (shown === null || shown === "") return "ours";

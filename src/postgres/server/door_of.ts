@@ -2,7 +2,7 @@ import { addSidecarLines, type DoorOptions } from "./doors.js";
 import type { Instance } from "./instance.js";
 import type { SafeStartOptions } from "./start_options.js";
 
-/** What it takes to open or shut the door of a running Postgres. */
+/** Builds the options for opening or closing client access on a running server. */
 export function doorOf(instance: Instance, start: SafeStartOptions): Omit<DoorOptions, "deadlineMs"> {
   const { running, user } = instance;
   return {
@@ -14,7 +14,7 @@ export function doorOf(instance: Instance, start: SafeStartOptions): Omit<DoorOp
   };
 }
 
-/** Postgres may run with an hba file of an older sidecar, which knows the configured superuser alone. */
+/** The server may still use an older sidecar's pg_hba.conf, which lists only the configured superuser. */
 export async function letSidecarIn({ running, user, session }: Instance): Promise<void> {
   if (await addSidecarLines(running.hbaFile, user)) await session.query("SELECT pg_reload_conf()");
 }

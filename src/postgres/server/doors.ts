@@ -1,7 +1,6 @@
 /**
- * The door decides who may connect to a Postgres: shut, the sidecar and the followers; open, clients as well. It is an
- * hba file of ours and a reload. The sidecar believes neither of them, and connects as a client until the answer fits:
- * docs/development/postgres.md#client-access
+ * Controls client access through a managed pg_hba.conf and a reload. While access is closed, only the sidecar and the
+ * followers can connect. Each change is verified by connecting as a client: docs/development/postgres.md#client-access
  */
 
 import { readFile } from "node:fs/promises";
@@ -23,11 +22,11 @@ export interface HbaOptions {
   readonly door: "shut" | "open";
   readonly superuser: string;
   readonly replicationUser: string;
-  /** The operator's lines (`postgres.hba`). Without any, all clients log in by scram. */
+  /** The lines of `postgres.hba`. If there are none, all clients authenticate with SCRAM. */
   readonly userLines?: readonly string[];
 }
 
-/** Lets nobody in who is not named above. */
+/** Rejects every connection that no earlier line matches. */
 export const REJECT_ALL: readonly string[] = [
   "local all all reject",
   "local replication all reject",
@@ -35,30 +34,34 @@ export const REJECT_ALL: readonly string[] = [
   "host replication all all reject",
 ];
 
-/** Quotes a role name: a keyword such as `all` is then only a name. The file has no escape inside the quotes. */
+/**
+ * Quotes a role name, so that a keyword such as `all` is treated as a name. pg_hba.conf has no escapes inside quotes.
+ */
 function role(name: string): string {
   if (!/^[A-Za-z_][A-Za-z0-9_$-]*$/.test(name))
     throw new CodedError(
       "invalid_role_name",
-      `role name ${JSON.stringify(name)} cannot stand in a hba file; use letters, digits and _`,
+      `could not use role name ${JSON.stringify(name)} in pg_hba.conf. Hint: use only letters, digits and ` +
+        "underscores.",
     );
   return `"${name}"`;
 }
 
-/** The role has no password. A line of the operator that asks for none must not let it in from elsewhere. */
+/** The sidecar's role has no password, so it is rejected over TCP before a user's `trust` line can match. */
 const SIDECAR_LINES = [
   `local all "${SIDECAR_ROLE}" trust`,
   `local replication "${SIDECAR_ROLE}" trust`,
   `host all "${SIDECAR_ROLE}" all reject`,
   `host replication "${SIDECAR_ROLE}" all reject`,
-  // The sidecar reads this database as its owner. Whoever reaches the private socket can log in as a superuser anyway.
+  // The sidecar reads this database as its owner. Anyone with access to the private socket can log in as a superuser
+  // anyway.
   `local "${MOVE_DATABASE}" all trust`,
 ];
 
 /**
- * The whole hba file. The local socket trusts two superusers: the sidecar's own role, and the configured one. The
- * directory of the socket has mode 0700 and belongs to Postgres' user, which protects as `peer` would, and works for a
- * sidecar that is root.
+ * Builds pg_hba.conf. The sidecar's role and the configured superuser are trusted on the local socket. Its directory
+ * has mode 0700 and belongs to PostgreSQL's OS user, which protects it as `peer` would, but also works for a sidecar
+ * running as root.
  */
 export function hbaContent(options: HbaOptions): string {
   const superuser = role(options.superuser);
@@ -73,7 +76,7 @@ export function hbaContent(options: HbaOptions): string {
     options.door === "shut"
       ? REJECT_ALL
       : [
-          // For pg_rewind: it reads files that this role may stream anyway.
+          // For pg_rewind, which reads files that this role can stream anyway.
           `host postgres ${role(options.replicationUser)} all scram-sha-256`,
           `local all ${PROBE_ROLE} scram-sha-256`,
           `host all ${PROBE_ROLE} samehost scram-sha-256`,
@@ -87,12 +90,12 @@ export function hbaContent(options: HbaOptions): string {
   ].join("\n");
 }
 
-/** Writes the hba file (temp, fsync, rename); Postgres reads it at its next SIGHUP or start. */
+/** Replaces pg_hba.conf atomically. PostgreSQL reads it at the next reload or start. */
 export async function writeHba(hbaFile: string, options: HbaOptions, user: OsUser): Promise<void> {
   await writeFileDurably({ path: hbaFile, content: hbaContent(options), user, sync: "none" });
 }
 
-/** Adds the sidecar's own role to a file that an older sidecar wrote. Returns whether Postgres has to reload it. */
+/** Adds the sidecar's role to a file written by an older sidecar. Returns whether a reload is needed. */
 export async function addSidecarLines(hbaFile: string, user: OsUser): Promise<boolean> {
   const content = await readFile(hbaFile, "utf8");
   if (SIDECAR_LINES.every((line) => content.includes(line))) return false;
@@ -111,37 +114,38 @@ export interface DoorOptions {
 }
 
 export interface ShutOptions extends DoorOptions {
-  /** The sidecar's session, which goes on. It tells which children are auxiliary processes. */
+  /** The sidecar's session, which is spared and used to identify auxiliary processes. */
   readonly session: Session;
-  /** Other backends of the sidecar, which go on. */
+  /** Other sidecar backends to spare. */
   readonly spare?: readonly number[];
-  /** Asked before each round: sessions whose commit waits for its quorum. They are not ended yet. */
+  /** Called before each round. Returns sessions whose commit is waiting for a quorum, which are not terminated yet. */
   readonly waitingForQuorum?: () => Promise<ReadonlySet<number>>;
   /**
-   * Whether connections that stream from here are ended too. `ours`: those of followers and of the sidecar go on, which a shut
-   * door lets in.
+   * Whether to terminate walsenders too. `ours` spares those of followers and the sidecar, which may connect while
+   * access is closed.
    */
   readonly walsenders: "keep" | "end" | "ours";
 }
 
 const NONE: ReadonlySet<number> = new Set();
 const PROBE_PAUSE_MS = 2;
-/** A young process shows within this time whether it is auxiliary. */
+/** Within this time a new process shows whether it is auxiliary. */
 const LOOK_AGAIN_MS = 10;
 const PROBE_TIMEOUT_MS = 1_000;
 
 /**
- * Shuts the door and ends every client session. Resolves when the probe is refused and no session is left.
+ * Closes client access and terminates all client sessions. Resolves when the probe is rejected and no session remains.
  *
- * It sends SIGTERM: a killed backend takes the postmaster with it. If a session does not end in time, this rejects, and
- * the caller fences. SIGTERM also shows the row of a commit that waits for its quorum. So a leader is fenced instead,
- * or `waitingForQuorum` names such sessions until their commits are decided: docs/development/postgres.md#trap-19
+ * Uses SIGTERM, because a backend killed with SIGKILL takes the whole server down. If a session does not exit in time,
+ * this rejects and the caller fences. SIGTERM also makes a commit that is waiting for its quorum visible. A leader is
+ * therefore fenced instead, or `waitingForQuorum` protects such sessions until their commits are decided:
+ * docs/development/postgres.md#trap-19
  */
 export async function shutDoor(options: ShutOptions): Promise<{ readonly ended: number }> {
   const deadline = deadlineAfter(options.deadlineMs);
   const ended = new Set<number>();
   const sightings = new Map<string, number>();
-  // Not the configured superuser: a subscriber that uses it would get changes that no quorum has.
+  // Excludes the configured superuser, since a subscriber using it would receive changes that no quorum has.
   const ours = new Set([SIDECAR_ROLE, options.hba.replicationUser]);
   await applyDoor("shut", options);
   let proven = false;
@@ -151,29 +155,30 @@ export async function shutDoor(options: ShutOptions): Promise<{ readonly ended: 
       proven = answer.kind === "shut";
       if (!proven && deadline.hasPassed()) throw unproven("shut", options, answer);
     }
-    // End sessions before the proof too: if all connections are taken, the probe gets none. Do it again after the
-    // proof: an older connection may send its startup packet only now, and the view does not show it until then.
+    // Terminate sessions before the change is confirmed, since the probe needs a free connection slot. Repeat
+    // afterwards, since an older connection may send its startup packet late and is not in pg_stat_activity until then.
     const { sessions, undecided } = await listClients({ ...options, sightings, ours });
     const waiting = (await options.waitingForQuorum?.()) ?? NONE;
     for (const session of sessions) if (!waiting.has(session.pid) && signal(session, "SIGTERM")) ended.add(session.pid);
-    // Do not wait for processes that start after the proof: they meet the shut door, and clients may retry for ever.
+    // Ignore processes that start after the confirmation. They are rejected anyway, and clients may retry forever.
     if (proven && (await untilGone([...sessions, ...undecided], deadline))) return { ended: ended.size };
     if (deadline.hasPassed()) {
       const pids = [...sessions, ...undecided].filter(isRunning).map(({ pid }) => pid);
       throw new Error(
-        `the door is shut, but sessions ${pids.join(", ")} did not end within ${options.deadlineMs} ms; fence this Postgres`,
+        `could not terminate client sessions ${pids.join(", ")} within ${options.deadlineMs} ms after closing ` +
+          "client access; PostgreSQL must be fenced",
       );
     }
     await delay(PROBE_PAUSE_MS);
   }
 }
 
-/** Waits for these processes alone, which is cheaper than to list all. False: some still run, so list all again. */
+/** Polls only these processes, which is cheaper than listing all. Returns false if some are still running. */
 function untilGone(processes: readonly ProcessId[], deadline: Deadline): Promise<boolean> {
   return pollUntil(deadlineAfter(Math.min(deadline.leftMs(), LOOK_AGAIN_MS)), 1, () => !processes.some(isRunning));
 }
 
-/** Lets clients in. Resolves when Postgres asks the probe for a password. */
+/** Opens client access. Resolves when PostgreSQL requests a password from the probe. */
 export async function openDoor(options: DoorOptions): Promise<void> {
   const deadline = deadlineAfter(options.deadlineMs);
   await applyDoor("open", options);
@@ -190,15 +195,20 @@ async function applyDoor(door: "shut" | "open", options: DoorOptions): Promise<v
   const postmaster = identify(options.postmasterPid);
   if (postmaster === null || !signal(postmaster, "SIGHUP")) {
     throw new Error(
-      `the door cannot be set to ${door}: postmaster ${options.postmasterPid} is gone; start Postgres again`,
+      `could not ${door === "shut" ? "close" : "open"} client access: postmaster ${options.postmasterPid} is not ` +
+        "running",
     );
   }
 }
 
-/** A reload also "succeeds" with a broken hba file, and the old one stays in force. Only the probe notices. */
+/** A reload with an invalid pg_hba.conf keeps the old rules without failing. Only the probe detects this. */
 function unproven(door: "shut" | "open", options: DoorOptions, answer: ProbeAnswer): Error {
-  const seen = answer.kind === "unknown" ? answer.reason : `it is still ${answer.kind}`;
+  const seen =
+    answer.kind === "unknown"
+      ? answer.reason
+      : `PostgreSQL still ${answer.kind === "open" ? "accepts" : "rejects"} clients`;
   return new Error(
-    `the door is not ${door} after ${options.deadlineMs} ms: ${seen}; look for "${options.hbaFile}" in Postgres' log, and check postgres.hba`,
+    `could not ${door === "shut" ? "close" : "open"} client access within ${options.deadlineMs} ms: ${seen}. ` +
+      `Hint: search the PostgreSQL log for "${options.hbaFile}", and check postgres.hba.`,
   );
 }

@@ -1,6 +1,6 @@
 /**
- * Fences a Postgres: ends every process of a data directory, whichever sidecar started it. Also a clean stop, and the
- * removal of what a killed Postgres leaves behind. docs/development/postgres.md#fencing
+ * Fences PostgreSQL by terminating every process of a data directory, whichever sidecar started it. Also implements a
+ * clean shutdown and cleanup after a kill. docs/development/postgres.md#fencing
  */
 
 import { execFile } from "node:child_process";
@@ -20,34 +20,37 @@ const run = promisify(execFile);
 const GRACE_MS = 100;
 const DEADLINE_MS = 10_000;
 const POLL_MS = 3;
-/** A look at the processes that are known is far cheaper than another list of all. */
+/** Polling known processes is far cheaper than listing all processes again. */
 const LIST_AGAIN_MS = 30;
 
 export interface FenceReport {
-  /** Processes that were ended. */
+  /** Number of terminated processes. */
   readonly ended: number;
-  /** Of them, those that only SIGKILL ended. */
+  /** How many of them needed SIGKILL. */
   readonly killed: number;
   readonly tookMs: number;
 }
 
 export interface FenceOptions {
   readonly dataDir: string;
-  /** From SIGQUIT to SIGKILL; 100 by default. 0: SIGKILL at once, for an emergency. */
+  /** Time from SIGQUIT to SIGKILL, 100 by default. 0 sends SIGKILL immediately. */
   readonly graceMs?: number;
-  /** How long to wait until none is left; 10 s by default. */
+  /** How long to wait for all processes to exit, 10 s by default. */
   readonly deadlineMs?: number;
-  /** Ended first, with its children, before any access to the disk. By default the one that this process last started or adopted. */
+  /**
+   * Terminated first, with its children, before any disk access. Defaults to the postmaster that this process last
+   * started or adopted.
+   */
   readonly postmaster?: ProcessId | undefined;
 }
 
 /**
- * Ends this Postgres and every process of it. Resolves when none is left. A second call does no harm.
+ * Terminates all processes of the server and resolves when none remains. Idempotent.
  *
- * A commit that waits for its quorum must never become visible:
- * - SIGQUIT, not SIGTERM: SIGTERM cancels the wait, and the row shows (docs/development/postgres.md#trap-19).
- * - SIGKILL to the backends before the postmaster: a backend that sees its postmaster die gives up waiting, and shows
- *   its row for some milliseconds. The postmaster is frozen meanwhile, so that it starts no other process.
+ * A commit that is waiting for its quorum must never become visible:
+ * - SIGQUIT is used because SIGTERM cancels the wait and exposes the commit (docs/development/postgres.md#trap-19).
+ * - Backends are killed before the postmaster, because a backend that detects its death stops waiting and exposes the
+ *   commit for a few milliseconds. The postmaster is stopped meanwhile, so that it cannot fork.
  */
 export async function fence(options: FenceOptions): Promise<FenceReport> {
   const startedAt = performance.now();
@@ -55,7 +58,7 @@ export async function fence(options: FenceOptions): Promise<FenceReport> {
   const known = new Map<number, ProcessId>();
   const hit = new Set<number>();
   const postmaster = options.postmaster ?? knownPostmaster(options.dataDir);
-  // Any access to the data directory depends on its disk, which may have failed or may hang.
+  // Avoid the data directory for now, since its disk may have failed or may hang.
   if (postmaster !== undefined && graceMs > 0 && isRunning(postmaster)) {
     signal(postmaster, "SIGQUIT");
     addFamily(postmaster, known);
@@ -74,10 +77,10 @@ export async function fence(options: FenceOptions): Promise<FenceReport> {
   for (;;) {
     const alive = [...known.values()].filter(isRunning);
     if (alive.length === 0) break;
-    // After a stall of this process the deadline may have passed before the first SIGKILL.
+    // If this process stalled, the deadline may have expired before the first SIGKILL.
     if (kill(alive, roots(processes), hit) === 0 && performance.now() > deadline) throw stuck(options, alive);
     await untilNoneRuns(known, performance.now() + LIST_AGAIN_MS);
-    // List again each time: the postmaster may have started another process before it got the signal.
+    // The postmaster may have forked another process before it received the signal.
     processes = list(options.dataDir, known);
   }
   return { ended: known.size, killed: hit.size, tookMs: performance.now() - startedAt };
@@ -94,13 +97,13 @@ function list(dataDir: string, known: Map<number, ProcessId>): DataDirProcess[] 
   return processes;
 }
 
-/** Processes whose parent is no process of this Postgres: the postmaster, or orphans of a dead one. */
+/** Returns the processes whose parent does not belong to the server: the postmaster, or orphans of a dead one. */
 function roots(processes: readonly DataDirProcess[]): DataDirProcess[] {
   const own = new Set(processes.map(({ pid }) => pid));
   return processes.filter(({ parent }) => !own.has(parent));
 }
 
-/** Kills the children, then the postmaster. Returns how many processes got their first SIGKILL. */
+/** Kills the children, then the postmaster. Returns how many processes received their first SIGKILL. */
 function kill(alive: readonly ProcessId[], postmasters: readonly ProcessId[], hit: Set<number>): number {
   const first = hit.size;
   const isRoot = new Set(postmasters.map(({ pid }) => pid));
@@ -118,21 +121,23 @@ async function untilNoneRuns(known: ReadonlyMap<number, ProcessId>, deadline: nu
 function stuck(options: FenceOptions, alive: readonly ProcessId[]): Error {
   const pids = alive.map(({ pid }) => pid).join(", ");
   return new Error(
-    `fence: processes ${pids} of ${options.dataDir} survived SIGKILL for ${options.deadlineMs ?? DEADLINE_MS} ms, so they hang in the kernel; look at the disk (dmesg), or restart the host`,
+    `could not fence PostgreSQL: processes ${pids} of ${options.dataDir} survived SIGKILL for ` +
+      `${options.deadlineMs ?? DEADLINE_MS} ms and are blocked in the kernel. Hint: check dmesg for disk errors, ` +
+      "or restart the host.",
   );
 }
 
 /**
- * Ends the orphans of a killed postmaster: a busy backend lives on, blocks the next start, and may even acknowledge a
- * commit. Then removes postmaster.pid. It may name a living process that is no Postgres, which blocks the start as
- * well.
+ * Terminates the orphans of a killed postmaster. A busy backend can survive it, block the next start and even
+ * acknowledge a commit. Also removes postmaster.pid, which blocks the start if its PID has been reused by another
+ * process.
  */
 export async function sweepOrphans(options: FenceOptions): Promise<FenceReport> {
   const postmaster = await findPostmaster(options.dataDir);
   if (postmaster !== null) {
     throw new CodedError(
       "postgres_running",
-      `Postgres ${postmaster.pid} already runs on ${options.dataDir}; stop it first`,
+      `PostgreSQL is already running on ${options.dataDir} with PID ${postmaster.pid}. Hint: stop it first.`,
     );
   }
   const report = await fence(options);
@@ -140,19 +145,21 @@ export async function sweepOrphans(options: FenceOptions): Promise<FenceReport> 
   return report;
 }
 
-/** A clean stop (SIGINT). Rejects if Postgres still runs at the deadline; the caller then fences. */
+/** Performs a fast shutdown (SIGINT). Rejects at the deadline, in which case the caller fences. */
 export async function stopFast(options: { readonly dataDir: string; readonly deadlineMs: number }): Promise<void> {
   const postmaster = await findPostmaster(options.dataDir);
   if (postmaster === null) return;
   signal(postmaster, "SIGINT");
   if (!(await pollUntil(deadlineAfter(options.deadlineMs), POLL_MS, () => !isRunning(postmaster))))
-    throw new Error(`Postgres ${postmaster.pid} did not stop within ${options.deadlineMs} ms; fence it`);
+    throw new Error(
+      `PostgreSQL (PID ${postmaster.pid}) did not shut down within ${options.deadlineMs} ms and must be fenced`,
+    );
 }
 
 /**
- * Frees the SysV shared memory of a fenced Postgres whose directory is about to be removed. True if none is left. A
- * directory that stays needs no such call: its next start takes the segment over. Call it before `sweepOrphans`, which
- * removes the file that names the segment.
+ * Frees the SysV shared memory of a fenced server whose data directory is about to be removed, and returns true if none
+ * remains. A directory that is kept does not need this, since its next start reclaims the segment. Call it before
+ * `sweepOrphans`, which removes the file with the segment ID.
  */
 export async function releaseSharedMemory(dataDir: string): Promise<boolean> {
   const named = await readPostmasterPid(dataDir);
@@ -167,7 +174,7 @@ export async function releaseSharedMemory(dataDir: string): Promise<boolean> {
   );
 }
 
-/** How many processes are attached to the segment; null: no such segment exists. */
+/** Returns the number of processes attached to the segment, or null if it does not exist. */
 async function attachments(shmId: number): Promise<number | null | "unknown"> {
   const table = await readFile("/proc/sysvipc/shm", "latin1").catch(() => null);
   if (table === null) return "unknown";

@@ -1,6 +1,7 @@
 /**
- * initdb notes 100 connections and the like in the control data of a new cluster, whatever the user wants. Each start is that
- * of a standby, which must have as many as its primary had, so they could never be fewer: docs/development/postgres.md#safe-start
+ * initdb records its own values, such as max_connections = 100, in pg_control. Every start is a standby start, which
+ * requires at least the recorded values, so lower ones must be recorded beforehand:
+ * docs/development/postgres.md#safe-start
  */
 
 import { spawn } from "node:child_process";
@@ -18,13 +19,13 @@ const OUTPUT_TAIL_CHARS = 2_000;
 interface FirstSettings {
   readonly binaries: Binaries;
   readonly user: OsUser;
-  /** Of a cluster that was never started. */
+  /** A data directory that has never been started. */
   readonly dataDir: string;
   /** The `-c name=value` arguments of the first start. */
   readonly wanted: readonly string[];
 }
 
-/** Lets a Postgres without a server note the user's values, if any of them is lower than that of initdb. */
+/** Runs PostgreSQL in single-user mode to record the configured values, if any is lower than initdb's. */
 export async function noteFirstSettings({ binaries, user, dataDir, wanted }: FirstSettings): Promise<void> {
   const { primarySettings } = await readControlData(dataDir);
   const lower = wanted.filter((argument) => {
@@ -45,11 +46,11 @@ export async function noteFirstSettings({ binaries, user, dataDir, wanted }: Fir
   child.stderr.on("data", (chunk: Buffer) => {
     said = (said + chunk.toString()).slice(-OUTPUT_TAIL_CHARS);
   });
-  // Null: the process succeeded.
+  // Null if the process succeeded.
   const ended = await new Promise<string | null>((done, fail) => {
     child.once("error", fail);
     child.once("close", (code, signal) => done(code === 0 ? null : (signal ?? `exit code ${code}`)));
   });
   if (ended !== null)
-    throw new Error(`a new cluster does not start with ${lower.join(", ")} (${ended}): ${said.trim()}`);
+    throw new Error(`could not start the new cluster with ${lower.join(", ")} (${ended}): ${said.trim()}`);
 }

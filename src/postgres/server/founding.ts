@@ -13,9 +13,9 @@ import type { SafeStartOptions } from "./start_options.js";
 import { placesOf } from "./start_options.js";
 
 /**
- * Makes a new cluster. A directory that is in its place is removed if this node founded it: the caller has made sure
- * that its log holds no ruleset. Any other one may be somebody's data, put there since the last attempt: it is moved
- * aside, and its new path returned.
+ * Creates a new data directory. An existing one is removed if this node bootstrapped it; the caller has verified that
+ * its WAL contains no ruleset. Any other may hold user data placed there since the last attempt, so it is renamed and
+ * its new path is returned.
  */
 export async function replaceByNewCluster(
   start: SafeStartOptions,
@@ -25,9 +25,10 @@ export async function replaceByNewCluster(
   const dataDir = resolve(start.dataDir);
   if (!(await holdsData(dataDir)) && (await outsideParts(dataDir)).length > 0)
     throw new Error(
-      `${dataDir} holds a link for the WAL, which only a clone can use: remove it, and move pg_wal once the cluster is founded`,
+      `could not bootstrap the cluster: ${dataDir} contains a symbolic link for the WAL, which only a clone can ` +
+        "use. Hint: remove the link, and move pg_wal after the bootstrap.",
     );
-  // Only a start in the same directory finds the shared memory of a killed postmaster again.
+  // The shared memory of a killed postmaster is reclaimed only by a start in the same directory.
   await releaseSharedMemory(dataDir);
   let aside: string | null = null;
   if ((await holdsData(dataDir)) && !(await wasFoundedHere(start))) {
@@ -47,7 +48,7 @@ export async function replaceByNewCluster(
   return aside;
 }
 
-/** Holds the system identifier of the cluster that this node made last. */
+/** The file holds the system identifier of the cluster that this node last bootstrapped. */
 function foundedPath({ stateDir }: SafeStartOptions): string {
   return join(resolve(stateDir), "founded");
 }

@@ -18,23 +18,26 @@ export interface InitdbOptions {
   readonly dataDir: string;
   readonly superuser: string;
   /**
-   * 16 by default, as in Postgres; 1 keeps a demo small. A promotion copies the segment of the switch point: 31 ms for
-   * 16 MB, 9 ms for 4. Only pg_resetwal could change the size later.
+   * 16 by default, as in PostgreSQL; 1 keeps a demo small. A promotion copies the segment with the switch point, which
+   * takes 31 ms for 16 MB and 9 ms for 4 MB. Only pg_resetwal can change the size later.
    */
   readonly walSegmentSizeMb?: number;
-  /** `C.UTF-8` by default on versions that have it built in, else `C`, which every host has. */
+  /** Defaults to `C.UTF-8` on versions with the builtin provider, and otherwise to `C`, which every host has. */
   readonly locale?: string;
   readonly encoding?: string;
   readonly dataChecksums?: boolean;
-  /** The `-c name=value` arguments with which Postgres will start; those of initdb by default. */
+  /** The `-c name=value` arguments of the first start. Defaults to initdb's values. */
   readonly firstSettings?: readonly string[];
-  /** False for a directory that is thrown away. */
+  /** False for a throwaway directory. */
   readonly sync?: boolean;
 }
 
 const OUTPUT_TAIL_CHARS = 2000;
 
-/** Makes a new cluster. Refuses a directory that is not empty. A crash leaves the whole cluster or none. */
+/**
+ * Creates a data directory atomically, so that a crash leaves either all of it or nothing. Refuses a non-empty
+ * directory.
+ */
 export async function initdb(options: InitdbOptions): Promise<void> {
   const dataDir = resolve(options.dataDir);
   const parent = dirname(dataDir);
@@ -42,7 +45,8 @@ export async function initdb(options: InitdbOptions): Promise<void> {
   const closed = await closedDirectory(options.user, parent);
   if (closed !== null)
     throw new Error(
-      `initdb: user ${options.user.name} may not enter ${closed}; give it x permission there, or put data_dir elsewhere`,
+      `could not run initdb: user ${options.user.name} cannot access directory ${closed}. Hint: grant execute ` +
+        "permission on it, or choose another data_dir.",
     );
   await removeLeftovers(parent, basename(dataDir));
   const building = `${dataDir}.initdb-${randomBytes(6).toString("hex")}`;
@@ -52,7 +56,7 @@ export async function initdb(options: InitdbOptions): Promise<void> {
     await runInitdb(options, building);
     await noteFirstSettings({ ...options, dataDir: building, wanted: options.firstSettings ?? [] });
     await refuseUnlessEmpty(dataDir);
-    // rename(2) replaces an empty directory, and nothing else: data that appeared meanwhile is safe.
+    // rename(2) replaces only an empty directory, so data that appeared in the meantime is safe.
     await rename(building, dataDir);
     await syncDirectory(parent);
   } finally {
@@ -68,18 +72,19 @@ async function refuseUnlessEmpty(dataDir: string): Promise<void> {
   if (entries.length > 0) {
     throw new CodedError(
       "data_dir_not_empty",
-      `initdb: ${dataDir} is not empty (${entries.slice(0, 3).join(", ")}), and the sidecar overwrites no data; move these files away`,
+      `could not run initdb: ${dataDir} is not empty (${entries.slice(0, 3).join(", ")}). Hint: move these files ` +
+        "elsewhere; Quorate does not overwrite them.",
     );
   }
 }
 
-/** Removes what a killed sidecar left of its initdb. The random suffix shows that a sidecar made it. */
+/** Removes directories left by an interrupted initdb, which are recognized by their random suffix. */
 async function removeLeftovers(parent: string, name: string): Promise<void> {
   for (const entry of await readdir(parent)) {
     if (entry.startsWith(`${name}.initdb-`) && /^[0-9a-f]{12}$/.test(entry.slice(`${name}.initdb-`.length))) {
       const dataDir = join(parent, entry);
       await fence({ dataDir, graceMs: 0 });
-      // Only a file in this directory names the shared memory that the killed backend left.
+      // Only a file in this directory identifies the killed backend's shared memory.
       await releaseSharedMemory(dataDir);
       await rm(dataDir, { recursive: true, force: true });
     }
@@ -93,13 +98,13 @@ function initdbArguments(options: InitdbOptions, directory: string): string[] {
     directory,
     "-U",
     options.superuser,
-    // For a Postgres that is started by hand: it refuses remote clients. The sidecar starts it with another hba file.
+    // Rejects remote clients if the server is started manually. The sidecar uses a different pg_hba.conf.
     "--auth-local=peer",
     "--auth-host=reject",
     `--encoding=${options.encoding ?? "UTF8"}`,
     ...localeArguments(major, options.locale ?? newLocale(major, NOT_ASKED).locale),
     `--wal-segsize=${options.walSegmentSizeMb ?? 16}`,
-    // Checksums are the default from 18 on, and only there an option turns them off.
+    // Checksums are the default from 18 on, and only those versions have --no-data-checksums.
     ...((options.dataChecksums ?? true)
       ? ["--data-checksums"]
       : options.binaries.major >= 18
@@ -124,7 +129,7 @@ function runInitdb(options: InitdbOptions, directory: string): Promise<void> {
     };
     child.stdout.on("data", collect);
     child.stderr.on("data", collect);
-    child.once("error", (cause) => fail(new Error(`cannot run initdb in ${options.binaries.binDir}`, { cause })));
+    child.once("error", (cause) => fail(new Error(`could not run initdb in ${options.binaries.binDir}`, { cause })));
     child.once("close", (code, signal) => {
       if (code === 0) done();
       else fail(new Error(`initdb failed (${signal ?? `exit code ${code}`})): ${output.trim()}`));

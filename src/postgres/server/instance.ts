@@ -22,28 +22,27 @@ export interface InstanceOptions {
 }
 
 export const STOP_DEADLINE_MS = 10_000;
-/** After a session is lost, wait this long for news of the postmaster's end before opening another session. */
+/** After losing a session, wait this long for the postmaster's exit to be reported before reconnecting. */
 const SESSION_GRACE_MS = 50;
-/** A Postgres that runs and lets the sidecar in no more for so long counts as gone. */
+/** A running server that rejects the sidecar for this long is treated as down. */
 const REOPEN_MS = 1_000;
 
-/** Postgres shuts down, or has removed its socket. */
+/** Error codes of a server that is shutting down or has removed its socket. */
 const IS_ENDING = ["57P03", "ECONNREFUSED", "ENOENT"];
 
-/** What one of the two sessions is for. */
 type Purpose = "operations" | "looking";
 
 const LOCK_TIMEOUTS_MS: Readonly<Record<Purpose, number>> = {
-  /** An operation that waits longer for a lock fails with the reason, and the core tries again. */
+  /** After this timeout the operation fails and the core retries it. */
   operations: 5_000,
-  /** A user's lock on a table of ours must not hold up the observations by which a leader judges its quorum. */
+  /** A user's lock on a sidecar table must not delay the observations from which the leader evaluates its quorum. */
   looking: 50,
 };
 
 /**
- * One running Postgres: its processes, and two sessions of the sidecar, one for operations and one for observing. Emits
- * `gone` once if Postgres ends although the sidecar did not end it. `heard` tells that it seems to end, milliseconds before that
- * is certain, and that a session is back.
+ * A running PostgreSQL server with two sidecar sessions, one for operations and one for observation. Emits `gone` once
+ * if the server exits unexpectedly. Emits `heard` with false when it appears to be exiting, a few milliseconds before
+ * that is certain, and with true when a session has reconnected.
  */
 export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }> {
   readonly running: Running;
@@ -61,13 +60,13 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
     this.entrance = entrance;
     this.sessions = sessions;
     void running.child?.exited.then((status) =>
-      this.lose(`the postmaster ended (${status.signal ?? `exit code ${status.code}`})`),
+      this.lose(`the postmaster exited (${status.signal ?? `exit code ${status.code}`})`),
     );
     this.watch("operations");
     this.watch("looking");
   }
 
-  /** Starts Postgres safely and opens the sessions. On failure no Postgres is left running. */
+  /** Starts PostgreSQL with `safeStart` and opens the sessions. On failure the server is not left running. */
   static async start(options: InstanceOptions): Promise<Instance> {
     const running = await safeStart(options.start);
     try {
@@ -78,7 +77,7 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
     }
   }
 
-  /** Opens the sessions on a Postgres that an earlier sidecar started. On failure that Postgres runs on. */
+  /** Opens the sessions on a server started by a previous sidecar. On failure the server keeps running. */
   static async attach(options: InstanceOptions, process: ProcessId): Promise<Instance> {
     const { start } = options;
     const socketDir = (await holdSocket(start)) ?? (await olderSocketDir(start));
@@ -86,13 +85,13 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
     return new Instance(options, running, await enter(options, socketDir));
   }
 
-  /** Ends our sessions. Postgres runs on for the next sidecar. */
+  /** Closes the sessions and leaves PostgreSQL running for the next sidecar. */
   async leave(): Promise<void> {
     this.ending = true;
     await this.closeSessions();
   }
 
-  /** Why Postgres is gone; null: it runs. */
+  /** Why the server is down, or null while it runs. */
   get lost(): string | null {
     return this.over;
   }
@@ -113,18 +112,18 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
     return this.sessions.looking;
   }
 
-  /** Read once: it never changes while Postgres runs. */
+  /** Cached, since it cannot change while the server runs. */
   async systemIdentifier(): Promise<string> {
     this.identifier ??= String((await readControlData(this.options.start.dataDir)).systemIdentifier);
     return this.identifier;
   }
 
-  /** A further session, which nobody replaces if it is lost. The caller closes it. */
+  /** Opens an additional session, which is not reconnected if lost. The caller closes it. */
   open(): Promise<Session> {
     return openFor("operations", this.entrance);
   }
 
-  /** Opens a session for one purpose, and closes it afterwards. */
+  /** Runs `use` on a temporary session. */
   async fresh<T>(use: (session: Session) => Promise<T>, how: Parameters<Entrance["open"]>[0] = {}): Promise<T> {
     const session = await this.entrance.open(how);
     try {
@@ -134,7 +133,7 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
     }
   }
 
-  /** Leaves the database that stood in for the usual one, once that one lets sessions in again. */
+  /** Moves the sessions from the fallback database back to the main one, once that accepts connections again. */
   async goHome(): Promise<void> {
     for (const purpose of ["operations", "looking"] as const) {
       const away = this.sessions[purpose];
@@ -150,14 +149,14 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
     }
   }
 
-  /** Ends every process at once, without a `gone` event. */
+  /** Terminates all processes immediately, without a `gone` event. */
   async fence(graceMs?: number): Promise<void> {
     this.ending = true;
     await fence({ dataDir: this.options.start.dataDir, ...(graceMs === undefined ? {} : { graceMs }) });
     await this.closeSessions();
   }
 
-  /** A clean stop, after which Postgres has freed its shared memory. */
+  /** Shuts down cleanly, which frees the shared memory. */
   async stop(): Promise<void> {
     this.ending = true;
     await this.closeSessions();
@@ -168,29 +167,29 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
     await Promise.allSettled([this.sessions.operations.close(), this.sessions.looking.close()]);
   }
 
-  /** Anybody may end a session by `pg_terminate_backend`, or both at once: each is replaced as what it was. */
+  /** Reconnects a lost session. `pg_terminate_backend` may end either or both at any time. */
   private watch(purpose: Purpose): void {
     const session = this.sessions[purpose];
     const replace = (cause: Error): void => {
       if (this.ending || this.over !== null) return;
       const areBothLost = !this.sessions.operations.alive && !this.sessions.looking.alive;
       if (areBothLost || isDying(this.running.process)) this.emit("heard", false);
-      // A Postgres that is no child of ours gives no exit event: a lost session is the only sign of its end.
+      // A server that is not a child process produces no exit event, so a lost session is the only sign of its exit.
       const graceMs = isRunning(this.running.process) ? SESSION_GRACE_MS : 0;
       setTimeout(() => void this.replace(purpose, cause), graceMs).unref();
     };
     if (session.alive) session.once("lost", replace);
-    else replace(new Error("it ended while the other one was opened"));
+    else replace(new Error("connection lost while opening the second session"));
   }
 
   private async replace(purpose: Purpose, cause: Error): Promise<void> {
     const deadline = deadlineAfter(REOPEN_MS);
     for (;;) {
       if (this.ending || this.over !== null) return;
-      if (!isRunning(this.running.process)) return this.lose("the postmaster is gone");
+      if (!isRunning(this.running.process)) return this.lose("the postmaster is not running");
       try {
         this.sessions[purpose] = await openFor(purpose, this.entrance);
-        // The sidecar left this Postgres meanwhile: keep no session on it.
+        // The sidecar detached from the server in the meantime.
         if (this.ending) return await this.closeSessions();
         this.emit("heard", true);
         return this.watch(purpose);
@@ -198,7 +197,8 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
         const ends = error instanceof Error && hasCode(error.cause, ...IS_ENDING);
         if (ends || deadline.hasPassed())
           return this.lose(
-            `the sidecar's session ended (${cause.message}), and it cannot open another one: ${explain(error)}`,
+            `could not reconnect to PostgreSQL after losing the sidecar's session (${cause.message}): ` +
+              `${explain(error)}`,
           );
       }
       await delay(SESSION_GRACE_MS);
@@ -212,7 +212,7 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
   }
 }
 
-/** An older sidecar had the socket in the temporary directory if the path of the state directory was long. */
+/** Older sidecars put the socket in the temporary directory if the state directory's path was too long. */
 async function olderSocketDir({ dataDir, stateDir, user }: SafeStartOptions): Promise<string> {
   const path = (await readPostmasterPid(dataDir))?.socketDir ?? placesOf(stateDir).socketDir;
   await checkSocketDir(path, user);

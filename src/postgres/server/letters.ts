@@ -1,4 +1,4 @@
-/** Which letters a new cluster knows, and how it orders texts: docs/installation/configuration.md#locale-and-collation */
+/** Chooses the locale and collation of a new cluster: docs/installation/configuration.md#locale-and-collation */
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
@@ -7,29 +7,31 @@ import { type OsUser, spawnIdentity } from "../../platform/os_user.js";
 import { programEnvironment } from "../../platform/program_environment.js";
 import type { Binaries } from "../programs/binaries.js";
 
-/** All letters, in the order of their bytes: an upgrade of a host's libraries changes no index on a column. */
+/**
+ * Unicode character classification with byte order, so that a C library upgrade cannot invalidate an index on a column.
+ */
 export const USUAL_LOCALE = "C.UTF-8";
-/** It knows the letters from A to Z alone. Each host has it. */
+/** Classifies only ASCII characters, but exists on every host. */
 const LEAST_LOCALE = "C";
 
-/** From this version on Postgres itself knows all letters, on every host alike. */
+/** First major version whose builtin provider offers C.UTF-8 independently of the host. */
 const BUILTIN_FROM = 17;
 const TIMEOUT_MS = 10_000;
 
-/** What a founder knows of the locale of its new cluster. */
+/** What the bootstrap node needs to choose a locale. */
 export interface LocaleWanted {
-  /** Null: the configuration names none. */
+  /** Null if the configuration specifies none. */
   readonly configured: string | null;
-  /** The nodes whose hosts have not said that they have it. Postgres would not serve a clone there. */
+  /** Nodes that have not confirmed the locale. A clone would be unusable on a host without it. */
   readonly lacking: readonly NodeId[];
 }
 
-/** No node has said which locales its host has. */
+/** No node has reported its locales. */
 export const NOT_ASKED: LocaleWanted = { configured: null, lacking: ["the other nodes"] };
 
-/** Whether the library of this host, by which Postgres judges letters, has the locale. */
+/** Whether the C library of this host provides the locale. */
 export function hasLocale({ binDir }: Binaries, user: OsUser, locale: string): Promise<boolean> {
-  // Postgres asks the library for each locale that a setting names. It reads no data for this answer.
+  // PostgreSQL validates a locale parameter against the C library, and needs no data directory for that.
   const files = ["config_file", "hba_file", "ident_file"].flatMap((name) => ["-c", `${name}=/dev/null`]);
   const args = ["-C", "lc_monetary", ...files, "-c", "data_directory=/", "-c", `lc_monetary=${locale}`];
   const options = { ...spawnIdentity(user), cwd: "/", env: programEnvironment(process.env), timeout: TIMEOUT_MS };
@@ -39,8 +41,8 @@ export function hasLocale({ binDir }: Binaries, user: OsUser, locale: string): P
 }
 
 /**
- * The locale that a new cluster takes, and what people are told of it.
- * @throws if a host lacks the one that the configuration names.
+ * Returns the locale for a new cluster, and any warning about it.
+ * @throws if the configured locale is not confirmed on every host.
  */
 export function newLocale(
   major: number,
@@ -48,13 +50,18 @@ export function newLocale(
 ): { readonly locale: string; readonly told: readonly Trouble[] } {
   const locale = configured ?? USUAL_LOCALE;
   if (lacking.length === 0 || locale === LEAST_LOCALE || isBuiltin(major, locale)) return { locale, told: [] };
-  const hosts = `${lacking.length === 1 ? "the host of" : "the hosts of"} ${lacking.join(", ")}`;
+  const hosts = lacking.join(", ");
   if (configured !== null)
     throw new Error(
-      `no cluster is founded: postgres.locale is ${locale}, and ${hosts} did not say to have it; install it there, or name another one, then restart these sidecars`,
+      `could not bootstrap the cluster: locale "${locale}" (postgres.locale) could not be confirmed on ${hosts}. ` +
+        "Hint: install the locale or configure another one, then restart these sidecars.",
     );
-  const text = `the new cluster knows the letters from A to Z alone, so lower('Ü') is Ü: ${hosts} did not say to have the locale ${locale}`;
-  const next = `nothing, if that suffices; else install it there, and make a database with lc_ctype '${locale}', or found the cluster anew`;
+  const text =
+    `cluster initialized with locale "C" because "${locale}" could not be confirmed on ${hosts}. Case conversion ` +
+    "applies to ASCII only";
+  const next =
+    "if you need other characters, install the locale on those hosts, then create a database with lc_ctype " +
+    `'${locale}' or bootstrap the cluster again`;
   return { locale: LEAST_LOCALE, told: [{ code: "few_letters", text, next }] };
 }
 
@@ -62,7 +69,7 @@ function isBuiltin(major: number, locale: string): boolean {
   return major >= BUILTIN_FROM && locale === USUAL_LOCALE;
 }
 
-/** For initdb. The log of Postgres stays in English, which the sidecar reads. */
+/** Returns initdb's locale options. Messages stay in English, because the sidecar parses the server log. */
 export function localeArguments(major: number, locale: string): readonly string[] {
   if (isBuiltin(major, locale)) return ["--locale=C", "--locale-provider=builtin", `--builtin-locale=${locale}`];
   if (locale === USUAL_LOCALE) return ["--locale=C", `--lc-ctype=${locale}`];

@@ -1,33 +1,33 @@
 /**
- * Postgres' log: how much of it is kept, and what it says of a start that failed.
+ * Rotates the server log, and extracts the errors of a failed start from it.
  *
- * Postgres and each of its backends inherit the open file, so it cannot be replaced while they run, and a pipe would
- * hang them whenever nobody reads it. So the sidecar copies a file that has grown, and empties it in place: Postgres
- * appends, and goes on at its new end (docs/development/postgres.md#server-log).
+ * The postmaster and all backends inherit the open file, so it cannot be replaced while they run. A pipe would block
+ * them whenever nobody reads it. The sidecar therefore copies the file and truncates it in place, which works because
+ * PostgreSQL appends (docs/development/postgres.md#server-log).
  */
 import { constants } from "node:fs";
 import { type FileHandle, open, rename, rm, stat } from "node:fs/promises";
 import { explain, hasCode } from "../../platform/errors.js";
 
-/** The log and its older parts, `.1` the newest of them. */
+/** The current log plus its rotated files, of which `.1` is the newest. */
 export const LOG_FILES = 4;
 export const LOG_KEEP_BYTES = 64 * 2 ** 20;
 const LOOK_EVERY_MS = 1_000;
 const CHUNK_BYTES = 2 ** 20;
 const TAIL_BYTES = 64 * 1024;
-/** Where a copy ends that Postgres outruns: it may take the room of all older parts, and no more. */
+/** If PostgreSQL writes faster than the sidecar copies, the copy stops at the combined size of all rotated files. */
 const OLDER_PARTS = LOG_FILES - 1;
 
 export interface LogKeeperOptions {
   readonly logFile: string;
-  /** Of all files together; a file is full at a quarter of it. */
+  /** Total size of all files. The log is rotated at a quarter of it. */
   readonly logKeepBytes?: number | undefined;
   readonly warn: (text: string, cause: unknown) => void;
-  /** Aborted when the sidecar ends. A copy that it breaks off is made again. */
+  /** Aborted when the sidecar shuts down. An interrupted copy is repeated later. */
   readonly ending: AbortSignal;
 }
 
-/** Keeps the log small as long as the sidecar runs, also of a Postgres that an earlier sidecar started. */
+/** Rotates the log while the sidecar runs, even if a previous sidecar started the server. */
 export class LogKeeper {
   private looking = false;
   private trouble = "";
@@ -39,7 +39,7 @@ export class LogKeeper {
   }
 
   private async look(): Promise<void> {
-    // On a disk that hangs there is never more than one look.
+    // Do not pile up checks on a hung disk.
     if (this.looking) return;
     this.looking = true;
     const { logFile, logKeepBytes = LOG_KEEP_BYTES, warn } = this.options;
@@ -48,7 +48,7 @@ export class LogKeeper {
       this.trouble = "";
     } catch (error) {
       const trouble = explain(error);
-      if (trouble !== this.trouble) warn(`Postgres' log could not be kept small: ${trouble}`, error);
+      if (trouble !== this.trouble) warn(`could not rotate the PostgreSQL log: ${trouble}`, error);
       this.trouble = trouble;
     } finally {
       this.looking = false;
@@ -56,20 +56,20 @@ export class LogKeeper {
   }
 }
 
-/** Moves a log that is larger than `fileBytes` into an older part, and drops the oldest one. Returns whether it did. */
+/** Rotates the log if it exceeds `fileBytes`, and returns whether it did. */
 export async function keepSmall(logFile: string, fileBytes: number): Promise<boolean> {
   if ((await logSize(logFile)) <= fileBytes) return false;
   const copy = `${logFile}.copy`;
-  // What a sidecar that died has left may be all that there is of these lines.
+  // A copy left by a crashed sidecar may be the only remaining record of these lines.
   if ((await logSize(copy)) > 0) await shift(logFile, copy);
   const log = await open(logFile, "r+");
   try {
     await copyEnd(log, copy, fileBytes).catch(async (error: unknown) => {
       await rm(copy, { force: true });
-      // A full disk needs the room more than anybody needs old lines.
+      // On a full disk, freeing space matters more than keeping old lines.
       if (!hasCode(error, "ENOSPC", "EDQUOT")) throw error;
     });
-    // Nothing may come between the end of the copy and this, since it would be lost.
+    // Truncate immediately, since lines written after the copy are lost.
     await log.truncate(0);
   } finally {
     await log.close();
@@ -79,7 +79,7 @@ export async function keepSmall(logFile: string, fileBytes: number): Promise<boo
   return true;
 }
 
-/** Removes the oldest parts that have no room: a part is larger than others if Postgres wrote much while it was copied. */
+/** Removes the oldest files beyond the size limit. A file can be oversized if PostgreSQL wrote much during the copy. */
 async function dropBeyond(logFile: string, bytes: number): Promise<void> {
   let left = bytes;
   for (let part = 1; part < LOG_FILES; part++) {
@@ -93,7 +93,7 @@ async function shift(logFile: string, copy: string): Promise<void> {
   await moveIfThere(copy, `${logFile}.1`);
 }
 
-/** Copies the last `bytes`, and what Postgres appends meanwhile. */
+/** Copies the last `bytes`, plus whatever PostgreSQL appends meanwhile. */
 async function copyEnd(log: FileHandle, to: string, bytes: number): Promise<void> {
   const { O_WRONLY, O_CREAT, O_TRUNC, O_NOFOLLOW } = constants;
   const part = await open(to, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW, 0o600);
@@ -128,16 +128,16 @@ export async function logSize(logFile: string): Promise<number> {
   }
 }
 
-/** The errors that Postgres logged since its log had the size `from`; without any, its last lines. */
+/** Returns the errors logged after offset `from`, or the last lines if there are none. */
 export async function complaintSince(logFile: string, from: number): Promise<string> {
   const handle = await open(logFile, "r");
   try {
     const { size } = await handle.stat();
-    // A log that is shorter by now was emptied meanwhile, and all of it is new.
+    // If the log has shrunk, it was rotated and all of it is new.
     const begin = Math.max(size < from ? 0 : from, size - TAIL_BYTES);
     const { buffer, bytesRead } = await handle.read(Buffer.alloc(size - begin), 0, size - begin, begin);
     const lines = buffer.subarray(0, bytesRead).toString("utf8").trim().split("\n");
-    // Postgres names the wrong parameter of a file at level LOG, and reports at FATAL only that the file has errors.
+    // PostgreSQL names an invalid parameter at level LOG. The FATAL message only reports that the file has errors.
     const bad = lines.filter((line) => /(FATAL|PANIC|ERROR|HINT|DETAIL):|LOG: .* parameter "/.test(line));
     return `${(bad.length > 0 ? bad : lines).slice(-4).join(" | ")} (${logFile})`;
   } finally {

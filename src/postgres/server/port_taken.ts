@@ -1,12 +1,12 @@
 import { createServer, type ListenOptions } from "node:net";
 import { hasCode } from "../../platform/errors.js";
 
-/** The addresses of `listen_addresses = '*'`. Postgres starts if it gets one of the two. */
+/** The addresses of `listen_addresses = '*'`. PostgreSQL starts if it can bind either. */
 const ALL: readonly ListenOptions[] = [{ host: "0.0.0.0" }, { host: "::", ipv6Only: true }];
 
 /**
- * Why Postgres could not listen on all of these addresses; null: it can. The sidecar asks before each start, since
- * Postgres starts if it gets only some of its addresses. Some nodes or clients could then not reach this leader.
+ * Returns an error message if the port is in use on any of the addresses, or null. Checked before each start, because
+ * PostgreSQL starts even if it can bind only some addresses, leaving it unreachable for some nodes or clients.
  */
 export async function portTaken(addresses: readonly string[], port: number): Promise<string | null> {
   for (const address of addresses) {
@@ -17,13 +17,10 @@ export async function portTaken(addresses: readonly string[], port: number): Pro
 }
 
 function taken(port: number, host: string): string {
-  return (
-    `port ${port} is taken at ${host}: another program listens there (ss -ltnp 'sport = :${port}'), ` +
-    "perhaps the distribution's own Postgres: systemctl disable --now postgresql; or set another postgres.port"
-  );
+  return `port ${port} is already in use on ${host}. Hint: find the process with ss -ltnp 'sport = :${port}'. If it is the distribution's PostgreSQL, run systemctl disable --now postgresql; otherwise change postgres.port.`;
 }
 
-/** Binds the port for a moment, as the only way to know. Postgres itself reports any other fault of an address. */
+/** Binds the port briefly, which is the only reliable test. PostgreSQL itself reports other address errors. */
 function isTaken(place: ListenOptions): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy());

@@ -1,6 +1,6 @@
 /**
- * Records which postmaster a sidecar of this node started last, and with what configuration. A later sidecar adopts
- * exactly this process and no other. The file need not survive a power cut, since the process does not.
+ * Records the postmaster that this node's sidecar last started, and its configuration. A later sidecar adopts only this
+ * process. The file need not survive a power failure, since the process does not.
  */
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
@@ -15,9 +15,9 @@ import type { SafeStartOptions } from "./start_options.js";
 interface PostmasterRecord {
   readonly pid: number;
   readonly start_ticks: string;
-  /** The boot from which the ticks count. */
+  /** Identifies the boot from which the ticks count. */
   readonly boot_id: string;
-  /** A digest of what the configuration says about the start of Postgres. */
+  /** Digest of the configuration that only a restart can change. */
   readonly started_with: string;
 }
 
@@ -26,7 +26,7 @@ function pathOf(stateDir: string): string {
 }
 
 export async function recordPostmaster(options: SafeStartOptions, { pid, startTicks }: ProcessId): Promise<void> {
-  // Without /proc a process cannot be told from a later one with the same number. There no Postgres is adopted.
+  // Without /proc, PID reuse cannot be detected, so no server is ever adopted.
   if (startTicks === null) return;
   rememberPostmaster(options.dataDir, { pid, startTicks });
   const record: PostmasterRecord = {
@@ -40,25 +40,26 @@ export async function recordPostmaster(options: SafeStartOptions, { pid, startTi
 }
 
 /**
- * The postmaster that runs, if it is the recorded one, is ready, and has no orphans of an earlier one beside it. Else
- * the reason why it cannot be adopted; null: none runs.
+ * Returns the running postmaster if it is the recorded one, is ready, and no orphans of an earlier one exist. Otherwise
+ * returns the reason why it cannot be adopted, or null if no process is running.
  */
 export async function findOurPostmaster(options: SafeStartOptions): Promise<ProcessId | string | null> {
   const running = listByDataDir(options.dataDir);
   if (running.length === 0) return null;
   const postmaster = await findPostmaster(options.dataDir);
-  if (postmaster === null) return "its postmaster is dead";
+  if (postmaster === null) return "the postmaster has exited";
   const pids = new Set(running.map(({ pid }) => pid));
   if (running.some(({ pid, parent }) => pid !== postmaster.pid && !pids.has(parent)))
-    return "processes of an earlier Postgres still run";
+    return "processes of a previous PostgreSQL server are still running";
   const record = await readRecord(options.stateDir);
   const same = record?.pid === postmaster.pid && record.start_ticks === postmaster.startTicks;
-  if (record === null || !same || record.boot_id !== (await bootId())) return "no sidecar of this node started it";
+  if (record === null || !same || record.boot_id !== (await bootId()))
+    return "the server was not started by this node's sidecar";
   rememberPostmaster(options.dataDir, postmaster);
   if (record.started_with !== digest(options) && record.started_with !== digestWithLines(options))
-    return "the configuration or the version of Postgres has changed since its start";
+    return "the configuration or the PostgreSQL version has changed since the server started";
   const file = await readPostmasterPid(options.dataDir);
-  return file?.status === "ready" ? postmaster : "it is not ready";
+  return file?.status === "ready" ? postmaster : "the server is not ready";
 }
 
 /** Whether a sidecar of this node started this process. */
@@ -76,21 +77,21 @@ async function readRecord(stateDir: string): Promise<PostmasterRecord | null> {
     const value: unknown = JSON.parse(await readFile(pathOf(stateDir), "utf8"));
     return typeof value === "object" && value !== null ? (value as PostmasterRecord) : null;
   } catch (error) {
-    // A missing or broken record proves nothing: the caller ends the Postgres.
+    // A missing or corrupt record identifies no process, so the caller stops the server.
     if (error instanceof SyntaxError || hasCode(error, "ENOENT")) return null;
     throw error;
   }
 }
 
-/** A number that changes with each boot of the machine. @throws where there is no /proc. */
+/** Returns an ID that changes with every boot. @throws if /proc is unavailable. */
 export async function bootId(): Promise<string> {
   return (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim();
 }
 
 /**
- * A minor version that was installed meanwhile counts: an operator who restarts the sidecar for it wants it to run.
- * Most settings and the lines of `postgres.hba` do not count: a reload puts them in force, or `quorate status` shows
- * that they wait for a restart. Archiving counts, because only a start can switch it on.
+ * Includes the minor version, because an operator who restarts the sidecar after an update expects the new version to
+ * run. Includes archiving, which only a restart can enable. Most parameters and `postgres.hba` are excluded: a reload
+ * applies them, or `quorate status` shows a pending restart.
  */
 function digest({ binaries, port, listenAddresses, hba, userSettings }: SafeStartOptions): string {
   const { superuser, replicationUser } = hba;
@@ -98,7 +99,7 @@ function digest({ binaries, port, listenAddresses, hba, userSettings }: SafeStar
   return hash({ version: binaries.version, port, listenAddresses, hba: { superuser, replicationUser }, archives });
 }
 
-/** As earlier sidecars wrote it. Without it an upgrade of Quorate would restart Postgres. */
+/** The digest of older sidecars. Without it, upgrading Quorate would restart PostgreSQL. */
 function digestWithLines({ binaries, port, listenAddresses, hba, userSettings }: SafeStartOptions): string {
   return hash({ version: binaries.version, port, listenAddresses, hba, archives: archiveCommandOf(userSettings) });
 }
@@ -107,15 +108,15 @@ function hash(said: object): string {
   return createHash("sha256").update(JSON.stringify(said)).digest("hex");
 }
 
-/*
- * The postmaster that this process last started or adopted, by data directory. Fencing begins with this process and its
- * children: they are found in /proc alone, whereas any access to the data directory can fail or hang with its disk.
+/**
+ * The postmaster that this process last started or adopted, by data directory. Fencing starts with it and its children,
+ * which can be found through /proc alone, whereas access to the data directory can fail or hang.
  */
 
 const postmasters = new Map<string, ProcessId>();
 
 export function rememberPostmaster(dataDir: string, postmaster: ProcessId): void {
-  // Without a start time, a later process with the same pid would be killed in its place.
+  // Without a start time, an unrelated process that reuses the PID could be killed.
   if (postmaster.startTicks !== null) postmasters.set(resolve(dataDir), postmaster);
 }
 

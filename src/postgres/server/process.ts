@@ -1,4 +1,4 @@
-/** Starts the postmaster as a process that outlives the sidecar, with an environment of its own. */
+/** Starts the postmaster with its own environment, as a process that outlives the sidecar. */
 import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
 import { open } from "node:fs/promises";
@@ -14,7 +14,7 @@ export interface SpawnPostgresOptions {
   readonly dataDir: string;
   /** From `commandLine`. */
   readonly args: readonly string[];
-  /** Postgres appends its log here. A pipe that is not read would hang its backends. */
+  /** PostgreSQL appends its log here. An unread pipe would block the backends. */
   readonly logFile: string;
 }
 
@@ -23,12 +23,12 @@ export interface ExitStatus {
   readonly signal: NodeJS.Signals | null;
 }
 
-/** A postmaster that is our child. */
+/** A postmaster that is a child of this process. */
 export interface PostgresChild {
   readonly pid: number;
-  /** Resolves when the postmaster has ended; never rejects. */
+  /** Resolves when the postmaster exits. Never rejects. */
   readonly exited: Promise<ExitStatus>;
-  /** Set as soon as it has ended. */
+  /** Null until the postmaster exits. */
   exitStatus(): ExitStatus | null;
 }
 
@@ -45,12 +45,12 @@ export async function spawnPostgres(options: SpawnPostgresOptions): Promise<Post
 }
 
 function spawnPrivately(program: string, options: SpawnPostgresOptions, logFd: number): ChildProcess {
-  // The child inherits the umask of the sidecar, and spawn has no option for it. So change it for the call alone.
+  // The child inherits the umask and spawn has no option for it, so change it for this call only.
   const umaskBefore = process.umask(0o077);
   try {
     return spawn(program, ["-D", options.dataDir, ...options.args], {
       ...spawnIdentity(options.user),
-      // In a session of its own Postgres outlives the sidecar, and Ctrl-C at the terminal does not reach it.
+      // In its own session, PostgreSQL outlives the sidecar and does not receive Ctrl-C from the terminal.
       detached: true,
       cwd: "/",
       env: postgresEnvironment(process.env),
@@ -72,11 +72,15 @@ function watch(child: ChildProcess, program: string): Promise<PostgresChild> {
   child.unref();
   return new Promise((done, fail) => {
     child.once("error", (cause) =>
-      fail(new Error(`cannot run ${program}; check that Postgres' user may execute it`, { cause })),
+      fail(
+        new Error(`could not run ${program}. Hint: check that PostgreSQL's OS user has permission to execute it.`, {
+          cause,
+        }),
+      ),
     );
     child.once("spawn", () => {
       const { pid } = child;
-      if (pid === undefined) fail(new Error(`${program} was started without a process id`));
+      if (pid === undefined) fail(new Error(`could not run ${program}: no process ID was returned`));
       else done({ pid, exited, exitStatus: () => status });
     });
   });

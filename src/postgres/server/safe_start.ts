@@ -1,4 +1,4 @@
-/** The only way in which a sidecar starts Postgres: docs/development/postgres.md#safe-start */
+/** The only code that starts PostgreSQL: docs/development/postgres.md#safe-start */
 import { open, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -28,16 +28,19 @@ import { makeFolder, type Places, placesOf, type SafeStartOptions } from "./star
 import { standbyTimeouts } from "./timeouts.js";
 
 const CHECK_MS = 1_000;
-/** The title of the startup process names the segment that it reads, in every language. */
+/** The title of the startup process names the segment being replayed, regardless of locale. */
 const RECOVERING = /\bstartup\s+recovering [0-9A-F]{8}([0-9A-F]{16})\b/;
 
-/** Bounds a start that makes no progress. Crash recovery takes as long as its WAL needs, and would start over if it were ended. */
+/**
+ * A deadline that restarts whenever recovery reaches a new segment. Crash recovery can take arbitrarily long, and would
+ * start over if aborted.
+ */
 export class StartDeadline {
   private segment = "";
   private checkedMs: number;
   private progressMs: number;
 
-  /** @param titles those of the postmaster's children. */
+  /** @param titles returns the process titles of the postmaster's children. */
   constructor(
     private readonly ms: number,
     private readonly titles: () => readonly string[],
@@ -68,28 +71,28 @@ export interface Running {
   readonly child: PostgresChild | null;
   readonly process: ProcessId;
   readonly pid: number;
-  /** By which this process connects. Clients have another path to the same socket. */
+  /** The directory through which this process connects. Clients use another path to the same socket. */
   readonly socketDir: string;
   readonly hbaFile: string;
   readonly logFile: string;
 }
 
-/** A Postgres that this sidecar has just started. */
+/** A server that this sidecar has just started. */
 export interface Started extends Running {
   readonly normalized: NormalizeReport;
   readonly startedMs: number;
 }
 
 const DEADLINE_MS = 60_000;
-/** A standby without its checkpoint record does not exit: it waits for WAL for ever. */
+/** A standby that lacks its checkpoint record waits for WAL forever instead of exiting. */
 const NO_CHECKPOINT_DEADLINE_MS = 3_000;
 const POLL_MS = 5;
 const PROBE_TIMEOUT_MS = 1_000;
 
 /**
- * Starts Postgres as a standby without a leader, on a normalized directory, behind a shut door. The directory may be
- * that of a primary, or of a crash inside a promotion: no client can read or write it. Rejects if a Postgres already
- * runs there. On any failure none is left running.
+ * Normalizes the data directory and starts PostgreSQL as a standby without an upstream, with client access closed. No
+ * client can read or write, even if the directory belonged to a primary or crashed during promotion. Rejects if a
+ * server is already running there. After a failed start no process is left running.
  */
 export async function safeStart(options: SafeStartOptions): Promise<Started> {
   const startedAt = performance.now();
@@ -98,12 +101,14 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   if (options.receive === undefined && (await isRewindIncomplete(dataDir)))
     throw new CodedError(
       "rewind_incomplete",
-      `a rewind of ${dataDir} was interrupted, and Postgres must not start on what it left: replace it by a clone`,
+      `could not start PostgreSQL: a rewind of ${dataDir} was interrupted. Hint: replace the data directory with ` +
+        "a new clone.",
     );
   const closed = await closedDirectory(options.user, dataDir);
   if (closed !== null)
     throw new Error(
-      `user ${options.user.name} may not enter ${closed}; give it x permission there, or put data_dir elsewhere`,
+      `user ${options.user.name} cannot access directory ${closed}. Hint: grant execute permission on it, or ` +
+        "choose another data_dir.",
     );
   await refuseMissingDisks(dataDir);
   await sweepOrphans({ dataDir });
@@ -116,7 +121,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
     ...standbyTimeouts(options.userSettings),
   };
   await writeSettingsFile(options);
-  // The operator's configuration beats ALTER SYSTEM, so remove what that wrote for the same names.
+  // Quorate's configuration takes precedence, so remove ALTER SYSTEM values for the same parameters.
   const ours = Object.fromEntries(Object.keys(inFile(options.userSettings)).map((name) => [name, null]));
   await writeAutoConf(dataDir, { ...ours, ...settings, ...options.receive }, options.user);
   const normalized = await normalize(dataDir);
@@ -154,22 +159,27 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   };
 }
 
-/** A file that cannot be read is no evidence of damage. PostgreSQL reports that error itself. */
+/** An unreadable file is not evidence of damage. PostgreSQL reports that error itself. */
 function undiagnosed(): null {
   return null;
 }
 
-/** Runs before the directory is touched, and says more clearly than Postgres what is wrong. */
+/** Runs before the directory is modified, and gives a clearer error than PostgreSQL. */
 async function checkVersion(dataDir: string, binaries: Binaries): Promise<void> {
   const text = await readFile(join(dataDir, "PG_VERSION"), "utf8").catch((cause: unknown) => {
-    throw new CodedError("not_a_data_directory", `${dataDir} holds no Postgres cluster; initialise or clone it first`, {
-      cause,
-    });
+    throw new CodedError(
+      "not_a_data_directory",
+      `${dataDir} is not a PostgreSQL data directory. Hint: initialize or clone it first.`,
+      {
+        cause,
+      },
+    );
   });
   if (Number(text) === binaries.major) return;
   throw new CodedError(
     "major_version_mismatch",
-    `${dataDir} holds data of Postgres ${text.trim()}, but ${binaries.binDir} has Postgres ${binaries.version}; set postgres.bin_dir`,
+    `data directory ${dataDir} was initialized by PostgreSQL ${text.trim()}, but ${binaries.binDir} contains ` +
+      `PostgreSQL ${binaries.version}. Hint: set postgres.bin_dir.`,
   );
 }
 
@@ -180,7 +190,9 @@ async function preparePlaces({ stateDir, user, port }: SafeStartOptions): Promis
   return placesOf(stateDir);
 }
 
-/** Without standby.signal a Postgres that crashed inside a promotion comes back writable: docs/development/postgres.md#trap-5 */
+/**
+ * Without standby.signal, a server that crashed during promotion restarts writable: docs/development/postgres.md#trap-5
+ */
 async function makeStandby(dataDir: string, user: OsUser): Promise<void> {
   const path = join(dataDir, "standby.signal");
   const handle = await open(path, "a", 0o600);
@@ -201,7 +213,7 @@ function standbySettings(names: string): AutoConfChanges {
     primary_slot_name: "",
     synchronous_standby_names: names,
     ...NOT_ARCHIVING,
-    // A leader's list of slots: here they may not exist.
+    // Set by a leader; the listed slots may not exist on this node.
     synchronized_standby_slots: null,
   };
 }
@@ -214,7 +226,9 @@ interface UntilReady extends SocketOwner {
   readonly deadlineMs: number;
 }
 
-/** Waits until Postgres is consistent, takes connections, and refuses the probe. Returns the folder to connect by. */
+/**
+ * Waits until PostgreSQL is consistent, accepts connections and rejects the probe. Returns the socket directory to use.
+ */
 async function untilReady(options: UntilReady): Promise<string> {
   const { child, places } = options;
   const deadline = StartDeadline.of(child.pid, options.deadlineMs);
@@ -223,21 +237,25 @@ async function untilReady(options: UntilReady): Promise<string> {
     const exit = child.exitStatus();
     if (exit !== null)
       throw new Error(
-        `Postgres ended while it started (${exit.signal ?? `exit code ${exit.code}`}): ${await complaintSince(places.logFile, options.logFrom)}`,
+        `PostgreSQL exited during startup (${exit.signal ?? `exit code ${exit.code}`}): ` +
+          `${await complaintSince(places.logFile, options.logFrom)}`,
       );
-    // Read a small file instead of connecting: each connection would cost Postgres a fork while it recovers.
+    // Poll postmaster.pid rather than connecting, since each connection costs a fork during recovery.
     const file = await readPostmasterPid(options.dataDir);
     if (file?.pid === child.pid && file.status === "ready") {
       const host = (await holdSocket(options)) ?? places.socketDir;
       const answer = await probe({ host, port: options.port }, PROBE_TIMEOUT_MS);
       if (answer.kind === "shut") return host;
       if (answer.kind === "open")
-        throw new Error(`Postgres let clients in at its start and was stopped again: check ${places.hbaFile}`);
+        throw new Error(
+          `PostgreSQL was stopped because it accepted clients at startup. Hint: check ${places.hbaFile}.`,
+        );
       seen = answer.reason;
     }
     if (deadline.hasPassed()) {
       throw new Error(
-        `Postgres is not ready after ${options.deadlineMs} ms (${seen}) and was stopped again: ${await complaintSince(places.logFile, options.logFrom)}`,
+        `PostgreSQL was stopped because it was not ready after ${options.deadlineMs} ms (${seen}): ` +
+          `${await complaintSince(places.logFile, options.logFrom)}`,
       );
     }
     await delay(POLL_MS);

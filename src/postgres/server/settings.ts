@@ -1,6 +1,6 @@
 /**
- * The command line of Postgres. Settings that must hold stand there, because neither ALTER SYSTEM nor a reload can
- * change them: docs/development/postgres.md#managed-parameters
+ * Builds the server's command line. Mandatory parameters go there, because neither ALTER SYSTEM nor a reload can
+ * override it: docs/development/postgres.md#managed-parameters
  */
 
 import { release } from "node:os";
@@ -10,16 +10,19 @@ import { refuseSetting } from "../managed_settings.js";
 import { archiveCommandOf } from "./archiving.js";
 
 /**
- * It would end the slots of followers that are away, and of an archive that is stuck, just when they are needed. The
- * configuration takes it nevertheless: files of earlier versions may have it.
+ * This timeout would invalidate the slots of unreachable followers and of a stalled archive just when they are needed.
+ * The configuration still accepts it, for compatibility with files written for older versions.
  */
 export const SLOT_TIMEOUT = "idle_replication_slot_timeout";
 
-/** Names that no follower satisfies. The names must never be empty: docs/development/postgres.md#trap-16 */
+/**
+ * A value that no follower satisfies. synchronous_standby_names must never be empty:
+ * docs/development/postgres.md#trap-16
+ */
 export const NAMES_NOBODY = 'ANY 1 ("quorate_nobody")';
 
 export interface CommandLineOptions {
-  /** Postgres' major version. */
+  /** PostgreSQL major version. */
   readonly major: number;
   readonly port: number;
   readonly listenAddresses: readonly string[];
@@ -27,28 +30,30 @@ export interface CommandLineOptions {
   readonly hbaFile: string;
   /** The file that `settings_file.ts` writes. */
   readonly configFile: string;
-  /** The operator's settings. Those that the configuration refuses are left out. */
+  /** `postgres.settings`. Parameters that the configuration rejects are omitted. */
   readonly userSettings?: Readonly<Record<string, string>>;
   readonly slotWalKeepKb?: number;
-  /** Smaller buffers for a demo on one machine; never less durable. */
+  /** Uses smaller buffers, for a demo on one host. Does not reduce durability. */
   readonly fast?: boolean;
   /**
-   * The values below which Postgres refuses to start as a standby, from its control data. Every start is that of a
-   * standby, so these settings can be raised and never lowered.
+   * Minimum values for a standby, from pg_control. Every start is a standby start, so these parameters can be raised
+   * but never lowered.
    */
   readonly floors?: Readonly<Record<string, number>>;
   readonly platform?: NodeJS.Platform;
-  /** The version of the kernel, as `uname -r` says it. */
+  /** Kernel version, as printed by `uname -r`. */
   readonly kernel?: string;
 }
 
-/** Settings that decide durability, or without which a standby does not start: ALTER SYSTEM would beat a file. */
+/** Parameters that affect durability or that a standby needs to start. In a file, ALTER SYSTEM could override them. */
 const ON_COMMAND_LINE: ReadonlySet<string> = new Set([
   ...["fsync", "full_page_writes", "synchronous_commit", "wal_level", "max_replication_slots"],
   ...["superuser_reserved_connections", ...AS_HIGH_AS_THE_PRIMARY],
 ]);
 
-/** The operator's settings that stand in our file. `archiving.ts` sets `archive_command`. */
+/**
+ * Returns the user's parameters that belong in the generated postgresql.conf. `archiving.ts` sets `archive_command`.
+ */
 export function inFile(userSettings: CommandLineOptions["userSettings"]): Record<string, string> {
   const entries = Object.entries(userSettings ?? {}).map(([name, value]) => [name.toLowerCase(), value] as const);
   return Object.fromEntries(
@@ -59,13 +64,13 @@ export function inFile(userSettings: CommandLineOptions["userSettings"]): Record
   );
 }
 
-/** Whether this Postgres synchronizes logical slots: from version 17 on. */
+/** Whether the server synchronizes logical slots, which requires version 17 or later. */
 export function synchronizesSlots(major: number, userSettings: Readonly<Record<string, string>> = {}): boolean {
   const [, level = ""] = Object.entries(userSettings).find(([name]) => name.toLowerCase() === "wal_level") ?? [];
   return major >= 17 && level.trim().toLowerCase() === "logical";
 }
 
-/** The `-c name=value` arguments of Postgres, without `-D`. */
+/** Returns the server's `-c name=value` arguments, without `-D`. */
 export function commandLine(options: CommandLineOptions): string[] {
   const filed = inFile(options.userSettings);
   const chosen = Object.fromEntries(
@@ -73,20 +78,20 @@ export function commandLine(options: CommandLineOptions): string[] {
   );
   for (const [name, value] of Object.entries(options.userSettings ?? {})) {
     const key = name.toLowerCase();
-    // Too small a number is raised below.
+    // Values below the minimum are raised below.
     if (ON_COMMAND_LINE.has(key) && refuseSetting(key, value, 0) === undefined) chosen[key] = value;
   }
   for (const [name, floor] of [...Object.entries(AT_LEAST), ...Object.entries(options.floors ?? {})]) {
     chosen[name] = atLeast(lookUp(chosen, name), floor);
   }
-  // The last argument of a name wins, so the managed settings come last.
+  // Managed parameters come last, so that they take precedence.
   const all = { ...chosen, ...managed(options) };
   return Object.entries(all).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
 }
 
 /**
- * Defaults that suit a cluster. The operator may change those that are not in the list of managed settings. Timeouts of
- * connections are not among them: they would end the sessions of others too (`timeouts.ts`).
+ * Defaults for a cluster, which the user may override unless they are managed. Connection timeouts are not set here,
+ * since they would affect other clients too (`timeouts.ts`).
  */
 function overridable(options: CommandLineOptions): Record<string, string> {
   const { slotWalKeepKb = GB_KB } = options;
@@ -97,12 +102,12 @@ function overridable(options: CommandLineOptions): Record<string, string> {
     superuser_reserved_connections: "5",
     max_wal_senders: "10",
     max_replication_slots: "20",
-    // Postgres keeps this much without any slot that needs it, so it is never more than the cap of a slot.
+    // PostgreSQL retains this much even if no slot needs it, so it must not exceed the slot limit.
     wal_keep_size: slotWalKeepKb < GB_KB ? `${slotWalKeepKb}kB` : "1GB",
     log_line_prefix: "%m [%p] %e %q%u@%d ",
-    // Without this cap an absent follower fills the leader's disk.
+    // Without this limit, a follower that is down would fill the leader's disk.
     max_slot_wal_keep_size: options.slotWalKeepKb === undefined ? "4GB" : `${options.slotWalKeepKb}kB`,
-    // Postgres keeps the leader's logical slots on followers. It needs the feedback, so that no row vanishes too early.
+    // Slot synchronization needs standby feedback, so that the primary does not remove rows too early.
     ...(synchronizesSlots(options.major, options.userSettings)
       ? { sync_replication_slots: "on", hot_standby_feedback: "on" }
       : {}),
@@ -117,7 +122,7 @@ const FAST: Readonly<Record<string, string>> = {
   wal_keep_size: "64MB",
   max_slot_wal_keep_size: "512MB",
   jit: "off",
-  // Inside the data directory: a demo that is deleted leaves nothing in the system's shared memory.
+  // Stored in the data directory, so that deleting a demo leaves no shared memory behind.
   dynamic_shared_memory_type: "mmap",
 };
 
@@ -133,7 +138,7 @@ function managed(options: CommandLineOptions): Record<string, string> {
     fsync: "on",
     restart_after_crash: "off",
     recovery_target_timeline: "latest",
-    // Left over from a restore, a target would stop the replay of a follower for good, or promote it.
+    // A recovery target left over from a restore would stop a follower's replay permanently, or promote it.
     recovery_target: "",
     recovery_target_lsn: "",
     recovery_target_name: "",
@@ -147,7 +152,7 @@ function managed(options: CommandLineOptions): Record<string, string> {
     wal_receiver_status_interval: "1s",
     // With `always` the followers would archive as well.
     archive_mode: archiveCommandOf(options.userSettings) === null ? "off" : "on",
-    // The sidecar reads the log: one stream, in English.
+    // The sidecar parses the log, and needs a single stream in English.
     logging_collector: "off",
     log_destination: "stderr",
     lc_messages: "C",
@@ -158,7 +163,7 @@ function managed(options: CommandLineOptions): Record<string, string> {
 }
 
 /**
- * From Linux 5.8 on. An older kernel hides a write error from it, and Postgres would start on data that is not on disk.
+ * Before Linux 5.8, syncfs does not report write errors, so PostgreSQL could start on data that is not on disk.
  * https://www.postgresql.org/docs/current/runtime-config-error-handling.html#GUC-RECOVERY-INIT-SYNC-METHOD
  */
 function syncfsTellsOfErrors({ platform = process.platform, kernel = release() }: CommandLineOptions): boolean {
@@ -166,19 +171,19 @@ function syncfsTellsOfErrors({ platform = process.platform, kernel = release() }
   return platform === "linux" && (major > 5 || (major === 5 && minor >= 8));
 }
 
-/** With fewer, followers and clones find no walsender or slot, and the sidecar no connection. */
+/** Lower values would leave followers and clones without walsenders or slots, and the sidecar without connections. */
 const AT_LEAST: Readonly<Record<string, number>> = {
   max_wal_senders: 10,
   max_replication_slots: 16,
   superuser_reserved_connections: 5,
 };
 
-/** Whether a cluster runs with more than this, whatever its configuration says. */
+/** Whether the value is below Quorate's minimum and is therefore raised. */
 export function isRaised(name: string, value: string): boolean {
   return Number(value) < (lookUp(AT_LEAST, name) ?? 0);
 }
 
-/** Raises a value to the floor. Keeps a value that is no number, so that Postgres reports the mistake. */
+/** Raises a value to the minimum. A non-numeric value is kept, so that PostgreSQL reports the error. */
 function atLeast(value: string | undefined, floor: number): string {
   return value === undefined || Number(value) < floor ? String(floor) : value;
 }

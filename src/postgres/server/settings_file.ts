@@ -1,8 +1,7 @@
 /**
- * The operator's settings that need not stand on the command line. They go to a file of ours that Postgres is started
- * with. It begins with the directory's own `postgresql.conf`, and what follows beats that. So a sidecar that restarts
- * with another value puts it in force by a reload, where Postgres can. On the command line the value would wait for a
- * restart.
+ * Generates the postgresql.conf with which the server starts: the data directory's postgresql.conf, followed by the
+ * user's parameters that need not be on the command line. A restarted sidecar can apply changes to this file with a
+ * reload, whereas command line changes require a server restart.
  */
 import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
@@ -19,8 +18,8 @@ export interface SettingsFileOptions {
   readonly user: OsUser;
   readonly userSettings?: Readonly<Record<string, string>>;
   /**
-   * The lines of the directory's own postgresql.conf that Postgres takes. They are copied: with one wrong name in any
-   * file, Postgres would reload nothing at all. Without them, that file is included as it is.
+   * The valid lines of the data directory's postgresql.conf. They are copied because a single unknown parameter in any
+   * file makes PostgreSQL ignore a reload. If omitted, the file is included as is.
    */
   readonly ownLines?: readonly string[];
 }
@@ -29,7 +28,7 @@ export function settingsFileOf(stateDir: string): string {
   return join(resolve(stateDir), "postgres", "postgresql.conf");
 }
 
-/** Writes the file if its content changes. Returns whether it did. */
+/** Writes the file if its content has changed, and returns whether it did. */
 export async function writeSettingsFile(options: SettingsFileOptions): Promise<boolean> {
   const path = settingsFileOf(options.stateDir);
   const own = join(resolve(options.dataDir), "postgresql.conf");
@@ -39,7 +38,7 @@ export async function writeSettingsFile(options: SettingsFileOptions): Promise<b
     throw error;
   });
   if (before === content) return false;
-  // No sync: every safe start writes the file before Postgres reads it.
+  // No fsync is needed, since every start writes the file before PostgreSQL reads it.
   await writeFileDurably({ path, content, user: options.user, sync: "none" });
   return true;
 }
@@ -59,7 +58,7 @@ function quoted(value: string): string {
   return `'${value.replaceAll("\\", "\\\\").replaceAll("'", "''")}'`;
 }
 
-/** The settings of a command line as postmaster.opts has it, with each argument in double quotes. */
+/** Parses the parameters in postmaster.opts, where each argument is double-quoted. */
 export function commandLineIn(opts: string): Map<string, string> {
   const from = opts.indexOf(' "');
   const args =
@@ -73,7 +72,7 @@ export function commandLineIn(opts: string): Map<string, string> {
   return new Map(said.map((arg) => [arg.slice(0, arg.indexOf("=")), arg.slice(arg.indexOf("=") + 1)]));
 }
 
-/** The settings on the command line of this directory's last start. Empty if there is no postmaster.opts. */
+/** Returns the command line parameters of the last start, or an empty map if postmaster.opts is missing. */
 export async function startedWith(dataDir: string): Promise<Map<string, string>> {
   const opts = await readFile(join(dataDir, "postmaster.opts"), "utf8").catch((error: unknown) => {
     if (hasCode(error, "ENOENT")) return "";
@@ -82,7 +81,7 @@ export async function startedWith(dataDir: string): Promise<Map<string, string>>
   return commandLineIn(opts);
 }
 
-/** The arguments of the next start of Postgres, without `-D`. Reads from the control data what a standby needs. */
+/** Returns the arguments for the next start, without `-D`. Reads a standby's minimum values from pg_control. */
 export async function startArguments(options: SafeStartOptions, configFile?: string): Promise<string[]> {
   const { stateDir, binaries } = options;
   return commandLine({

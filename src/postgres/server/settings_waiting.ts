@@ -1,6 +1,6 @@
 /**
- * Computes which settings wait for a restart of Postgres (`pending`), and which a restart would not bring either
- * (`held`). `settings_look.ts` reads what it needs.
+ * Determines which parameters are pending a restart (`pending`), and which would not take effect even after one
+ * (`held`). The inputs come from `settings_monitor.ts`.
  */
 import { lookUp } from "../../core/look_up.js";
 import { AS_HIGH_AS_THE_PRIMARY, type HeldSetting, type PendingSetting } from "../../core/messages/postgres_facts.js";
@@ -10,28 +10,31 @@ import { SLOT_TIMEOUT } from "./settings.js";
 import { LEADER_TIMEOUTS } from "./timeouts.js";
 
 export interface Settings {
-  /** The command line of the running Postgres. */
+  /** Command line of the running server. */
   readonly running: ReadonlyMap<string, string>;
-  /** The command line, and our file, of the next start. */
+  /** Command line of the next start. `filed` is its generated postgresql.conf. */
   readonly wanted: ReadonlyMap<string, string>;
   readonly filed: Readonly<Record<string, string>>;
   readonly userSettings: Readonly<Record<string, string>>;
 }
 
 const NEEDS_SLOTS =
-  "it would end the slots of nodes that are away and of the archive; rejoin.keep_wal limits what a slot holds back";
-/** Shown for a setting that stands nowhere: Postgres' own default may be a number in another unit. */
+  "the timeout would invalidate the slots of unreachable nodes and of the archive; use rejoin.keep_wal to limit " +
+  "the WAL that a slot retains";
+/** Displayed for an unset parameter, since PostgreSQL's default may be a number in a different unit. */
 export const THE_DEFAULT = "the default";
 
-/** The settings in which the next start differs from the running Postgres. The caller asks Postgres about them. */
+/**
+ * Returns the parameters that differ between the running server and the next start. The caller queries their values.
+ */
 export function namesToAsk({ running, wanted, filed }: Settings): string[] {
   const names = new Set([...running.keys(), ...wanted.keys(), ...Object.keys(filed)]);
-  // The path of our file is no setting of the operator.
+  // The path of the generated file is not a user parameter.
   names.delete("config_file");
-  // An older sidecar put these on the command line. They change with the role of this Postgres.
+  // Older sidecars put these on the command line. They now depend on the server's role.
   for (const name of Object.keys(LEADER_TIMEOUTS)) if (lookUp(filed, name) === undefined) names.delete(name);
-  // Postgres itself reports changes in our file. That fails if a setting stood on the command line at the last start,
-  // or if an older sidecar started Postgres without the file.
+  // PostgreSQL itself reports changes in the generated file, unless the parameter was on the command line at the last
+  // start or an older sidecar started the server without the file.
   const taken = (name: string) => (running.has("config_file") && !wanted.has(name) ? lookUp(filed, name) : undefined);
   return [...names].filter((name) => (running.get(name) ?? taken(name)) !== (wanted.get(name) ?? lookUp(filed, name)));
 }
@@ -45,7 +48,7 @@ export function pendingAndHeld(
   const held = heldUp(settings);
   for (const row of rows) {
     if (row.error !== null && row.filed !== null) {
-      held.push({ name: row.name, wanted: row.filed, runs: row.shown, why: `Postgres refuses it: ${row.error}` });
+      held.push({ name: row.name, wanted: row.filed, runs: row.shown, why: `rejected by PostgreSQL: ${row.error}` });
       continue;
     }
     const to = asked.has(row.name)
@@ -62,30 +65,32 @@ export function pendingAndHeld(
   return { pending: pending.sort(byName), held: held.sort(byName) };
 }
 
-/** A restore from an archive leaves them in postgresql.auto.conf. Nobody waits for them once it is done. */
+/** Parameters that a restore leaves in postgresql.auto.conf and that are irrelevant afterwards. */
 const OF_A_RESTORE = /^(recovery_target|recovery_end_command$|restore_command$|archive_cleanup_command$)/;
 
-/** Why a value of ALTER SYSTEM is not in force. An adopted Postgres may bring some that no configuration may have. */
+/**
+ * Explains why an ALTER SYSTEM value is not in effect. An adopted server may have values that the configuration
+ * forbids.
+ */
 function beaten(name: string, value: string): string {
   const refused = refuseSetting(name, value, 0)?.reason;
   return refused === undefined
-    ? "ALTER SYSTEM set it, but the sidecar's command line beats that: set it in postgres.settings"
-    : `ALTER SYSTEM set it, and Quorate does not take it: ${refused}; remove it from postgresql.auto.conf`;
+    ? "set by ALTER SYSTEM but overridden by the sidecar's command line; set it in postgres.settings instead"
+    : `set by ALTER SYSTEM but not allowed by Quorate: ${refused}; remove it from postgresql.auto.conf`;
 }
 
 function byName(a: { readonly name: string }, b: { readonly name: string }): number {
   return a.name < b.name ? -1 : 1;
 }
 
-/** The value after the next start; null: as now. */
+/** Returns the value after the next start, or null if it is unchanged. */
 function afterStart({ wanted, filed }: Settings, row: SettingWaitingRow): string | null {
   const said = wanted.get(row.name) ?? lookUp(filed, row.name) ?? row.filed;
   return said ?? (row.raw === row.boot ? null : THE_DEFAULT);
 }
 
 /**
- * Settings that the operator set lower than the log needs: every start is that of a standby, so they stay higher. And the
- * one that would end our slots.
+ * Returns user parameters that Quorate overrides: those below a standby's required minimum, and the idle slot timeout.
  */
 function heldUp({ wanted, userSettings }: Settings): HeldSetting[] {
   return Object.entries(userSettings).flatMap(([name, value]) => {
@@ -93,7 +98,7 @@ function heldUp({ wanted, userSettings }: Settings): HeldSetting[] {
     if (name === SLOT_TIMEOUT && used !== undefined && Number.parseFloat(value) !== 0)
       return [{ name, wanted: value, runs: used, why: NEEDS_SLOTS }];
     if (used === undefined || !AS_HIGH_AS_THE_PRIMARY.has(name) || !(Number(used) > Number(value))) return [];
-    const why = `the WAL was written with ${used}, and Postgres starts as a standby, which needs at least as much`;
+    const why = `the WAL was written with ${used}, and PostgreSQL starts as a standby, which requires at least that value`;
     return [{ name, wanted: value, runs: used, why }];
   });
 }

@@ -9,22 +9,22 @@ export interface SafeStartOptions {
   readonly binaries: Binaries;
   readonly user: OsUser;
   readonly dataDir: string;
-  /** Holds the hba file, Postgres' log and the socket directory. */
+  /** Contains pg_hba.conf, the server log and the socket directory. */
   readonly stateDir: string;
   readonly port: number;
   readonly listenAddresses: readonly string[];
   readonly hba: Omit<HbaOptions, "door">;
   readonly userSettings?: Readonly<Record<string, string>>;
-  /** What Postgres takes of the directory's own postgresql.conf; by default the file is included as it is. */
+  /** The valid lines of the data directory's postgresql.conf. By default the file is included as is. */
   readonly ownLines?: readonly string[];
-  /** Only for the first start after a rewind: the settings by which Postgres streams until it is consistent. */
+  /** Only for the first start after a rewind: parameters with which PostgreSQL streams until it is consistent. */
   readonly receive?: Readonly<Record<string, string>>;
-  /** Never empty. By default no follower satisfies them. */
+  /** Never empty. The default is a value that no follower satisfies. */
   readonly synchronousStandbyNames?: string;
-  /** The WAL that a slot may hold back for an absent follower, in kB; 4 GB by default. */
+  /** Maximum WAL that a slot retains, in kB; 4 GB by default. */
   readonly slotWalKeepKb?: number;
   readonly fast?: boolean;
-  /** 60 s by default: replay after a crash can take long. */
+  /** 60 s by default, since crash recovery can take long. */
   readonly deadlineMs?: number;
 }
 
@@ -34,22 +34,25 @@ export interface Places {
   readonly logFile: string;
 }
 
-/** The files of the sidecar that a Postgres of this state directory is started with. */
+/** Returns the paths of the server's files under the state directory. */
 export function placesOf(stateDir: string): Places {
   const ours = join(resolve(stateDir), "postgres");
   return { socketDir: socketDirFor(stateDir), hbaFile: join(ours, "pg_hba.conf"), logFile: join(ours, "postgres.log") };
 }
 
-/** Makes the folder for the files of a Postgres, below the state directory. It belongs to Postgres' user. */
+/** Creates the directory for the server's files under the state directory, owned by PostgreSQL's OS user. */
 export async function makeFolder(directory: string, user: OsUser): Promise<string> {
   const stateDir = resolve(directory);
   await mkdir(stateDir, { recursive: true, mode: 0o711 });
-  // Postgres' user has to pass through this directory. The sidecar's own files in it have mode 0600.
+  // PostgreSQL's OS user must be able to traverse this directory. The sidecar's files in it have mode 0600.
   if ((await closedDirectory(user, stateDir)) === stateDir)
     await chmod(stateDir, ((await stat(stateDir)).mode & 0o777) | 0o111);
   const closed = await closedDirectory(user, stateDir);
   if (closed !== null)
-    throw new Error(`user ${user.name} may not enter ${closed}; give it x permission there, or put data_dir elsewhere`);
+    throw new Error(
+      `user ${user.name} cannot access directory ${closed}. Hint: grant execute permission on it, or choose ` +
+        "another data_dir.",
+    );
   const folder = join(stateDir, "postgres");
   await mkdir(folder, { recursive: true, mode: 0o700 });
   await giveTo(user, folder);

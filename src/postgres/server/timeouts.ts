@@ -1,11 +1,14 @@
 /**
- * The timeouts by which nodes notice soon that another one is gone. Others live on this Postgres too: dumps through a
- * slow pipe, logical subscribers, subscriptions. So these hold for the connections and the roles that need them, and
- * everything else keeps Postgres' defaults, or what the operator sets.
+ * Timeouts that let nodes detect each other's failure quickly. They apply only to the connections and server roles that
+ * need them. Other clients, such as slow dumps, logical subscribers and subscriptions, keep the default or configured
+ * values.
  */
 type Settings = Readonly<Record<string, string>>;
 
-/** The leader's end of a follower's connection. Keepalives watch an idle one, `tcp_user_timeout` one that sends. */
+/**
+ * For the primary's end of a follower's connection. Keepalives cover an idle connection, `tcp_user_timeout` a sending
+ * one.
+ */
 const WALSENDER: Settings = {
   wal_sender_timeout: "5s",
   tcp_keepalives_idle: "10",
@@ -14,14 +17,14 @@ const WALSENDER: Settings = {
   tcp_user_timeout: "10s",
 };
 
-/** By the same words Postgres asks the leader for its logical slots, in a session of its own that is idle for most of the time. */
+/** PostgreSQL uses the same connection string for slot synchronization, in a separate session that is mostly idle. */
 const SLOTS_LOOK: Settings = { statement_timeout: "0", idle_session_timeout: "0" };
 
-/** The leader's end of a clone's connection. A disk may stall for long while the clone writes. */
+/** For the primary's end of a clone's connection. The clone's disk may stall for a long time. */
 const BACKUP: Settings = {
-  // Postgres leaves out data behind a link, and only a warning says so.
+  // PostgreSQL skips data behind a symbolic link with only a warning.
   client_min_messages: "warning",
-  // A clone that waits for its turn says nothing.
+  // A queued clone is idle.
   idle_session_timeout: "0",
   tcp_keepalives_idle: "10",
   tcp_keepalives_interval: "3",
@@ -29,14 +32,14 @@ const BACKUP: Settings = {
   tcp_user_timeout: "120s",
 };
 
-/** A standby's own settings. On a leader the same names would rule the subscriptions of users. */
+/** For standbys only. On a primary, these parameters would affect users' subscriptions. */
 const STANDBY: Settings = {
   wal_receiver_timeout: "5s",
   // A failover waits for this interval; the default is 5 s.
   wal_retrieve_retry_interval: "100ms",
 };
 
-/** The `options` of a follower's connection: a walsender takes them as the settings of its session. */
+/** Returns the `options` of a follower's connection, which the walsender applies as session parameters. */
 export function walsenderOptions(userSettings?: Settings): string {
   return optionsOf({ ...unlessChosen(WALSENDER, userSettings), ...SLOTS_LOOK });
 }
@@ -45,12 +48,12 @@ export function backupOptions(): string {
   return optionsOf(BACKUP);
 }
 
-/** For `postgresql.auto.conf`, from each start on. */
+/** Written to `postgresql.auto.conf` at every start. */
 export function standbyTimeouts(userSettings?: Settings): Record<string, string> {
   return unlessChosen(STANDBY, userSettings);
 }
 
-/** For `postgresql.auto.conf`, once this Postgres leads: what the standby needed ends. */
+/** Removes the standby timeouts from `postgresql.auto.conf` after a promotion. */
 export const LEADER_TIMEOUTS: Readonly<Record<string, null>> = {
   wal_receiver_timeout: null,
   wal_retrieve_retry_interval: null,

@@ -3,8 +3,9 @@ import { isAbsolute } from "node:path";
 import { explain } from "../../platform/errors.js";
 
 /**
- * Notices that the other host has vanished while a connection logs in. Later the walreceiver has its own timeout.
- * Seconds, and milliseconds for the last. https://www.postgresql.org/docs/current/libpq-connect.html
+ * Detects a failed host while a connection is being established; afterwards the walreceiver's own timeout applies.
+ * `tcp_user_timeout` is in milliseconds, the other durations in seconds.
+ * https://www.postgresql.org/docs/current/libpq-connect.html
  */
 export const NOTICED_WHEN_GONE = {
   keepalives_idle: "5",
@@ -13,27 +14,27 @@ export const NOTICED_WHEN_GONE = {
   tcp_user_timeout: "10000",
 };
 
-/** One value of a libpq connection string; null: the key is not in it. */
+/** Returns one value of a libpq connection string, or null if the key is absent. */
 export function settingOf(text: string, key: string): string | null {
   const match = new RegExp(`(?:^|\\s)${key}\\s*=\\s*(?:'((?:[^'\\\\]|\\\\.)*)'|(\\S+))`).exec(text);
   const value = match?.[1] ?? match?.[2];
   return value === undefined ? null : value.replace(/\\(.)/g, "$1");
 }
 
-/** A libpq connection string. All values are quoted, since a password may hold any character. */
+/** Builds a libpq connection string. All values are quoted, since a password may contain any character. */
 export function conninfo(settings: Readonly<Record<string, string>>): string {
   return Object.entries(settings)
     .map(([key, value]) => `${key}='${value.replaceAll("\\", "\\\\").replaceAll("'", "\\'")}'`)
     .join(" ");
 }
 
-/* The password file that a connection names: https://www.postgresql.org/docs/current/libpq-pgpass.html */
+/** Patterns for the password file in a connection string: https://www.postgresql.org/docs/current/libpq-pgpass.html */
 
 const IN_URI = /[?&]passfile=([^&]*)/;
 const IN_WORDS = /(?:^|\s)passfile\s*=\s*(?:'((?:[^'\\]|\\.)*)'|(\S+))/;
 const FOR_OTHERS = 0o077;
 
-/** @param conninfo a URI, or words such as `host=db1 passfile=/root/pgpass`. Null: it names none. */
+/** Returns the `passfile`, or null. @param conninfo a URI or a string such as `host=db1 passfile=/root/pgpass`. */
 export function passwordFileOf(conninfo: string): string | null {
   if (/^\w+:\/\//.test(conninfo)) {
     const named = IN_URI.exec(conninfo)?.[1];
@@ -43,15 +44,18 @@ export function passwordFileOf(conninfo: string): string | null {
   return quoted?.replace(/\\(.)/g, "$1") ?? plain ?? null;
 }
 
-/** Why a Postgres of this user would pass over the file, of which it then says little; null: it reads it. */
+/**
+ * Returns why libpq, running as this user, would ignore the password file, or null. libpq itself reports little about
+ * it.
+ */
 export async function whyNotRead(path: string): Promise<string | null> {
-  if (!isAbsolute(path)) return "it needs its whole path, since Postgres looks from its data directory";
+  if (!isAbsolute(path)) return "the path must be absolute, because PostgreSQL resolves it from its data directory";
   try {
     const file = await open(path, "r");
     try {
       const info = await file.stat();
-      if (!info.isFile()) return "it is no file";
-      return (info.mode & FOR_OTHERS) === 0 ? null : "others than its owner have rights to it";
+      if (!info.isFile()) return "not a regular file";
+      return (info.mode & FOR_OTHERS) === 0 ? null : "the file has group or world access";
     } finally {
       await file.close();
     }

@@ -1,8 +1,8 @@
 import type { Client } from "pg";
 
 /**
- * The library leaves `=`, `,` and some other letters in the name of a database as the address has them: `%3D`. Call this before
- * `connect`.
+ * Decodes the database name of a URI, in which `pg` leaves `=`, `,` and some other characters percent-encoded. Call it
+ * before `connect`.
  */
 export function nameDatabase(client: Client, uri: string): void {
   const name = /^\w+:\/\/[^/?]*\/([^?]+)/.exec(uri)?.[1];

@@ -1,9 +1,9 @@
 /**
- * How the sidecar gets into its own Postgres, whatever an administrator did to one role or one database:
+ * Connects the sidecar to the local server, even if an administrator has disabled one role or database:
  * docs/security/roles.md#automatic-repair
  *
- * It has a role of its own, which the hba file of the sidecar lets in on the private socket. A Postgres that an older
- * sidecar started or founded knows the configured superuser alone, so each of the two stands in for the other.
+ * The sidecar has its own role, which pg_hba.conf admits on the private socket. A server that an older sidecar started
+ * or bootstrapped has only the configured superuser, so each role is a fallback for the other.
  */
 
 import { setTimeout as delay } from "node:timers/promises";
@@ -13,11 +13,11 @@ import { ScramRequired } from "./scram_client.js";
 import { Session, type SessionOptions } from "./session.js";
 import { type ProbeAnswer, probe } from "./startup_probe.js";
 
-/** The superuser of the sidecar's own sessions. It has no password. */
+/** The superuser for the sidecar's sessions. It has no password. */
 export const SIDECAR_ROLE = "quorate_sidecar";
-/** The database with the tables of the sidecars. */
+/** The database that contains the sidecar's tables. */
 export const HOME_DATABASE = "postgres";
-/** Every cluster has it. In here the sidecar can put the other one right. */
+/** Exists in every cluster, and lets the sidecar repair the main database. */
 export const SPARE_DATABASE = "template1";
 
 export interface Way {
@@ -32,7 +32,7 @@ export interface EntranceOptions extends Pick<SessionOptions, "socketDir" | "por
 
 const PROBE_TIMEOUT_MS = 1_000;
 const ROOM_ATTEMPTS_MAX = 10;
-/** A session that was told to end frees its place within this time. */
+/** A terminated session frees its connection slot within this time. */
 const ROOM_PAUSE_MS = 10;
 
 export class Entrance {
@@ -45,7 +45,7 @@ export class Entrance {
     this.ways = [HOME_DATABASE, SPARE_DATABASE].flatMap((database) => roles.map((role) => ({ role, database })));
   }
 
-  /** Opens a session. If clients took all connections, the idlest of them are ended. */
+  /** Opens a session. If all connection slots are in use, the longest-idle client sessions are terminated. */
   async open(more: Pick<SessionOptions, "lockTimeoutMs" | "synchronousCommit" | "database"> = {}): Promise<Session> {
     const { socketDir, port, major } = this.options;
     const open = () =>
@@ -61,13 +61,16 @@ export class Entrance {
     }
   }
 
-  /** Logs in as a role that is not a superuser. SET ROLE would not do: code that runs in the session can undo it. */
+  /** Logs in as a non-superuser. SET ROLE would not be enough, since code running in the session can undo it. */
   openUnprivileged(role: string, more: Pick<SessionOptions, "synchronousCommit" | "database">): Promise<Session> {
     const { socketDir, port, major } = this.options;
     return Session.open({ socketDir, port, major, superuser: role, unprivileged: true, ...more });
   }
 
-  /** What Postgres answers to a client. While clients have all connections it would say only that: one is ended first. */
+  /**
+   * Probes client access. If all connection slots are in use, the result is inconclusive, so an idle session is
+   * terminated first.
+   */
   async probe(): Promise<ProbeAnswer> {
     const { socketDir, port } = this.options;
     for (let attempt = 1; ; attempt++) {
@@ -79,15 +82,15 @@ export class Entrance {
     }
   }
 
-  /** Ends so many idle sessions of clients. A walsender does it, since these have connections that no client can take. */
+  /** Terminates this many idle client sessions from a walsender, which does not count against max_connections. */
   private async makeRoom(sessions: number): Promise<void> {
     const { socketDir, port, warn } = this.options;
     const ended = await this.enter(({ role, database }) => makeRoom({ socketDir, port, role, database, sessions }));
     for (const client of ended)
-      warn(`clients had taken all connections, also those that are reserved: ended ${client}`, client);
+      warn(`all connection slots were in use, including reserved ones; terminated ${client}`, client);
   }
 
-  /** Tries each way in until Postgres takes one, and begins with that one the next time. */
+  /** Tries each role and database until a login succeeds, and tries that combination first next time. */
   async enter<T>(attempt: (way: Way) => Promise<T>): Promise<T> {
     const refusals: string[] = [];
     let ways = this.ways;
@@ -104,33 +107,35 @@ export class Entrance {
         refusals.push(explain(error));
       }
     }
-    throw new Error(`Postgres lets the sidecar in by no role and no database: ${refusals.join("; ")}`);
+    throw new Error(
+      `could not log in to PostgreSQL with any of the sidecar's roles and databases: ${refusals.join("; ")}`,
+    );
   }
 }
 
-/** The home database comes first at each attempt: the other one has none of our tables. */
+/** Always try the main database first, since the fallback has none of the sidecar's tables. */
 function byDatabase(a: Way, b: Way): number {
   return Number(a.database !== HOME_DATABASE) - Number(b.database !== HOME_DATABASE);
 }
 
 const ROLE_REFUSED = ["28000", "28P01", "42501"];
-/** There is none of this name, or it takes no connections. */
+/** The database does not exist or does not allow connections. */
 export const DATABASE_REFUSED = ["3D000", "55000"];
 const TOO_MANY = "53300";
 
-/** What of a way Postgres objected to; null: another way in would fail as well. */
+/** Returns whether the role or the database was rejected, or null if any other login would fail too. */
 function refusedFor(error: unknown): keyof Way | null {
   const cause = causeOf(error);
   if (hasCode(cause, ...DATABASE_REFUSED)) return "database";
   if (hasCode(cause, ...ROLE_REFUSED)) return "role";
-  // A limit of the role or the database binds only a role that is no superuser any more.
+  // Per-role and per-database limits apply only to a role that is no longer a superuser.
   if (hasCode(cause, TOO_MANY)) return /for (role|database)/.test(explain(cause)) ? "role" : null;
   if (cause instanceof ScramRequired) return "role";
-  // `pg` refuses by itself to log in without a password, and its error has no code.
+  // `pg` itself fails when a password is required, with an error that has no code.
   return cause instanceof Error && !("code" in cause) && /password/.test(cause.message) ? "role" : null;
 }
 
-/** Whether no connection is left for a superuser either. */
+/** Whether even the superuser connection slots are exhausted. */
 function isFull(error: unknown): boolean {
   return hasCode(causeOf(error), TOO_MANY);
 }

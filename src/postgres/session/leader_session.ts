@@ -13,21 +13,21 @@ export interface LeaderSessionOptions {
 const TIMEOUT_MS = 5_000;
 
 /**
- * A follower's session in the leader's database, as the replication role. It stays open, since each new one would stand
- * in the log of a leader that logs connections. A leader lets it in only while its door is open: then it is established.
+ * A follower's SQL session on the leader, as the replication role. It stays open to avoid filling the log of a leader
+ * that logs connections. A leader admits it only while client access is open, which implies that it is established.
  */
 export class LeaderSession {
   private open: { readonly client: ScramClient; readonly place: Place } | null = null;
 
   constructor(private readonly options: LeaderSessionOptions) {}
 
-  /** One row. @throws when the leader does not answer. */
+  /** Returns the first row. @throws if the query fails or returns no row. */
   async ask<Row extends Record<string, unknown>>(place: Place, text: string, values: readonly unknown[]): Promise<Row> {
     const client = await this.client(place);
     try {
       const { rows } = await client.query<Row>(text, [...values]);
       const [row] = rows;
-      if (row === undefined) throw new Error("the leader answered nothing");
+      if (row === undefined) throw new Error("query on the leader returned no row");
       return row;
     } catch (error) {
       await this.close();
@@ -47,7 +47,7 @@ export class LeaderSession {
     await this.close();
     const { replicationUser, credentials, name } = this.options;
     const known = credentials();
-    if (known === null) throw new Error("the replication password is not known here yet");
+    if (known === null) throw new Error("this node has not received the replication password yet");
     const { client } = await reach(
       place,
       (target) =>
@@ -62,7 +62,7 @@ export class LeaderSession {
           query_timeout: TIMEOUT_MS,
         }),
     );
-    // The next question opens another one.
+    // The next query reconnects.
     client.on("error", () => {
       if (this.open?.client === client) this.open = null;
     });

@@ -8,13 +8,14 @@ export interface RoomOptions {
   readonly port: number;
   readonly role: string;
   readonly database: string;
-  /** How many to end. */
+  /** Number of sessions to terminate. */
   readonly sessions: number;
 }
 
 /**
- * Ends the sessions of clients that have been idle for the longest time; those with an open transaction come late, and last
- * those of which Postgres does not tell, because of `track_activities = off`. A walsender runs this, and takes no parameters. MATERIALIZED: see END_CLIENTS of `promote.ts`.
+ * Terminates the longest-idle client sessions. Sessions that are idle in a transaction come after plain idle ones, and
+ * those with `track_activities = off` come last. The limit is inlined because a walsender accepts no query parameters.
+ * For MATERIALIZED, see `END_CLIENTS` in `promote.ts`.
  */
 function endIdlest(sessions: number): string {
   return `
@@ -30,8 +31,8 @@ function endIdlest(sessions: number): string {
 }
 
 /**
- * Ends the sessions that have been idle for the longest time, and describes them. It runs on a walsender: Postgres counts
- * those apart from `max_connections`, and with a database they take SQL, without parameters.
+ * Terminates the longest-idle sessions and returns a description of each. Uses a `replication=database` connection,
+ * which can run SQL and does not count against `max_connections`.
  */
 export async function makeRoom({ socketDir, port, role, database, sessions }: RoomOptions): Promise<string[]> {
   const config: ClientConfig & { replication: string } = {
@@ -45,7 +46,7 @@ export async function makeRoom({ socketDir, port, role, database, sessions }: Ro
     options: walsenderOptions(),
   };
   const client = new Client(config);
-  // Without this listener a broken connection would end the sidecar. The pending call rejects anyway.
+  // An unhandled error event would terminate the sidecar. The pending call rejects anyway.
   client.on("error", () => undefined);
   try {
     await client.connect();

@@ -1,22 +1,22 @@
 import { isIP } from "node:net";
 
-/** Where a node's Postgres listens. */
+/** The address of a node's PostgreSQL server. */
 export interface Place {
-  /** TLS checks this name, also if the connection goes to the known address. */
+  /** TLS verifies this name, even when connecting to the known IP address. */
   readonly host: string;
   readonly port: number;
-  /** Absent or null: no address is known, or `host` is an address itself. */
+  /** Absent or null if no IP address is known, or if `host` is one. */
   readonly known?: KnownAddress | null;
 }
 
-/** Where a name led when this node last heard the sidecar there. */
+/** The IP address at which the host's sidecar was last reachable. */
 export interface KnownAddress {
   readonly ip: string;
-  /** That sidecar is heard there now, so nobody needs to ask a name server. Otherwise the host may have moved. */
+  /** The sidecar is reachable there now, so no DNS lookup is needed. Otherwise the host's address may have changed. */
   readonly current: boolean;
 }
 
-/** The same place, but the name is asked first. The known address serves if the name is not resolved. */
+/** Returns the address with DNS taking precedence. The known IP address remains as a fallback. */
 export function byName(place: Place): Place {
   return place.known == null ? place : { ...place, known: { ...place.known, current: false } };
 }
@@ -30,8 +30,8 @@ export function samePlace(a: Place, b: Place): boolean {
 }
 
 /**
- * The keys by which libpq finds a place. It connects to `hostaddr`, and takes `host` for TLS. Of a list it tries each in
- * turn, and where `hostaddr` is empty it looks the name up.
+ * Returns the libpq parameters for an address. libpq connects to `hostaddr` and uses `host` for TLS. It tries the
+ * entries of a list in turn, and resolves the name where `hostaddr` is empty.
  * https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-MULTIPLE-HOSTS
  */
 export function libpqTarget({ host, port, known }: Place): Readonly<Record<string, string>> {
@@ -41,10 +41,10 @@ export function libpqTarget({ host, port, known }: Place): Readonly<Record<strin
   return { ...at, host: `${host},${host}`, hostaddr: `,${known.ip}` };
 }
 
-/** The name in the `host` of such a text. */
+/** Returns the first name in a libpq `host` list. */
 export function hostIn(value: string): string {
   return value.split(",")[0] ?? "";
 }
 
-/** What to do about a name that is not resolved. */
-export const MEND_NAMES = "mend the name server, or write the name into /etc/hosts";
+/** Hint for a host name that cannot be resolved. */
+export const MEND_NAMES = "fix the DNS server, or add the host name to /etc/hosts";

@@ -1,16 +1,16 @@
-/** Connects the sidecar's own clients to the Postgres of another node. */
+/** Connects the sidecar's clients to another node's PostgreSQL server. */
 import { lookup } from "node:dns";
 import { isIP, type LookupFunction, Socket } from "node:net";
 import { type Client, type ClientConfig, DatabaseError } from "pg";
 import { byName, type KnownAddress, type Place } from "./place.js";
 
-/** What a client needs to reach a place. */
+/** The `pg` options for connecting to an address. */
 export interface Target extends Pick<ClientConfig, "stream"> {
   readonly host: string;
   readonly port: number;
 }
 
-/** @param make gives a client that is not connected yet. */
+/** @param make creates an unconnected client. */
 export async function reach<C extends Client>(
   place: Place,
   make: (target: Target) => C,
@@ -18,7 +18,7 @@ export async function reach<C extends Client>(
   try {
     return await connected(place, make);
   } catch (error) {
-    // A name may have several addresses, and Postgres may be out of reach at the one where the sidecar is heard.
+    // A name may have several IP addresses, and PostgreSQL may be unreachable at the one where the sidecar responds.
     if (place.known?.current !== true || error instanceof DatabaseError) throw error;
     return connected(byName(place), make);
   }
@@ -26,7 +26,7 @@ export async function reach<C extends Client>(
 
 async function connected<C extends Client>(place: Place, make: (target: Target) => C) {
   const client = make(targetOf(place));
-  // Without this listener a broken connection would end the sidecar. The pending call rejects anyway.
+  // An unhandled error event would terminate the sidecar. The pending call rejects anyway.
   client.on("error", () => undefined);
   try {
     await client.connect();
@@ -41,7 +41,7 @@ function targetOf({ host, port, known }: Place): Target {
   return known == null ? { host, port } : { host, port, stream: () => new KnownWay(known) };
 }
 
-/** A socket that knows where the name leads. `pg` still has the name, which TLS checks. */
+/** A socket that resolves the host name with the known IP address. `pg` keeps the name for TLS verification. */
 class KnownWay extends Socket {
   constructor(private readonly known: KnownAddress) {
     super();
@@ -60,7 +60,7 @@ export function lookupWith({ ip, current }: KnownAddress): LookupFunction {
       if (options.all === true) done(null, [{ address: ip, family }]);
       else done(null, ip, family);
     };
-    // A socket does not expect the answer before this call returns.
+    // A socket expects the callback to be asynchronous.
     if (current) {
       setImmediate(useKnown);
       return;

@@ -1,9 +1,9 @@
 import type { Session } from "./session.js";
 
-/** Runs SQL: a session of the sidecar, or a test's replacement for one. */
+/** A sidecar session or a test double. */
 export type SqlRunner = Pick<Session, "query">;
 
-/** For statements that always answer with exactly one row. */
+/** Runs a statement that always returns exactly one row. */
 export async function oneRow<Row extends Record<string, unknown>>(
   session: SqlRunner,
   text: string,

@@ -1,6 +1,9 @@
 import { Client } from "pg";
 
-/** What `pg` has and its types lack. It calls the two methods when the server asks for the password itself, or an MD5 of it. */
+/**
+ * Internals of `pg` that its type declarations omit. It calls the two methods below for cleartext and MD5
+ * authentication.
+ */
 interface Asked {
   readonly connection: { emit(event: "error", error: Error): void };
 }
@@ -8,23 +11,25 @@ interface Asked {
 /** The server requested cleartext or MD5 authentication. */
 export class ScramRequired extends Error {}
 
-/** A client that proves that it knows the password, and never tells it: another program may answer at the address. */
+/** A client that authenticates only with SCRAM, which never reveals the password to an impostor at the address. */
 export class ScramClient extends Client {
   protected _handleAuthCleartextPassword(): void {
-    this.#refuse("the password itself");
+    this.#refuse("cleartext password");
   }
 
   protected _handleAuthMD5Password(): void {
-    this.#refuse("an MD5 of the password");
+    this.#refuse("MD5");
   }
 
   #refuse(what: string): void {
-    const reason = `the server asks for ${what}, and gets only SCRAM; check the address, or write scram-sha-256 into its pg_hba.conf`;
+    const reason =
+      `the server requested ${what} authentication, but only SCRAM is allowed. Hint: check the address, or use ` +
+      "scram-sha-256 in the server's pg_hba.conf.";
     (this as unknown as Asked).connection.emit("error", new ScramRequired(reason));
   }
 }
 
-/** The same for libpq, which can do it from version 16 on. */
+/** The equivalent restriction for libpq, available from version 16 on. */
 export function scramOnly(major: number): Readonly<Record<string, string>> {
   return major >= 16 ? { require_auth: "scram-sha-256" } : {};
 }

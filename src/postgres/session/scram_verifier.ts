@@ -1,15 +1,15 @@
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from "node:crypto";
 
-/** Postgres' own defaults (RFC 7677). */
+/** PostgreSQL's default (RFC 7677). */
 export const ITERATIONS = 4096;
 /**
- * One iteration is enough for 192 random bits, which cannot be guessed. The default would cost every replication
- * connection some milliseconds, also in a failover.
+ * One iteration is enough for a password of 192 random bits. The default would add milliseconds to every replication
+ * connection, including those in a failover.
  */
 export const ITERATIONS_RANDOM = 1;
 const SALT_BYTES = 16;
 const HASH_BYTES = 32;
-/** A verifier with more iterations is not the sidecar's, and would hold up its loop. */
+/** A verifier with more iterations was not created by the sidecar, and checking it would block the event loop. */
 const ITERATIONS_MAX = 10 * ITERATIONS;
 const VERIFIER = /^SCRAM-SHA-256\$(\d{1,9}):([A-Za-z0-9+/=]+)\$/;
 const PRINTABLE_ASCII = /^[\x20-\x7e]+$/;
@@ -17,7 +17,10 @@ const PRINTABLE_ASCII = /^[\x20-\x7e]+$/;
 const SPACES = /[\u00a0\u1680\u2000-\u200b\u202f\u205f\u3000]/g;
 const DROPPED = /\p{Default_Ignorable_Code_Point}/gu;
 
-/** What Postgres stores for a password. The sidecar sends this instead, so that no server log holds the password. */
+/**
+ * Computes the stored form of a password. The sidecar sends this instead, so that the password appears in no server
+ * log.
+ */
 export function scramVerifier(password: string, iterations: number, salt: Buffer = randomBytes(SALT_BYTES)): string {
   const salted = pbkdf2Sync(prepared(password), salt, iterations, HASH_BYTES, "sha256");
   const storedKey = createHash("sha256").update(hmac(salted, "Client Key")).digest("base64");
@@ -25,12 +28,15 @@ export function scramVerifier(password: string, iterations: number, salt: Buffer
   return `SCRAM-SHA-256$${iterations}:${salt.toString("base64")}$${storedKey}:${serverKey}`;
 }
 
-/** The last password that fitted each verifier: a leader asks every second, and 4096 iterations take milliseconds. */
+/**
+ * Caches the last matching password per verifier, since the leader checks every second and 4096 iterations take
+ * milliseconds.
+ */
 const fitted = new Map<string | null, string>();
-/** More than a leader asks for. */
+/** More than the number of roles that a leader checks. */
 const FITTED_MAX = 8;
 
-/** Whether Postgres, which stores this, lets somebody in with the password. */
+/** Whether the password matches the stored verifier. */
 export function verifies(verifier: string | null, password: string): boolean {
   if (fitted.get(verifier) === password) return true;
   const [, iterations, salt] = VERIFIER.exec(verifier ?? "") ?? [];
@@ -41,14 +47,17 @@ export function verifies(verifier: string | null, password: string): boolean {
   return true;
 }
 
-/** Whether Postgres surely refuses the password. One that it keeps in another form, or with a slower hash, may be right. */
+/**
+ * Whether PostgreSQL would certainly reject the password. False for verifiers in another format or with too many
+ * iterations.
+ */
 export function refutes(verifier: string | null, password: string): boolean {
   if (verifier === null) return true;
   const [, iterations] = VERIFIER.exec(verifier) ?? [];
   return iterations !== undefined && Number(iterations) <= ITERATIONS_MAX && !verifies(verifier, password);
 }
 
-/** The password as libpq sends it. */
+/** Normalizes the password as libpq does (SASLprep). */
 function prepared(password: string): string {
   if (PRINTABLE_ASCII.test(password)) return password;
   return password.replace(SPACES, " ").replace(DROPPED, "").normalize("NFKC");

@@ -16,9 +16,9 @@ import { ScramClient } from "./scram_client.js";
 import { roleOptions, sqlOptions } from "./startup_options.js";
 
 /**
- * The names of statements that a session asks again and again, some every millisecond while a failover waits. Postgres then
- * keeps their plans: to plan the views of statistics takes longer than to read them. None reads a table that may change its
- * columns, since a kept plan would fail then.
+ * Names of the prepared statements. These queries are polled, some every millisecond during a failover, and planning a
+ * statistics view takes longer than reading it. None reads a table whose columns may change, which would make the
+ * cached plan fail.
  */
 export const PREPARED: ReadonlyMap<string, string> = new Map([
   [IN_RECOVERY, "in_recovery"],
@@ -36,11 +36,11 @@ export interface SessionOptions {
   readonly socketDir: string;
   readonly port: number;
   readonly superuser: string;
-  /** The role in `superuser` is an ordinary one, which may not set the parameters of a superuser. */
+  /** The role in `superuser` is an ordinary one, which cannot set superuser-only parameters. */
   readonly unprivileged?: true;
-  /** For a Postgres that the sidecar has not started: its own lets it in without one. */
+  /** Needed only for a server that the sidecar did not start. */
   readonly password?: string;
-  /** The major version of Postgres. It refuses a connection with a setting that it does not know. */
+  /** PostgreSQL major version. The server rejects a connection with an unknown parameter. */
   readonly major: number;
   /** `postgres` by default. */
   readonly database?: string;
@@ -48,13 +48,13 @@ export interface SessionOptions {
   /** `on` by default. */
   readonly synchronousCommit?: "on" | "local";
   readonly connectTimeoutMs?: number;
-  /** How long a statement waits for a lock; for ever by default. */
+  /** Unlimited by default. */
   readonly lockTimeoutMs?: number;
 }
 
 const CONNECT_TIMEOUT_MS = 5_000;
 
-/** A superuser's session on the private socket, which no setting of a user can stop. */
+/** A superuser session on the private socket that no user setting can disrupt. */
 export class Session extends EventEmitter<{ lost: [Error] }> {
   readonly backendPid: number;
   readonly database: string;
@@ -68,12 +68,12 @@ export class Session extends EventEmitter<{ lost: [Error] }> {
     this.#client = client;
     this.backendPid = backendPid;
     client.on("error", (error) => this.#lose(error));
-    client.on("end", () => this.#lose(new Error("Postgres closed the connection")));
+    client.on("end", () => this.#lose(new Error("PostgreSQL closed the connection")));
   }
 
   static async open(options: SessionOptions): Promise<Session> {
     const database = options.database ?? "postgres";
-    // Its own Postgres wants no password. Any other server could be anybody's.
+    // The sidecar's own server requires no password. Any other server could be an impostor.
     const Way = options.password === undefined ? Client : ScramClient;
     const settings = {
       lock_timeout: String(options.lockTimeoutMs ?? 0),
@@ -90,7 +90,7 @@ export class Session extends EventEmitter<{ lost: [Error] }> {
       connectionTimeoutMillis: options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS,
       options: options.unprivileged ? roleOptions(settings) : sqlOptions(options.major, settings),
     });
-    // Without this listener an error before the constructor runs would end the sidecar.
+    // An error event before the constructor runs would otherwise terminate the sidecar.
     const ignore = (): void => undefined;
     client.on("error", ignore);
     try {
@@ -103,7 +103,8 @@ export class Session extends EventEmitter<{ lost: [Error] }> {
       await client.end().catch(ignore);
       const reason = explain(cause);
       throw new Error(
-        `no session on ${options.socketDir} port ${options.port} as ${options.superuser} in ${database}: ${reason}`,
+        `could not connect to PostgreSQL on ${options.socketDir} port ${options.port} as ${options.superuser}, ` +
+          `database ${database}: ${reason}`,
         {
           cause,
         },
@@ -112,12 +113,12 @@ export class Session extends EventEmitter<{ lost: [Error] }> {
   }
 
   /**
-   * Rows as `pg` gives them: `int8` and LSNs are strings. Without values the text may hold several statements, and the rows are
-   * those of the last one.
+   * Returns rows as `pg` parses them, with `int8` and LSNs as strings. Without values, the text may contain several
+   * statements, and the last one's rows are returned.
    */
   async query<Row extends Record<string, unknown>>(text: string, values: readonly unknown[] = []): Promise<Row[]> {
-    if (this.#ended) throw new Error("the session with Postgres is over; open another one");
-    // One after another: `pg` warns of a query that comes while another one runs.
+    if (this.#ended) throw new Error("could not run the query: the PostgreSQL session is closed");
+    // Serialize queries, since `pg` warns about concurrent ones.
     const name = PREPARED.get(text);
     const run = () => this.#client.query<Row>({ ...(name === undefined ? {} : { name }), text, values: [...values] });
     const answered = this.#last.then(run, run);
@@ -126,12 +127,12 @@ export class Session extends EventEmitter<{ lost: [Error] }> {
     return results.at(-1)?.rows ?? [];
   }
 
-  /** False from the moment the connection is gone. */
+  /** False once the connection is lost or closed. */
   get alive(): boolean {
     return !this.#ended;
   }
 
-  /** Ends the session; `lost` is not emitted. */
+  /** Closes the session without emitting `lost`. */
   async close(): Promise<void> {
     if (this.#ended) return;
     this.#ended = true;

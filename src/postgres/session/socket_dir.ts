@@ -1,8 +1,9 @@
 /**
- * Where the socket of this node's Postgres is: docs/development/postgres.md#unix-socket
+ * Manages the server's Unix socket directory: docs/development/postgres.md#unix-socket
  *
- * It lies in the state directory, which no cleaner of temporary files touches. A path that is too long for the address of a
- * socket, or has a comma, is reached by a link in the temporary directory, which Postgres needs at its start alone.
+ * It is in the state directory, out of reach of temporary file cleaners. If that path is too long for a socket address
+ * or contains a comma, a symbolic link in the temporary directory points to it. PostgreSQL needs the link only at
+ * startup.
  */
 import { createHash } from "node:crypto";
 import { closeSync, constants, existsSync, fstatSync, openSync, statSync } from "node:fs";
@@ -14,13 +15,13 @@ import { exists } from "../../platform/exists.js";
 import { giveTo, type OsUser } from "../../platform/os_user.js";
 import { directoryKey } from "../data_directory/other_postgres.js";
 
-/** sun_path has 104 bytes on macOS and 108 on Linux, the final NUL included. */
+/** sun_path has 104 bytes on macOS and 108 on Linux, including the terminating NUL. */
 const SOCKET_PATH_BYTES_MAX = 103;
 const SOCKET_FILE_LONGEST = "/.s.PGSQL.65535.lock";
 const SOCKET_FOLDER = "socket";
-/** The folder of the sidecar's own files for Postgres. It has mode 0700, as that of the socket. */
+/** Holds the second link to the socket. Like the socket directory, it has mode 0700. */
 const SPARE_FOLDER = "postgres";
-/** The file system has no hard links, or none to sockets. */
+/** Errors from file systems that do not support hard links to sockets. */
 const NO_LINKS = ["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS"];
 
 export interface SocketOwner {
@@ -29,10 +30,13 @@ export interface SocketOwner {
   readonly port: number;
 }
 
-/** What Postgres and its clients are told: the folder in the state directory, or a link to it if that path will not do. */
+/**
+ * Returns the socket directory for PostgreSQL and its clients: the real path, or the symbolic link if that path is
+ * unusable.
+ */
 export function socketDirFor(stateDir: string): string {
   const inside = folderOf(stateDir);
-  // Postgres and libpq take a list of folders, and a comma for the end of one.
+  // PostgreSQL and libpq treat a comma as a list separator.
   const isOne = !inside.includes(",");
   if (isOne && Buffer.byteLength(inside + SOCKET_FILE_LONGEST) <= SOCKET_PATH_BYTES_MAX) return inside;
   const name = createHash("sha256").update(resolve(stateDir)).digest("hex").slice(0, 16);
@@ -48,8 +52,9 @@ export function socketFile(folder: string, port: number): string {
 }
 
 /**
- * Makes the folder with mode 0700 for Postgres' user: any user who can enter it is trusted as superuser. Makes the link to
- * it as well, and refuses one that another user made, since every user may create one in the temporary directory.
+ * Creates the directory with mode 0700 for PostgreSQL's OS user, since anyone with access is trusted as a superuser.
+ * Also creates the link if needed. A link owned by another user is refused, since anyone can write to the temporary
+ * directory.
  */
 export async function makeSocketDir(stateDir: string, user: OsUser): Promise<string> {
   const folder = folderOf(stateDir);
@@ -65,13 +70,15 @@ async function makePrivate(path: string, user: OsUser): Promise<void> {
     return await giveTo(user, path);
   } catch (error) {
     if (!hasCode(error, "EEXIST"))
-      throw new Error(`cannot create the socket directory ${path}; check the owner of its parent`, { cause: error });
+      throw new Error(`could not create socket directory ${path}. Hint: check the owner of its parent directory.`, {
+        cause: error,
+      });
   }
   const info = await lstat(path);
   const closed = info.isDirectory() && (info.mode & 0o077) === 0;
   if (closed && info.uid === user.uid) return;
   if (!closed || info.uid !== process.geteuid?.()) throw notPrivate(path, user);
-  // A sidecar that runs as root was killed before it changed the owner. No other user can have entered the directory.
+  // A sidecar running as root was killed before it changed the owner. No other user can have had access.
   await giveTo(user, path);
 }
 
@@ -81,19 +88,20 @@ async function makeLink(address: string, folder: string, user: OsUser): Promise<
     if (info.uid !== user.uid && info.uid !== process.geteuid?.())
       throw new CodedError(
         "socket_link_not_owned",
-        `${address} has to be a link of user ${user.name} to ${folder}; remove it`,
+        `${address} is owned by another user, but must be a symbolic link to ${folder} owned by ${user.name}. ` +
+          "Hint: remove it.",
       );
     if (info.isSymbolicLink() && (await readlink(address)) === folder) return;
-    // An older sidecar had the socket itself there. This one starts Postgres anew.
+    // An older sidecar kept the socket itself there. It is not in use, since PostgreSQL is about to be started.
     await rm(address, { recursive: true });
   }
   await symlink(folder, address);
 }
 
 /**
- * A running Postgres never makes its socket again. So the sidecar gives it a second name, by which it connects, and puts
- * back the one that was removed.
- * @returns the folder by which this process connects; null: both names are gone, or an older sidecar chose another place.
+ * A running server never recreates its socket. The sidecar therefore connects through a second hard link, and restores
+ * whichever of the two was removed.
+ * @returns the directory to connect through, or null if both links are gone or an older sidecar used another location.
  */
 export async function holdSocket({ stateDir, user, port }: SocketOwner): Promise<string | null> {
   const state = resolve(stateDir);
@@ -114,9 +122,9 @@ export async function holdSocket({ stateDir, user, port }: SocketOwner): Promise
 }
 
 /**
- * Before a sidecar connects to a Postgres whose socket an older sidecar put into the temporary directory: another user
- * could have made this directory, once it was cleaned up, and answer in the place of Postgres.
- * @throws if the directory is not private to Postgres' user.
+ * Checks a socket directory that an older sidecar created in the temporary directory. After a cleanup, another user
+ * could have recreated it to impersonate the server.
+ * @throws if the directory is not private to PostgreSQL's OS user.
  */
 export async function checkSocketDir(path: string, user: OsUser): Promise<void> {
   const info = await lstat(path);
@@ -126,18 +134,18 @@ export async function checkSocketDir(path: string, user: OsUser): Promise<void> 
 function notPrivate(path: string, user: OsUser): Error {
   return new CodedError(
     "socket_directory_not_private",
-    `the socket directory ${path} has to be a directory of user ${user.name} with mode 0700; remove it`,
+    `socket directory ${path} must be a directory owned by user ${user.name} with mode 0700. Hint: remove it.`,
   );
 }
 
-/** Removes all of it after a clean stop. */
+/** Removes the socket files, directory and link after a clean shutdown. */
 export async function removeSocketDir({ stateDir, port }: Pick<SocketOwner, "stateDir" | "port">): Promise<void> {
   await clearSockets(stateDir, port);
   for (const path of new Set([socketDirFor(stateDir), folderOf(stateDir)]))
     await rm(path, { recursive: true, force: true });
 }
 
-/** Removes the files of a killed Postgres: a stale lock file that names a living process blocks the next start. */
+/** Removes a killed server's socket files. A stale lock file blocks the next start if its PID has been reused. */
 export async function clearSockets(stateDir: string, port: number): Promise<void> {
   const socket = socketFile(folderOf(stateDir), port);
   for (const path of [socket, `${socket}.lock`, socketFile(join(resolve(stateDir), SPARE_FOLDER), port)])
@@ -146,13 +154,13 @@ export async function clearSockets(stateDir: string, port: number): Promise<void
 
 const OWN_FILES = "/proc/self/fd";
 
-/** The directories that this process holds open, by their paths. */
+/** File descriptors of the directories that this process keeps open, by path. */
 const held = new Map<string, number>();
 
 /**
- * A folder of a directory, by a path that is short enough. If its own one is too long, the way leads over the open
- * directory, which this process alone can take: no other program can put another folder there.
- * @returns null if this system has no such way.
+ * Returns a path to a subdirectory within the length limit. If the real path is too long, it goes through
+ * /proc/self/fd, which no other process can redirect.
+ * @returns null if /proc is unavailable.
  */
 function shortPath(directory: string, folder: string, bytesMax: number): string | null {
   const path = join(directory, folder);

@@ -3,7 +3,7 @@ import type { NodeId } from "../../core/ruleset/ruleset.js";
 import type { Credentials } from "../../runtime/ports.js";
 import type { Place } from "./place.js";
 
-/** Another node's Postgres, as the source of a clone or a rewind. */
+/** Another node's server, as the source of a clone or a rewind. */
 export interface Source {
   readonly place: Place;
   readonly credentials: Credentials;
@@ -19,18 +19,21 @@ export interface SourcesOptions {
   readonly credentials: () => Credentials | null;
 }
 
-/** Without a source the leader is copied. */
+/** The source defaults to the leader. */
 interface CopyOrder {
   readonly leader: NodeId;
   readonly source?: NodeId;
   readonly term: Term;
 }
 
-/** Looks up where another node's Postgres is, and how to log in there. */
+/** Looks up the address and credentials of another node's server. */
 export class Sources {
   constructor(private readonly options: SourcesOptions) {}
 
-  /** The name is no follower's, so no commit counts the connection. @throws while address or password are unknown. */
+  /**
+   * The application name differs from a follower's, so the connection never counts toward a quorum. @throws if the
+   * address or password is unknown.
+   */
   of({ leader, source = leader, term }: CopyOrder, what: "clone" | "rewind"): Source {
     const { self, replicationUser } = this.options;
     const credentials = this.credentials();
@@ -39,14 +42,15 @@ export class Sources {
 
   place(node: NodeId): Place {
     const place = this.options.placeOf(node);
-    if (place === null) throw new Error(`no address is known for ${node}; add it to the configuration`);
+    if (place === null)
+      throw new Error(`no address is known for node ${node}. Hint: add the node to the configuration.`);
     return place;
   }
 
   credentials(): Credentials {
     const credentials = this.options.credentials();
     if (credentials === null)
-      throw new Error("the replication password is not known here yet; it comes with the leader's next Follow");
+      throw new Error("this node has not yet received the replication password from the leader");
     return credentials;
   }
 }

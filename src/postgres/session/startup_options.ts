@@ -1,11 +1,11 @@
 /**
- * Settings of the sidecar's own connections. They travel in the startup packet, where they beat ALTER ROLE and ALTER
- * DATABASE, and are in force before the first statement. Postgres refuses a connection with a name that it does not know.
+ * Session parameters of the sidecar's connections. Sent in the startup packet, they override ALTER ROLE and ALTER
+ * DATABASE and apply before the first statement. PostgreSQL rejects a connection with an unknown parameter.
  */
 
-/** What would keep the sidecar out, or give it fewer rights. */
+/** Overrides parameters that could lock the sidecar out or reduce its privileges. */
 const TO_GET_IN: Readonly<Record<string, string>> = {
-  // A missing library ends each new session.
+  // A missing library would terminate every new session.
   session_preload_libraries: "",
   local_preload_libraries: "",
   role: "none",
@@ -13,12 +13,12 @@ const TO_GET_IN: Readonly<Record<string, string>> = {
 };
 
 /**
- * Else an object of a user could stand in for one of Postgres with the same name: the owner of a database sets the path of all
- * sessions there. It would run with the rights of the session.
+ * A database owner can set the search path of all its sessions. A user's object could then shadow a built-in one and
+ * run with the session's privileges.
  */
 const NAMES_OF_POSTGRES: Readonly<Record<string, string>> = { search_path: "pg_catalog" };
 
-/** What changes the meaning of a statement, makes it fail, or fills the log with the sidecar's looks. */
+/** Overrides parameters that could change the meaning of a statement, make it fail, or log every poll. */
 const TO_WORK: Readonly<Record<string, string>> = {
   session_replication_role: "replica",
   default_transaction_read_only: "off",
@@ -45,30 +45,30 @@ const TO_WORK: Readonly<Record<string, string>> = {
   log_min_duration_statement: "-1",
 };
 
-/** A value for `options` of a connection that runs SQL. */
+/** Returns `options` for a superuser's SQL connection. */
 export function sqlOptions(major: number, more: Readonly<Record<string, string>>): string {
   const newer = major >= 17 ? { transaction_timeout: "0", event_triggers: "off" } : {};
   return written({ ...TO_GET_IN, ...NAMES_OF_POSTGRES, ...TO_WORK, ...newer, ...more });
 }
 
-/** A value for `options` of a walsender. With a database it runs SQL as well. */
+/** Returns `options` for a replication connection, which can also run SQL if it names a database. */
 export function walsenderOptions(): string {
   return written({ ...TO_GET_IN, ...NAMES_OF_POSTGRES });
 }
 
-/** What any role may set: a database or the server may have limits for its clients. */
+/** Disables timeouts that the server or database may set. Any role can set these. */
 const TO_STAY: Readonly<Record<string, string>> = {
   statement_timeout: "0",
   lock_timeout: "0",
   idle_session_timeout: "0",
 };
 
-/** A value for `options` of a connection as another role than a superuser, which may not set the others. */
+/** Returns `options` for a non-superuser, who cannot set the other parameters. */
 export function roleOptions(more: Readonly<Record<string, string>> = {}): string {
   return written({ ...NAMES_OF_POSTGRES, ...TO_STAY, ...more });
 }
 
-/** The same for a Postgres of any version that no sidecar has started. */
+/** Returns `options` for an unmanaged server of any version. */
 export function foreignOptions(): string {
   return written(NAMES_OF_POSTGRES);
 }

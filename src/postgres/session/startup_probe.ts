@@ -1,19 +1,19 @@
 /**
- * Connects to Postgres as a client would, and reads its first answer. A reload of the hba file proves nothing, so this
- * is how the sidecar knows whether the door is open: docs/development/postgres.md#client-access
+ * Sends a startup packet as a client would and reads the first response. A reload of pg_hba.conf reports no result, so
+ * this is how the sidecar verifies client access: docs/development/postgres.md#client-access
  */
 import { connect } from "node:net";
 import { socketFile } from "./socket_dir.js";
 
-/** Where Postgres listens; a host that starts with `/` is a socket directory, as in libpq. */
+/** A host that starts with `/` is a socket directory, as in libpq. */
 export interface ProbeTarget {
   readonly host: string;
   readonly port: number;
 }
 
 /**
- * The answer to a client. `shut`: the hba file refuses it (28000). `open`: Postgres asks for a password. `unknown`:
- * neither, with the reason, such as a start under way, too many connections or no answer.
+ * `shut`: rejected by pg_hba.conf (28000). `open`: the server requested a password. `unknown`: anything else, such as a
+ * server that is starting up, has too many connections or does not respond.
  */
 export type ProbeAnswer =
   | { readonly kind: "shut" }
@@ -21,28 +21,28 @@ export type ProbeAnswer =
   | {
       readonly kind: "unknown";
       readonly reason: string;
-      /** The SQLSTATE, if the server answered with an error. */
+      /** The SQLSTATE, if the server returned an error. */
       readonly code?: string | undefined;
       readonly timedOut?: true;
     };
 
-/** The role of the probe. It does not exist, and Postgres asks an unknown role for its password all the same. */
+/** This role does not exist, but PostgreSQL requests a password for unknown roles too. */
 export const PROBE_ROLE = "quorate_probe";
 
 const PROTOCOL_3 = 196608;
 const REFUSED_BY_HBA = "28000";
 const AUTHENTICATION_SASL = 10;
-/** An ErrorResponse with a detail and a hint is far below this. */
+/** Far larger than an ErrorResponse with detail and hint. */
 const ANSWER_BYTES_MAX = 16_384;
 
-/** Never rejects: no answer is `unknown`. */
+/** Never rejects. Failures yield `unknown`. */
 export function probe(target: ProbeTarget, timeoutMs: number): Promise<ProbeAnswer> {
   return new Promise((done) => {
     const socket = target.host.startsWith("/")
       ? connect({ path: socketFile(target.host, target.port) })
       : connect({ host: target.host, port: target.port });
     const deadline = setTimeout(
-      () => finish({ kind: "unknown", reason: `no answer within ${timeoutMs} ms`, timedOut: true }),
+      () => finish({ kind: "unknown", reason: `no response within ${timeoutMs} ms`, timedOut: true }),
       timeoutMs,
     );
     const finish = (answer: ProbeAnswer): void => {
@@ -58,7 +58,7 @@ export function probe(target: ProbeTarget, timeoutMs: number): Promise<ProbeAnsw
       if (answer !== null) finish(answer);
     });
     socket.on("error", (error) => finish(unknown(error.message)));
-    socket.on("close", () => finish(unknown("closed without an answer")));
+    socket.on("close", () => finish(unknown("connection closed without a response")));
   });
 }
 
@@ -70,19 +70,19 @@ export function startupPacket(): Buffer {
   return Buffer.concat([head, body]);
 }
 
-/** The answer in the bytes so far; null while the first message is incomplete. */
+/** Parses the bytes received so far. Returns null while the first message is incomplete. */
 export function readAnswer(received: Buffer): ProbeAnswer | null {
   if (received.length < 5) return null;
   const kind = String.fromCharCode(received.readUInt8(0));
   const length = received.readInt32BE(1);
-  if (length < 4 || length > ANSWER_BYTES_MAX) return unknown("the answer does not come from a Postgres");
+  if (length < 4 || length > ANSWER_BYTES_MAX) return unknown("the response is not from a PostgreSQL server");
   if (received.length < 1 + length) return null;
   const body = received.subarray(5, 1 + length);
   if (kind === "R" && body.length >= 4) {
     const request = body.readInt32BE(0);
-    return request === AUTHENTICATION_SASL ? { kind: "open" } : unknown(`authentication request ${request}`);
+    return request === AUTHENTICATION_SASL ? { kind: "open" } : unknown(`unexpected authentication request ${request}`);
   }
-  if (kind !== "E") return unknown(`message ${JSON.stringify(kind)}`);
+  if (kind !== "E") return unknown(`unexpected message type ${JSON.stringify(kind)}`);
   const fields = body.toString("utf8").split("\0");
   const code = fields.find((field) => field.startsWith("C"))?.slice(1);
   const message = fields.find((field) => field.startsWith("M"))?.slice(1);

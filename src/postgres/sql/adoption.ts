@@ -1,9 +1,9 @@
-/** What of a Postgres that is not adopted yet could stand in the way, and where its log ends. */
+/** Reads an unmanaged server's WAL position and everything that could block its adoption. */
 export const ADOPTION_FACTS = `
   select pg_is_in_recovery() as in_recovery,
          (case when pg_is_in_recovery() then greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())
                else pg_current_wal_flush_lsn() end)::text as lsn,
-         -- A copy that was once started by itself receives the log of the primary, and cannot replay it.
+         -- A standby that once ran as a primary receives WAL but cannot replay it.
          (case when not pg_is_in_recovery() then null
                when pg_is_wal_replay_paused() or current_setting('recovery_min_apply_delay') <> '0' then null
                else pg_last_wal_replay_lsn() end)::text as replayed,
@@ -11,7 +11,7 @@ export const ADOPTION_FACTS = `
          to_regnamespace('quorate') is not null as has_rules,
          exists (select from pg_roles where rolname = $1) as has_role,
          exists (select from pg_stat_progress_basebackup) as backs_up,
-         -- The names that these programs give themselves. People choose others that are like them, for standbys and for tools.
+         -- Match only the names that these tools set themselves. Users choose similar ones for standbys and scripts.
          (select min(application_name) from pg_stat_activity
            where backend_type = 'client backend' and application_name ~ '^(Patroni( heartbeat| restapi)?|repmgrd?|pg_auto.*)$') as manager,
          case when current_setting('archive_mode') <> 'off' then current_setting('archive_command') else '' end as archives,
@@ -20,7 +20,7 @@ export const ADOPTION_FACTS = `
 export type AdoptionFactsRow = {
   in_recovery: boolean;
   lsn: string | null;
-  /** Null: it replays later on purpose, or is a primary. */
+  /** Null on a primary, and if replay is deliberately paused or delayed. */
   replayed: string | null;
   received_timeline: number | null;
   has_rules: boolean;
@@ -31,7 +31,7 @@ export type AdoptionFactsRow = {
   config_file: string;
 };
 
-/** What a configuration of Quorate has to know of a Postgres that it is written for. */
+/** Reads what is needed to generate a Quorate configuration for an existing server. */
 export const PLAN_FACTS = `
   select current_setting('server_version') as version,
          current_setting('data_directory') as data_directory,
@@ -63,8 +63,8 @@ export type PlanFactsRow = {
 };
 
 /**
- * For `with`: the last line of each setting in the files that Postgres has read. `pg_settings` tells nothing of a line if a
- * role, a database or the session itself has another value, and the sidecar's own sessions bring many.
+ * A CTE with the last line for each parameter in the configuration files. `pg_settings` hides that value if the role,
+ * database or session overrides it, as the sidecar's sessions often do.
  */
 export const FILED_SETTINGS = `
   filed as (
@@ -72,10 +72,10 @@ export const FILED_SETTINGS = `
       from pg_file_settings where error is null
      order by lower(name), seqno desc)`;
 
-/** Sources of a value that hides the server's from this session. */
+/** Sources that override the server-wide value in this session. */
 export const OF_SESSIONS = `('global', 'database', 'user', 'database user', 'client', 'session')`;
 
-/** Every setting of the server that is not a default, with its unit, as a configuration file would say it. */
+/** All non-default server parameters, with units, in configuration file syntax. */
 export const PLAN_SETTINGS = `
   with ${FILED_SETTINGS}
   select s.name, case when s.source in ${OF_SESSIONS} then f.setting else current_setting(s.name) end as value

@@ -1,6 +1,6 @@
 /**
- * Whether the clients of one server can authenticate under another set of pg_hba.conf rules. An adoption and a migration both
- * replace the rules under running applications.
+ * Queries for checking whether a server's clients can authenticate under different pg_hba.conf rules. Adoption and
+ * migration both replace the rules while applications are running.
  */
 
 /** Returns the single text value of a query. */
@@ -14,14 +14,14 @@ export interface HbaRule {
   /** In CIDR notation, `all`, or a host name. Null for `local`. */
   readonly address: string | null;
   readonly method: string;
-  /** The server does not reveal its rules, so the addresses of its clients are unknown. */
+  /** The server's rules are not readable, so the addresses of its clients are unknown. */
   readonly assumed?: true;
 }
 
-/** `unknown`: the server does not reveal passwords. */
+/** `unknown`: the server's passwords are not readable. */
 export type PasswordKind = "scram" | "md5" | "none" | "unknown";
 
-/** What a node uses while `postgres.hba` is empty. */
+/** The rules that apply if `postgres.hba` is empty. */
 export const DEFAULT_RULES: readonly HbaRule[] = [
   { type: "host", databases: ["all"], users: ["all"], address: "all", method: "scram-sha-256" },
 ];
@@ -42,7 +42,7 @@ const PASSWORDS = `
            case when rolpassword is null or rolvaliduntil < now() then 'none' when rolpassword like 'md5%' then 'md5' else 'scram' end)), '[]')::text
     from pg_catalog.pg_authid`;
 
-/** For each login role and database: the rules whose user and database fields match, as the server matches them. */
+/** For each login role and database, the rules whose user and database fields match. */
 const MATCHES = `
   with recursive member(role, of) as (
     select oid, oid from pg_catalog.pg_roles where rolcanlogin
@@ -68,7 +68,7 @@ const MATCHES = `
 
 const INSUFFICIENT_PRIVILEGE = "42501";
 
-/** Null: only a superuser may read it. */
+/** Returns null if the role lacks the privilege. */
 async function readIfAllowed<T>(query: QueryValue, sql: string): Promise<T | null> {
   try {
     return JSON.parse((await query(sql)) ?? "null") as T;
@@ -97,7 +97,7 @@ export interface RoleLogin {
   readonly after: readonly HbaRule[];
 }
 
-/** @param query on the server that clients use now. @param after the rules that they are going to meet. */
+/** @param query runs on the server that clients currently use. @param after the new rules. */
 export async function readLogins(
   query: QueryValue,
   databases: readonly string[],

@@ -1,23 +1,23 @@
 export type SettingWaitingRow = {
   name: string;
-  /** The value in the unit of the setting, as in pg_settings. `boot` is the default in the same unit. */
+  /** The value in the parameter's base unit, as in pg_settings. `boot` is the default in the same unit. */
   raw: string;
   boot: string | null;
   /** The value as SHOW prints it. */
   shown: string;
   on_command_line: boolean;
   pending: boolean;
-  /** The value in the settings files; null: no file has one. */
+  /** The value in the configuration files, or null if none sets it. */
   filed: string | null;
   altered: boolean;
-  /** Why Postgres does not accept the value of the files; null: it is in force, or waits for a restart. */
+  /** Why PostgreSQL rejects the value in the files. Null if it is in effect or pending a restart. */
   error: string | null;
 };
 
 /**
- * $1: further settings to return. If several lines of the files set a name, the last one counts. `pending_restart` is
- * true also for a setting of the command line if a file says something else, although no restart would change it. Postgres
- * calls the source of hba_file and other paths `override` then: Patroni leaves one in its file.
+ * $1 lists additional parameters to return. The last line for a name wins. `pending_restart` is also true for a command
+ * line parameter that a file sets differently, although a restart would not change it. For hba_file and other paths,
+ * the source is then `override`; Patroni leaves such a line in its file.
  */
 export const SETTINGS_WAITING = `
   with filed as materialized (
@@ -34,20 +34,20 @@ export const SETTINGS_WAITING = `
 
 export type SettingsLoadRow = { loaded_at: string };
 
-/** When Postgres last loaded its settings files. Until that changes, `SETTINGS_WAITING` has nothing new. */
+/** When PostgreSQL last loaded its configuration. The result of `SETTINGS_WAITING` changes only with this time. */
 export const SETTINGS_LOAD = "select pg_conf_load_time()::text as loaded_at";
 
 export type HbaRefusedRow = { line: number; file: string | null; error: string };
 
-/** What Postgres refuses of the present hba file. It reads the file for this, and puts nothing in force. */
+/** The errors in the current pg_hba.conf. The view parses the file without applying it. */
 export function hbaRefused(major: number): string {
-  // A line that is only of no use, such as hostssl without TLS, is read nevertheless and has a type.
+  // A line that can never match, such as hostssl without TLS, is still loaded and has a type.
   return `select line_number as line, ${major >= 16 ? "file_name" : "null::text"} as file, error
             from pg_hba_file_rules where error is not null and type is null order by line_number`;
 }
 
 export type IdentRefusedRow = { line: number; error: string };
 
-/** What Postgres refuses of the present ident file. After its next start it knows no user name map at all. */
+/** The errors in the current pg_ident.conf. With any error, the next start loads no user name maps. */
 export const IDENT_REFUSED = `
   select line_number as line, error from pg_ident_file_mappings where error is not null order by line_number`;

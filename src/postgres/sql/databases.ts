@@ -2,7 +2,7 @@ export const DATABASES = "select oid::text, datname as name from pg_database whe
 
 export type DatabaseRow = { oid: string; name: string };
 
-/** Unlogged tables of this database that have rows. */
+/** Counts the non-empty unlogged tables of the current database. */
 export const UNLOGGED_TABLES = `
   select count(*)::int as tables from pg_class
   where relpersistence = 'u' and relkind = 'r' and pg_relation_size(oid) > 0`;

@@ -1,9 +1,9 @@
-/** The notes of `quorate move`: src/move/notes.ts makes them, in a database of their own. */
+/** The database in which `quorate move` stores the migration state. */
 export const MOVE_DATABASE = "quorate_move";
 
 export type MoveOwnerRow = { owner: string; superuser: boolean; replication: boolean };
 
-/** Any role with CREATEDB can take the name. No row: the database does not exist. */
+/** Any role with CREATEDB can create a database with this name. Returns no row if it does not exist. */
 export const MOVE_OWNER = `
   select rolname::text as owner, rolsuper as superuser, rolreplication as replication
     from pg_database join pg_roles r on r.oid = datdba where datname = '${MOVE_DATABASE}'`;
@@ -11,11 +11,12 @@ export const MOVE_OWNER = `
 export type MoveTrustRow = { untrusted: string | null; ready: boolean };
 
 /**
- * Run in the migration database before any other statement; it reads only the catalogs. `untrusted` names the first object
- * through which another role could run code in this session or forge the state. `ready`: the tables exist.
+ * Must run in the migration database before any other statement, and reads only catalogs. `untrusted` describes the
+ * first object through which another role could run code in this session or forge the state. `ready` means that the
+ * tables exist.
  *
- * Superusers and the login role are trusted, and so is the default role of the login. `current_user` is not: the owner of
- * the database can choose it with ALTER DATABASE SET role.
+ * Superusers, the login role and its default role are trusted. `current_user` is not, because the database owner can
+ * choose it with ALTER DATABASE SET role.
  */
 export const MOVE_TRUST = `
   with trusted as (
@@ -59,7 +60,10 @@ export const MOVE_NOTES = `
 
 export const SAY_OF_CLIENTS = "update quorate_move.clients set said = $1 where attempt = $2";
 
-/** Of the side that serves: how long the log for the other one lasts, in seconds. Null: it is kept for ever. */
+/**
+ * On the cluster that serves clients: for how many seconds the retained WAL covers a subscriber outage. Null if
+ * unlimited.
+ */
 export const MOVE_LOG_LASTS = `
   select (min(safe_wal_size) / greatest(1, (
            select wal_bytes / greatest(1, extract(epoch from pg_catalog.now() - stats_reset)) from pg_catalog.pg_stat_wal)))::float8 as seconds

@@ -1,7 +1,7 @@
 export type ObserveLeaderRow = {
   wal_flush_lsn: string;
   names: string;
-  /** Null, like all columns below, if no follower streams. */
+  /** This and the following columns are null if there is no walsender. */
   pid: number | null;
   application_name: string | null;
   state: string | null;
@@ -12,7 +12,7 @@ export type ObserveLeaderRow = {
   replay_lsn: string | null;
 };
 
-/** One statement: so the end of the WAL is at or above every flushed LSN that a follower reports. */
+/** A single statement, so that the primary's flush LSN is at least that of every follower. */
 export const OBSERVE_LEADER = `
   select r.pid, r.application_name, r.state, s.slot_name,
          r.sent_lsn::text, r.write_lsn::text, r.flush_lsn::text, r.replay_lsn::text,
@@ -28,7 +28,7 @@ export type ObserveStandbyRow = {
   replay_lsn: string | null;
   replay_paused: boolean;
   startup_wait: string | null;
-  /** Null, like all columns below, if it has no walreceiver. */
+  /** This and the following columns are null if there is no walreceiver. */
   receiver_busy: boolean | null;
   pid: number | null;
   status: string | null;
@@ -40,7 +40,9 @@ export type ObserveStandbyRow = {
   latest_end_lsn: string | null;
 };
 
-/** A walreceiver that waits for WAL, or for its leader, waits for no disk. Some waits for a disk have no name. */
+/**
+ * A walreceiver counts as busy unless it waits for WAL or for the primary, because some disk waits have no wait event.
+ */
 export const OBSERVE_STANDBY = `
   select pg_last_wal_receive_lsn()::text as receive_lsn,
          pg_last_wal_replay_lsn()::text as replay_lsn,
@@ -65,13 +67,13 @@ export type RevocationStateRow = {
   replay_lsn: string | null;
   pause_state: string;
   startup_wait: string | null;
-  /** Replay waits for a query or a lock of a client. */
+  /** Replay is blocked by a client's query or lock. */
   in_conflict: boolean;
 };
 
 /**
- * pg_stat_wal_receiver hides a walreceiver that is still connecting, so the process list is asked as well.
- * The replay LSN is read before the wait event: a process that waits has replayed at least that much.
+ * pg_stat_wal_receiver hides a walreceiver that is still connecting, so pg_stat_activity is checked too. The replay LSN
+ * is read before the wait event, so a waiting process has replayed at least that far.
  */
 export const REVOCATION_STATE = `
   select pg_conf_load_time()::text as loaded_at,
@@ -90,30 +92,30 @@ export type FlushLsnRow = { flush_lsn: string };
 export const FLUSH_LSN = "select pg_current_wal_flush_lsn()::text as flush_lsn";
 
 /**
- * Writes and flushes a small WAL record without waiting for a standby. One statement, so that no other query of the
- * session comes in between: the setting lasts until its own commit. The commit flushes, because the message has a
- * transaction id.
+ * Writes and flushes a small WAL record without waiting for a standby. As a single statement, it cannot interleave with
+ * other queries on the session, and the setting lasts until its commit. The commit flushes because the message has a
+ * transaction ID.
  */
 export const WAL_MARK = `
   select pg_logical_emit_message(set_config('synchronous_commit', 'local', true) = 'local', 'quorate', 'mark')`;
 
 export type SyncNamesRow = { names: string };
 
-/** As this session has loaded it. */
+/** The value as loaded by this session. */
 export const SYNC_NAMES = "select current_setting('synchronous_standby_names') as names";
 
 export type WalsenderCountedRow = {
   pid: number;
   application_name: string;
-  /** A follower of ours. Its name ends with the term. */
+  /** The connection is a follower's, whose application name ends with the term. */
   follower: boolean;
-  /** By the names that this walsender has loaded, its copy counts, and it releases commits. */
+  /** Under the value that this walsender has loaded, it is synchronous and releases commits. */
   counted: boolean;
-  /** It waits at the top of its loop, where it loads new settings first. */
+  /** The walsender is waiting at the top of its loop, where it processes a reload first. */
   asleep: boolean;
 };
 
-/** Base backups, and connections that have not begun to stream, neither count nor release anything. */
+/** Excludes base backups and connections that have not started streaming, which neither count nor release commits. */
 export const WALSENDERS_COUNTED = `
   select r.pid, r.application_name, r.application_name ~ '@[0-9]+$' as follower, r.sync_priority > 0 as counted,
          coalesce(a.wait_event = 'WalSenderMain', false) as asleep

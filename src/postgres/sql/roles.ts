@@ -2,7 +2,7 @@ import { escapeIdentifier, escapeLiteral } from "pg";
 import { OWN_RELATIONS } from "./ruleset_schema.js";
 
 export type RoleFactsRow = {
-  /** Null: there is no such role. */
+  /** Null if the role does not exist. */
   name: string | null;
   superuser: boolean;
   login: boolean;
@@ -12,17 +12,20 @@ export type RoleFactsRow = {
   expired: boolean;
   verifier: string | null;
   has_settings: boolean;
-  /** May connect to database postgres, as pg_rewind does. Null: there is no such database. */
+  /** Whether the role can connect to database postgres, as pg_rewind does. Null if that database does not exist. */
   connects: boolean | null;
   comment: string | null;
   /**
-   * Other roles would share any privilege that it is given: it has members, or owns objects such as a SECURITY DEFINER function.
-   * False for a superuser.
+   * Other roles would gain any privilege granted to this one, because it has members or owns objects such as a SECURITY
+   * DEFINER function. Always false for a superuser.
    */
   shared: boolean;
 };
 
-/** What the next failover needs of the roles $1, and of the database `postgres`. One row for each role, in this order. */
+/**
+ * The attributes of the roles in $1 and of database `postgres` that a failover depends on. Returns one row per role, in
+ * order.
+ */
 export const ROLE_FACTS = `
   select r.rolname::text as name, r.rolsuper as superuser, r.rolcanlogin as login, r.rolreplication as replication,
          r.rolconnlimit as connection_limit, r.rolpassword as verifier,
@@ -45,12 +48,12 @@ export const ROLE_FACTS = `
 
 export type FactsRow = RoleFactsRow & {
   in_recovery: boolean;
-  /** Whether the database with the tables of the sidecars is there, and lets new sessions in. */
+  /** Whether the database with the sidecar's tables exists, and whether it allows connections. */
   present: boolean;
   allows: boolean;
 };
 
-/** Utility statements take no parameters. The secret is a SCRAM verifier, so that no log holds the password. */
+/** Utility statements take no parameters. A SCRAM verifier is sent so that the password appears in no log. */
 export function alterRolePassword(role: string, verifier: string): string {
   return `alter role ${escapeIdentifier(role)} password ${escapeLiteral(verifier)}`;
 }
@@ -67,7 +70,7 @@ export function createReplicationRole(role: string, verifier: string): string {
   return `create role ${escapeIdentifier(role)} login replication password ${escapeLiteral(verifier)}`;
 }
 
-/** It reads every row of every table, and streams changes. */
+/** The role can read every row of every table and stream changes. */
 export function createFeedRole(role: string, verifier: string, comment: string): readonly string[] {
   const name = escapeIdentifier(role);
   return [
@@ -80,7 +83,7 @@ export function grantExecute(functions: readonly string[], role: string): string
   return `grant execute on function ${functions.join(", ")} to ${escapeIdentifier(role)}`;
 }
 
-/** What the next failover needs of a role of ours, whatever it was before. */
+/** Restores the attributes that a failover needs. */
 export function restoreRole(role: string, rights: "superuser" | "replication"): string {
   return `alter role ${escapeIdentifier(role)} ${rights} login connection limit -1 valid until 'infinity'`;
 }

@@ -1,4 +1,4 @@
-/** Without IF NOT EXISTS, so that it fails if another role was faster. */
+/** Omits IF NOT EXISTS, so that it fails if another role created the schema first. */
 export const SCHEMA_CREATE = "create schema quorate";
 
 /** The sidecar's relations. Unlike to_regclass, this needs no privilege on the schema. */
@@ -8,7 +8,7 @@ export const OWN_RELATIONS = `
 
 export type SchemaStateRow = {
   present: boolean;
-  /** A role other than a superuser that owns the schema or one of the sidecar's relations. */
+  /** A non-superuser that owns the schema or one of the sidecar's relations. */
   untrusted_owner: string | null;
   has_rulesets: boolean;
 };
@@ -22,5 +22,5 @@ export const SCHEMA_STATE = `
          ) as untrusted_owner,
          (select count(*) = 2 from own where relname in ('ruleset_history', 'current_ruleset')) as has_rulesets`;
 
-/** Lets one writer in at a time. With a lock timeout it fails on a user's lock instead of waiting for it. */
+/** Serializes writers. Used with a lock timeout, so that a user's lock makes it fail rather than wait. */
 export const RULESET_LOCK = "lock table quorate.ruleset_history in share row exclusive mode";

@@ -1,15 +1,12 @@
-/**
- * $2: whether to reserve WAL at once. Postgres must not recycle what a consumer needs before it connects, and a slot
- * without a reservation holds nothing.
- */
+/** $2 reserves WAL immediately. Otherwise the slot retains nothing until its consumer connects. */
 export const SLOT_CREATE = "select pg_create_physical_replication_slot($1, $2)";
 
 export const SLOT_DROP = "select pg_drop_replication_slot($1)";
 
 /**
- * Moves slots through which nobody streams here. Each slot ($1) moves as far as its consumer has the WAL ($2), and never
- * beyond the redo point: a restart of this Postgres, or a rewind from it, begins there. A leader that was a standby goes
- * on showing where its own replay ended.
+ * Advances each inactive slot ($1) to its consumer's LSN ($2), but never beyond the redo point, where a restart of this
+ * server or a rewind from it begins. The replay LSN applies only in recovery, since a promoted server keeps reporting
+ * its last one.
  */
 export const SLOTS_ADVANCE = `
   with wanted as materialized (
@@ -25,7 +22,7 @@ export const SLOTS_ADVANCE = `
 
 export type SlotRow = { slot_name: string; active_pid: number | null; lost: boolean; pins_rows: boolean };
 
-/** `_` is a wildcard of LIKE, so it is escaped: a user's slot must not pass for one of the sidecar. */
+/** Escapes `_`, a LIKE wildcard, so that a user's slot cannot match. */
 export const SLOTS_OURS = `
   select slot_name, active_pid, wal_status is not distinct from 'lost' as lost,
          xmin is not null or catalog_xmin is not null as pins_rows
@@ -33,30 +30,30 @@ export const SLOTS_OURS = `
    where slot_type = 'physical' and slot_name like replace($1, '_', '\\_')
    order by slot_name`;
 
-/** A replication slot of a user, or the slot of the archive. LSNs as text. */
+/** A user's replication slot or the archive slot, with LSNs as text. */
 export type UserSlot = {
   slot_name: string;
   slot_type: "physical" | "logical";
   database: string | null;
-  /** Null: nothing streamed through it yet. */
+  /** Null if the slot has never been used. */
   restart_lsn: string | null;
   active: boolean;
-  /** `lost` or `unreserved`: Postgres has removed its WAL, or is about to. */
+  /** `lost` or `unreserved` if its WAL has been or is about to be removed. */
   wal_status: string | null;
-  /** How much WAL may still be written until Postgres removes what this slot needs; null: there is no limit, or it is lost. */
+  /** How much more WAL can be written before the slot loses WAL. Null if unlimited or already lost. */
   safe_bytes: number | null;
-  /** What `max_slot_wal_keep_size` allows a slot to hold back. */
+  /** `max_slot_wal_keep_size` in bytes. */
   keep_bytes: number;
-  /** Postgres keeps a logical slot on followers if it is marked so, from version 17 on. */
+  /** The logical slot is synchronized to standbys (PostgreSQL 17 and later). */
   failover: boolean;
-  /** Postgres itself made this copy of the leader's slot. */
+  /** PostgreSQL synchronized this slot from the primary. */
   synced: boolean;
   pins_rows: boolean;
 };
 
 export type UserSlotsRow = { in_recovery: boolean; slots: readonly UserSlot[] };
 
-/** Postgres 15 has neither `failover` nor `synced`, so the row is read as JSON. $1: the slot of the archive. */
+/** Reads the row as JSON, because PostgreSQL 15 has no `failover` and `synced` columns. $1 is the archive slot. */
 export const USER_SLOTS = `
   select pg_is_in_recovery() as in_recovery,
          (select coalesce(json_agg(json_build_object(

@@ -21,19 +21,19 @@ interface Outcome {
 }
 
 export interface RefusedLine {
-  /** From 0. */
+  /** Zero-based. */
   readonly index: number;
   readonly error: string;
 }
 
-/** Begins the comment that stands for a refused line, and for all below it. */
+/** Prefix of the comment that replaces a rejected line and all following lines. */
 const REFUSED = "# refused: ";
-/** Ends what the door says. Lines below it are only read, and take effect for nobody. */
+/** Separates the effective rules from lines that are only being validated, which no connection can reach. */
 const TRIED = "# Quorate tries the lines below; nobody gets as far as that.";
 
 /**
- * The operator's hba lines that Postgres takes. With one wrong line it keeps the lines that it has, and at its next
- * start it has none: docs/development/postgres.md#client-access
+ * Determines which `postgres.hba` lines PostgreSQL accepts. One invalid line makes it ignore a reload and load no rules
+ * at the next start: docs/development/postgres.md#client-access
  */
 export class AcceptedHba {
   private known: Outcome | null | undefined;
@@ -41,18 +41,21 @@ export class AcceptedHba {
 
   constructor(private readonly options: AcceptedHbaOptions) {}
 
-  /** The lines for an open door. A running Postgres reads new ones first, and no client is let in by them meanwhile. */
+  /**
+   * Returns the lines to use while client access is open. The running server first validates new lines without applying
+   * them.
+   */
   async settle(instance: Instance, wanted: readonly string[]): Promise<readonly string[]> {
     const { version } = instance.start.binaries;
     this.known ??= await this.read();
     const before = this.known;
     const same = before !== null && before.version === version && sameLines(before.wanted, wanted);
-    // The files that lines refer to may have changed.
+    // Referenced files may have changed.
     const outcome =
       same && !wanted.some(refersToFile)
         ? before
         : { version, wanted, ...(await choose(wanted, before?.lines ?? null, (lines) => tryLines(instance, lines))) };
-    // Clients wait for the door: a first start without lines has nothing to note.
+    // Clients are waiting, so skip the write on a first start without lines.
     if (before === null && wanted.length === 0) this.known = outcome;
     else if (outcome !== before) await this.write(outcome, instance);
     this.tell(outcome);
@@ -64,7 +67,7 @@ export class AcceptedHba {
     const text = JSON.stringify(troubles);
     if (text === this.told) return;
     this.told = text;
-    for (const trouble of troubles) this.options.warn(`${trouble.text}; next: ${trouble.next}`, trouble.code);
+    for (const trouble of troubles) this.options.warn(`${trouble.text}. Hint: ${trouble.next}`, trouble.code);
     this.options.tell(troubles);
   }
 
@@ -85,8 +88,8 @@ export class AcceptedHba {
 }
 
 /**
- * If Postgres refuses a line, the last lines that worked stay. Without any, those above the first refused one count and
- * none below it: the refused one may have been a `reject`.
+ * If PostgreSQL rejects a line, the last working lines are kept. If there are none, only the lines above the rejected
+ * one are used, since it may have been a `reject` rule.
  */
 export async function choose(
   wanted: readonly string[],
@@ -98,11 +101,11 @@ export async function choose(
   const [first] = refused;
   if (first === undefined) return { lines: wanted, refused };
   if (worked !== null && (await attempt(worked)).length === 0) return { lines: worked, refused };
-  // The comment keeps the list from being empty, which would mean the default lines.
+  // The comment keeps the list from being empty, which would select the default rules.
   return { lines: [...wanted.slice(0, first.index), `${REFUSED}line ${first.index + 1} of postgres.hba`], refused };
 }
 
-/** Writes the lines below a rule that refuses everybody, lets Postgres read the file, and puts it back. */
+/** Appends the lines below rules that reject everyone, has PostgreSQL parse the file, and restores it. */
 async function tryLines(instance: Instance, lines: readonly string[]): Promise<readonly RefusedLine[]> {
   const { user, session, start } = instance;
   const path = instance.running.hbaFile;
@@ -143,11 +146,13 @@ export function hbaTrouble(
     lines === undefined
       ? ""
       : above
-        ? `; ${index === 0 ? "no client gets in" : "only the lines above it are in force"}`
-        : "; the last lines that worked stay in force";
+        ? `; ${index === 0 ? "no client can connect" : "only the preceding lines are in effect"}`
+        : "; the last working lines remain in effect";
   return {
     code: "hba_refused",
-    text: `Postgres refuses line ${index + 1} of postgres.hba, ${JSON.stringify(wanted[index] ?? "")}: ${error}${instead}`,
+    text:
+      `PostgreSQL rejects line ${index + 1} of postgres.hba, ${JSON.stringify(wanted[index] ?? "")}: ` +
+      `${error}${instead}`,
     next: "correct the line in the configuration, and restart the sidecar",
   };
 }

@@ -16,40 +16,40 @@ import { troubleOf, wouldNotStart } from "./troubles.js";
 export interface AcceptedSettingsOptions {
   readonly tell: (troubles: readonly Trouble[]) => void;
   readonly warn: (text: string, cause: unknown) => void;
-  /** Called when a line was taken out for which a running Postgres may have refused to reload anything. */
+  /** Called after removing a line that may have made the running server ignore reloads. */
   readonly mended: () => void;
 }
 
 interface Seen {
   readonly wanted: SafeStartOptions;
-  /** Folder and version of Postgres' programs. */
+  /** Directory and version of the PostgreSQL binaries. */
   readonly programs: string;
-  /** All files and folders on which the outcome depends. */
+  /** All files and directories on which the outcome depends. */
   readonly paths: readonly string[];
-  /** How they looked before they were read. */
+  /** Their fingerprint, taken before they were read. */
   readonly looks: string;
   readonly outcome: SafeStartOptions;
 }
 
 /**
- * The settings with which Postgres starts: those of the operator that it takes, and for a refused one the last value
- * that worked: docs/development/postgres.md#parameter-validation
+ * Determines the settings with which PostgreSQL starts: the configured ones that it accepts, and the last working value
+ * for each rejected one: docs/development/postgres.md#parameter-validation
  *
- * They are tried when something has changed on which the answer depends. A start needs no trial: it is one. Only if it
- * fails, and these settings never worked before, the refused ones are looked for.
+ * Settings are validated whenever an input changes. A start needs no separate validation. Rejected settings are
+ * searched for only if it fails with settings that have never worked.
  */
 export class AcceptedSettings {
   private readonly options: AcceptedSettingsOptions;
   private readonly folder: string;
   private readonly file: AcceptedFile;
   private last: Promise<unknown> = Promise.resolve();
-  /** What the start under way tries. */
+  /** The settings of the start in progress. */
   private starting: Stored | null = null;
-  /** The digest for which the last trial found out nothing: it is not repeated at once. */
+  /** Digest of the last inconclusive validation, which is not repeated immediately. */
   private untried = "";
   private settled = false;
   private told = "";
-  /** What the last look found, for the next one. */
+  /** Cached result of the last check. */
   private seen: Seen | null = null;
 
   constructor(wanted: SafeStartOptions, options: AcceptedSettingsOptions) {
@@ -59,16 +59,16 @@ export class AcceptedSettings {
   }
 
   /**
-   * Finds out what Postgres takes of these settings and of the files in its directory. Returns what a running one may
-   * reload.
+   * Validates these settings and the data directory's configuration files. Returns the settings that a running server
+   * may reload.
    *
-   * @param again also if nothing has changed that the sidecar knows of: a library may have been removed.
+   * @param again validates even if no known input has changed, since a library may have been removed.
    */
   settle(wanted: SafeStartOptions, again = false): Promise<SafeStartOptions> {
     return this.inTurn(() => this.settleNow(wanted, again));
   }
 
-  /** The settings for a start: those that are known to be accepted, else all that are wanted. */
+  /** Returns the settings for a start: the validated ones if they are current, otherwise all configured ones. */
   begin(wanted: SafeStartOptions): Promise<SafeStartOptions> {
     return this.inTurn(async () => {
       const { parts, digest } = await this.look(wanted);
@@ -76,14 +76,14 @@ export class AcceptedSettings {
       if (stored?.digest === digest) this.starting = stored;
       else {
         this.starting = { digest, accepted: parts, refused: [], worked: stored?.worked ?? null };
-        // What was refused of ALTER SYSTEM takes part in this start again.
+        // Previously rejected ALTER SYSTEM values are retried in this start.
         await putAside(wanted, []);
       }
       return withParts(wanted, this.starting.accepted);
     });
   }
 
-  /** The start that was begun last is done. */
+  /** Records that the last start succeeded. */
   async worked(wanted: SafeStartOptions): Promise<void> {
     await this.inTurn(async () => {
       const { starting } = this;
@@ -94,8 +94,8 @@ export class AcceptedSettings {
   }
 
   /**
-   * The start that was begun last has failed. Returns what to start Postgres with instead: what it accepts, or if that
-   * is the same, the settings of the last start that worked. Null: the settings are not to blame.
+   * Called when the last start has failed. Returns the settings to retry with: the accepted ones, or if these just
+   * failed, those of the last successful start. Returns null if the settings are not the cause.
    */
   async instead(wanted: SafeStartOptions, said: string): Promise<SafeStartOptions | null> {
     const tried = this.starting;
@@ -128,7 +128,10 @@ export class AcceptedSettings {
     return { parts, digest: await digestOf(wanted, parts), paths: [...paths, ...filesNamed(wanted, parts)] };
   }
 
-  /** Every two seconds. Reading the files takes some thirty calls, and seeing that none has changed a few at once. */
+  /**
+   * Runs every two seconds. Reading the files takes about thirty system calls, so a few parallel stats first check for
+   * changes.
+   */
   private async settleNow(wanted: SafeStartOptions, again: boolean): Promise<SafeStartOptions> {
     const { seen } = this;
     const programs = `${wanted.binaries.binDir} ${wanted.binaries.version}`;
@@ -137,7 +140,7 @@ export class AcceptedSettings {
     await makeFolder(wanted.stateDir, wanted.user);
     const found = await this.look(wanted);
     const outcome = await this.settleAnew(wanted, found, again);
-    // The first time the files were not known before they were read: one may have changed meanwhile.
+    // The fingerprint is valid only if the same files were known before reading, or one could have changed unnoticed.
     const complete = seen !== null && sameItems(seen.paths, found.paths);
     this.seen = { wanted, programs, paths: found.paths, looks: complete ? looks : "", outcome };
     return outcome;
@@ -149,7 +152,7 @@ export class AcceptedSettings {
     again: boolean,
   ): Promise<SafeStartOptions> {
     const stored = await this.file.read();
-    // An operator who has mended something restarts the sidecar.
+    // Revalidate after a sidecar restart, since the operator may have fixed the cause.
     const mended = !this.settled && (stored?.refused ?? []).length > 0;
     this.settled = true;
     if (!again && !mended && stored?.digest === digest) return this.take(wanted, stored);
@@ -165,7 +168,7 @@ export class AcceptedSettings {
       return await this.take(wanted, { digest, accepted: kept, refused, worked });
     } catch (error) {
       if (error instanceof NothingHelps) this.tell([wouldNotStart(error.message)]);
-      else this.options.warn(`cannot try the settings of Postgres: ${explain(error)}`, error);
+      else this.options.warn(`could not validate the PostgreSQL settings: ${explain(error)}`, error);
       this.untried = digest;
       return known;
     }
@@ -184,12 +187,12 @@ export class AcceptedSettings {
     const text = JSON.stringify(troubles);
     if (text === this.told) return;
     this.told = text;
-    for (const trouble of troubles) this.options.warn(`${trouble.text}; next: ${trouble.next}`, trouble.code);
+    for (const trouble of troubles) this.options.warn(`${trouble.text}. Hint: ${trouble.next}`, trouble.code);
     this.options.tell(troubles);
   }
 }
 
-/** Takes the refused lines of ALTER SYSTEM out of its file. Returns whether any line changed. */
+/** Disables the rejected lines in postgresql.auto.conf. Returns whether any line changed. */
 function putAside({ dataDir, user }: SafeStartOptions, refused: readonly Refused[]): Promise<boolean> {
   const altered = refused.flatMap(({ parts }) => parts.filter(({ from }) => from === "altered"));
   return setRefusedLines(
@@ -204,8 +207,8 @@ function withParts(wanted: SafeStartOptions, parts: readonly Part[]): SafeStartO
 }
 
 /**
- * With what the running Postgres has in memory, although it could not start with it again. A certificate whose file was
- * damaged still serves, and a reload without it would cut off all clients that ask for TLS.
+ * Includes values that the running server has loaded but could not start with again. A certificate keeps working after
+ * its file is damaged, and a reload without it would reject all TLS clients.
  */
 function inMemory({ accepted, refused, worked }: Stored): readonly Part[] {
   const wrong = refused.flatMap(({ parts }) => parts);
@@ -218,7 +221,7 @@ function inMemory({ accepted, refused, worked }: Stored): readonly Part[] {
   return [...accepted, ...kept];
 }
 
-/** Adds the last values that worked in place of the refused ones, if Postgres still takes them. */
+/** Replaces rejected values with the last working ones, if PostgreSQL still accepts them. */
 async function lastValues(
   accepted: readonly Part[],
   refused: readonly Refused[],
@@ -231,7 +234,7 @@ async function lastValues(
     const before = worked.filter(
       (part) => wrong.some((other) => isAbout(part, other)) && !parts.some((other) => other.name === part.name),
     );
-    // ALTER SYSTEM has its own file, which the sidecar does not fill: the value goes to the file below it.
+    // The sidecar does not add user values to postgresql.auto.conf, so the value goes into postgresql.conf.
     const back = before.map((part) => (part.from === "altered" ? { ...part, from: "own" as const } : part));
     const unchanged = before.every((part) => wrong.some((other) => isSame(part, other)));
     const files = wrong.some(({ name }) => familyOf(name) === "ssl") ? await keptFiles() : [];
@@ -256,10 +259,10 @@ function sameParts(some: readonly Part[], others: readonly Part[]): boolean {
   return JSON.stringify(some) === JSON.stringify(others);
 }
 
-/** What Postgres refuses is left out first, then all that is new. */
+/** The second attempt omits rejected settings, and the third all changed ones. */
 const ATTEMPTS = 3;
 
-/** Starts Postgres with the settings of the operator, or with those of them that it takes. */
+/** Starts PostgreSQL with the configured settings, falling back to those that it accepts. */
 export async function startAccepted(
   accepted: AcceptedSettings,
   wanted: SafeStartOptions,
@@ -274,7 +277,7 @@ export async function startAccepted(
       await accepted.worked(wanted);
       return instance;
     } catch (error) {
-      // New settings must not be set aside for a failure that they did not cause.
+      // Do not discard new settings for a failure that they did not cause.
       if (error instanceof DamagedWal) throw error;
       const instead = closing.aborted || attempt === ATTEMPTS ? null : await accepted.instead(wanted, explain(error));
       if (instead === null) throw error;

@@ -1,8 +1,9 @@
 /**
- * Starts Postgres with a configuration as far as it goes without data: docs/development/postgres.md#parameter-validation
+ * Validates a configuration by starting PostgreSQL as far as possible without data:
+ * docs/development/postgres.md#parameter-validation
  *
- * Asked for a value that it computes, `postgres -C` reads all settings, loads the libraries and opens the files of TLS
- * before it answers and ends. It refuses a directory in which a Postgres runs, so it gets one of its own.
+ * For a runtime-computed parameter, `postgres -C` reads all settings, loads the libraries and opens the TLS files
+ * before it exits. It refuses a data directory with a running server, so it gets a temporary one.
  */
 import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -15,19 +16,25 @@ import { settingsText, startArguments } from "../server/settings_file.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import type { Part } from "./parts.js";
 
-/** It takes 0.1 s. A library that waits for something is no reason to refuse its settings. */
+/** A run normally takes 0.1 s. A timeout, such as from a blocked library, does not count as a rejection. */
 const TIMEOUT_MS = 20_000;
-/** Files of Postgres itself, of which the trial gets its own or none. A relative path of a setting may lead to others. */
+/**
+ * PostgreSQL's own files, which are not linked into the temporary directory. Others are, since a setting may refer to
+ * them by a relative path.
+ */
 const OF_POSTGRES =
   /^(base|global|log|pg_.*|postgresql\..*|postmaster\..*|PG_VERSION|.*\.signal|(backup|tablespace)_.*|current_logfiles)$/;
 const TRIAL = /^trial-[0-9a-f]{12}$/;
 
-/** The directory has no control data yet, or the program did not end: nothing is known about the settings. */
+/** Validation was inconclusive, because pg_control does not exist yet or the process did not finish. */
 export class NotTried extends Error {
   override readonly name = "NotTried";
 }
 
-/** Null: Postgres would start with these parts; else what it says. @param folder belongs to Postgres' user. */
+/**
+ * Returns null if PostgreSQL would start with these parts, otherwise its error. @param folder owned by PostgreSQL's OS
+ * user.
+ */
 export async function dryStart(
   options: SafeStartOptions,
   parts: readonly Part[],
@@ -40,12 +47,12 @@ export async function dryStart(
     const args = await startArguments({ ...options, userSettings: settingsOf(parts) }, configFile);
     await prepare(options, parts, directory);
     const program = join(binaries.binDir, "postgres");
-    // The last argument of a name wins.
+    // The last argument for a parameter wins.
     const common = ["-D", directory, ...args, "-c", "log_line_prefix="];
     const run = (first: readonly string[]) => runAs(user, program, [...first, ...common], directory);
     const refused = await run(["-C", "shared_memory_size"]);
     if (refused !== null) return readable(refused, directory, parts);
-    // As initdb tries its memory. Postgres goes on a little further, and fails for want of a database.
+    // Tests shared memory allocation as initdb does. The run then fails for lack of a database, which is ignored.
     const short = /could not .*(shared memory|semaphore).*(\n.*)?/.exec((await run(["--check"])) ?? "")?.[0];
     return short === undefined || (await lentToAnother(options)) ? null : readable(short, directory, parts);
   } finally {
@@ -53,7 +60,7 @@ export async function dryStart(
   }
 }
 
-/** Removes what a killed sidecar left. */
+/** Removes temporary directories left by a killed sidecar. */
 export async function removeTrials(folder: string): Promise<void> {
   const names = await readdir(folder).catch(() => []);
   await Promise.all(
@@ -89,7 +96,7 @@ async function prepare({ dataDir, user }: SafeStartOptions, parts: readonly Part
   await Promise.all(others.map((name) => symlink(join(data, name), join(directory, name))));
 }
 
-/** Null: it ended well; else what it printed. */
+/** Returns null on success, otherwise the standard error output. */
 function runAs(user: OsUser, program: string, args: readonly string[], cwd: string): Promise<string | null> {
   return new Promise((done, fail) => {
     const child = execFile(
@@ -104,35 +111,35 @@ function runAs(user: OsUser, program: string, args: readonly string[], cwd: stri
       },
       (error, _output, said) => {
         if (error === null) done(null);
-        else if (error.killed === true) fail(new NotTried(`${program} -C did not end within ${TIMEOUT_MS} ms`));
+        else if (error.killed === true) fail(new NotTried(`${program} -C did not exit within ${TIMEOUT_MS} ms`));
         else if (child.exitCode !== null || child.signalCode !== null)
-          done(child.signalCode === null ? said : `${said}\nFATAL:  it crashed (${child.signalCode})`);
-        else fail(new NotTried(`cannot run ${program}: ${error.message}`, { cause: error }));
+          done(child.signalCode === null ? said : `${said}\nFATAL:  the process crashed (${child.signalCode})`);
+        else fail(new NotTried(`could not run ${program}: ${error.message}`, { cause: error }));
       },
     );
   });
 }
 
-/** The errors alone, with the places that the operator knows. */
+/** Extracts the errors, and maps locations back to the user's files. */
 function readable(said: string, directory: string, parts: readonly Part[]): string {
   const lines = said.split("\n").map((line) => line.trim());
   const bad = lines.filter(
     (line) => line !== "" && !/skipping missing configuration file|configuration file ".*" contains errors/.test(line),
   );
-  const text = (bad.length === 0 ? ["it ended without a word"] : bad)
+  const text = (bad.length === 0 ? ["the process exited without an error message"] : bad)
     .map((line) => line.replace(/^(LOG|FATAL|ERROR|PANIC|DETAIL|HINT|WARNING):\s+/, ""))
     .join("; ");
   const own = parts.filter(({ from }) => from === "own");
   return text.replaceAll(new RegExp(` in file "${directory}/postgresql[^"]*" line (\\d+)`, "g"), (_, line: string) => {
-    // Our file begins with one comment.
+    // The generated file starts with one comment line.
     const at = own[Number(line) - 2]?.at;
     return at === undefined ? "" : ` in ${at}`;
   });
 }
 
 /**
- * Whether the memory may be short only because the Postgres that runs here has its part: huge pages, or what a strict
- * kernel counts. https://www.kernel.org/doc/Documentation/vm/overcommit-accounting
+ * Whether memory may be short only because the running server holds it, with huge pages or strict overcommit
+ * accounting. https://www.kernel.org/doc/Documentation/vm/overcommit-accounting
  */
 async function lentToAnother({ dataDir }: SafeStartOptions): Promise<boolean> {
   const runs = await access(join(dataDir, "postmaster.pid")).then(

@@ -1,10 +1,10 @@
-/** Finds out which parts of a configuration Postgres refuses, by trying it with fewer of them. */
+/** Finds the parts of a configuration that PostgreSQL rejects, by bisection. */
 import type { Part } from "./parts.js";
 
 export interface Refused {
-  /** More than one if they only make sense together, such as the files of a certificate. */
+  /** Several parts if they are valid only together, such as a certificate and its key. */
   readonly parts: readonly Part[];
-  /** What Postgres says. */
+  /** PostgreSQL's error message. */
   readonly said: string;
 }
 
@@ -13,17 +13,17 @@ export interface Outcome {
   readonly refused: readonly Refused[];
 }
 
-/** Tries a start with these parts. Null: Postgres takes them; else what it says. */
+/** Tries a start with these parts. Returns null on success, otherwise the error. */
 export type Attempt = (parts: readonly Part[]) => Promise<string | null>;
 
-/** Not one part is to blame: Postgres does not start without any either. */
+/** PostgreSQL fails to start even without any of the parts. */
 export class NothingHelps extends Error {
   override readonly name = "NothingHelps";
 }
 
 /**
- * Puts aside what Postgres refuses, and keeps the order of the rest. A wrong part costs some three attempts if the
- * message names it, and else as many as halving takes.
+ * Separates the rejected parts and preserves the order of the rest. An invalid part takes about three attempts if the
+ * error names it, and a bisection otherwise.
  */
 export async function findRefused(parts: readonly Part[], attempt: Attempt): Promise<Outcome> {
   const said = await attempt(parts);
@@ -48,7 +48,7 @@ export async function findRefused(parts: readonly Part[], attempt: Attempt): Pro
     const [first, second] = split(units, answer);
     const before = refused.length;
     await add(first, null);
-    // If the first ones are all fine, this is the attempt that has just failed.
+    // If the first half is valid, the next attempt would repeat the one that just failed.
     await add(second, refused.length === before ? answer : null);
   };
   await add(unitsOf(parts), said);
@@ -57,7 +57,7 @@ export async function findRefused(parts: readonly Part[], attempt: Attempt): Pro
 
 type Unit = readonly Part[];
 
-/** `ssl` alone is refused without its files, so all that belongs to it is tried together. */
+/** Groups related parts, since `ssl` is rejected without its files. */
 function unitsOf(parts: readonly Part[]): readonly Unit[] {
   const units = new Map<string, Part[]>();
   for (const [index, part] of parts.entries()) {
@@ -67,12 +67,12 @@ function unitsOf(parts: readonly Part[]): readonly Unit[] {
   return [...units.values()];
 }
 
-/** The settings that are only right or wrong together; null: this one stands alone. */
+/** Returns the group of parameters that are validated together, or null for an independent one. */
 export function familyOf(name: string): string | null {
   return /^ssl(_|$)/.test(name) ? "ssl" : null;
 }
 
-/** Those that the message does not mention come first: they are probably fine. Else halves. */
+/** Puts the units that the error does not mention first, since they are probably valid. Otherwise splits in half. */
 function split(units: readonly Unit[], said: string): readonly [readonly Unit[], readonly Unit[]] {
   const mentioned = units.filter((unit) => unit.some((part) => mentions(said, part)));
   if (mentioned.length > 0 && mentioned.length < units.length)

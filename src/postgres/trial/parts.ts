@@ -1,6 +1,6 @@
 /**
- * The parts of a configuration that Postgres may refuse: one setting or one line each. They come from three places, and
- * the later one wins: the directory's own postgresql.conf, `postgres.settings`, and ALTER SYSTEM.
+ * One parameter or line that PostgreSQL may reject. In increasing precedence, the sources are the data directory's
+ * postgresql.conf (`own`), `postgres.settings` and ALTER SYSTEM (`altered`).
  */
 
 import { createHash } from "node:crypto";
@@ -13,20 +13,20 @@ import { placesOf, type SafeStartOptions } from "../server/start_options.js";
 
 export interface Part {
   readonly from: "own" | "settings" | "altered";
-  /** In lower case. A line that is no assignment has the word that it begins with. */
+  /** In lower case. For a line that is not an assignment, its first word. */
   readonly name: string;
-  /** The value of a setting of the configuration; the whole line of the other two. */
+  /** The value for `postgres.settings`, and the whole line for the other sources. */
   readonly text: string;
-  /** File and line of a part of `own`. */
+  /** File and line number, for `own` parts. */
   readonly at: string;
 }
 
 const LINE = /^\s*([A-Za-z0-9_.]*)\s*=?\s*(.*?)\s*$/;
 const INCLUDE = /^include(?:_if_exists|_dir)?$/;
-/** As deep as Postgres follows includes. */
+/** PostgreSQL's maximum nesting depth for includes. */
 const DEPTH_MAX = 10;
 
-/** @param looksAt is told each file and folder that says something. */
+/** @param looksAt called with each file and directory that is read. */
 export async function partsOf(
   dataDir: string,
   userSettings: Readonly<Record<string, string>> = {},
@@ -38,7 +38,7 @@ export async function partsOf(
   return [...lastOfEach(own), ...settings, ...lastOfEach(altered)];
 }
 
-/** The value of a part without its quotes. */
+/** Returns a part's unquoted value. */
 export function settingValue({ from, text }: Part): string {
   return from === "settings" ? text.trim() : valueIn(text);
 }
@@ -56,13 +56,13 @@ function nameIn(line: string): string {
   return (LINE.exec(line)?.[1] ?? "").toLowerCase();
 }
 
-/** Postgres ignores a setting that a later line of the files sets again, also if it is wrong. */
+/** PostgreSQL ignores a line that a later one overrides, even if it is invalid. */
 function lastOfEach(parts: readonly Part[]): Part[] {
   const last = new Map(parts.map((each, index) => [each.name, index]));
   return parts.filter((each, index) => last.get(each.name) === index || INCLUDE.test(each.name));
 }
 
-/** The lines of a file and of those that it includes, without comments. */
+/** Returns the lines of a file and its includes, without comments. */
 async function ownParts(path: string, depth: number, looksAt: (path: string) => void): Promise<readonly Part[]> {
   looksAt(path);
   const text = await readFile(path, "utf8").catch((error: unknown) => {
@@ -80,7 +80,10 @@ async function ownParts(path: string, depth: number, looksAt: (path: string) => 
   return parts;
 }
 
-/** What a line brings in. If that cannot be read, the line itself with a full path, for Postgres to judge. */
+/**
+ * Expands an include. If it is unreadable, returns the directive with an absolute path, so that PostgreSQL reports the
+ * error.
+ */
 async function included(
   path: string,
   line: string,
@@ -91,7 +94,7 @@ async function included(
   const name = nameIn(line);
   const target = resolve(dirname(path), valueIn(line));
   try {
-    if (depth >= DEPTH_MAX) throw new Error("too deep");
+    if (depth >= DEPTH_MAX) throw new Error("includes are nested too deeply");
     looksAt(target);
     const files = name === "include_dir" ? await filesOf(target) : [target];
     return (await Promise.all(files.map((file) => ownParts(file, depth + 1, looksAt)))).flat();
@@ -106,15 +109,15 @@ async function filesOf(directory: string): Promise<string[]> {
   return names.sort().map((name) => join(directory, name));
 }
 
-/** Postgres looks for these in the data directory if `ssl` is on. */
+/** PostgreSQL reads these from the data directory by default if `ssl` is on. */
 const TLS_DEFAULTS = ["server.crt", "server.key"];
 
-/** Changes with all on which the outcome of a trial depends, as far as a few looks can tell. */
+/** Digests all inputs of a validation that are cheap to check. */
 export async function digestOf(start: SafeStartOptions, parts: readonly Part[]): Promise<string> {
   const { binaries, stateDir } = start;
   const said = {
     program: [binaries.binDir, binaries.version],
-    // What the sidecar itself sets: another version of it may say something else.
+    // The sidecar's own parameters, which may differ between its versions.
     ours: commandLine({
       ...start,
       userSettings: {},
@@ -128,13 +131,13 @@ export async function digestOf(start: SafeStartOptions, parts: readonly Part[]):
   return createHash("sha256").update(JSON.stringify(said)).digest("hex");
 }
 
-/** The files of which settings speak, and those that Postgres looks for by itself. */
+/** Returns the files that settings refer to, and the default TLS files. */
 export function filesNamed({ dataDir }: SafeStartOptions, parts: readonly Part[]): readonly string[] {
   const files = parts.flatMap((part) => (part.name.endsWith("_file") ? [settingValue(part)] : []));
   return [...TLS_DEFAULTS, ...files].map((file) => resolve(dataDir, file));
 }
 
-/** Changes if one of these files or folders is written, replaced or removed. */
+/** Changes when one of these files or directories is written, replaced or removed. */
 export async function looksOf(paths: readonly string[]): Promise<string> {
   return JSON.stringify(await Promise.all(paths.map(lookAt)));
 }

@@ -5,19 +5,22 @@ import type { OsUser } from "../../platform/os_user.js";
 import type { Refused } from "./find_refused.js";
 import type { Part } from "./parts.js";
 
-/** The outcome of the last trial. */
+/** The result of the last validation. */
 export interface Stored {
-  /** Of all on which the outcome depends. */
+  /** Digest of all inputs. */
   readonly digest: string;
   readonly accepted: readonly Part[];
   readonly refused: readonly Refused[];
-  /** With which Postgres last started; null: it has not started yet. */
+  /** The parts of the last successful start, or null if there has been none. */
   readonly worked: readonly Part[] | null;
 }
 
 const FORMAT = 1;
 
-/** Keeps the outcome over restarts. A missing or broken file costs a new trial, and the last values that worked. */
+/**
+ * Persists the result across restarts. If the file is missing or corrupt, validation is repeated and the last working
+ * values are lost.
+ */
 export class AcceptedFile {
   private known: Stored | null | undefined;
 

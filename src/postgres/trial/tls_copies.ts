@@ -1,6 +1,6 @@
 /**
- * Copies of the certificate files with which Postgres last started. A renewal that leaves a key without its
- * certificate, or readable by others, would else take TLS away with the next start.
+ * Keeps copies of the TLS files from the last successful start. Otherwise a renewal that leaves a mismatched or
+ * world-readable key would disable TLS at the next start.
  */
 import { mkdir, readdir, readFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
@@ -11,7 +11,7 @@ import type { SafeStartOptions } from "../server/start_options.js";
 import { familyOf } from "./find_refused.js";
 import { type Part, settingValue } from "./parts.js";
 
-/** Postgres' defaults, in the data directory; null: none. */
+/** PostgreSQL's defaults, relative to the data directory. */
 const FILES: Readonly<Record<string, string | null>> = {
   ssl_cert_file: "server.crt",
   ssl_key_file: "server.key",
@@ -23,7 +23,7 @@ function folderOf(stateDir: string): string {
   return join(resolve(stateDir), "postgres", "tls");
 }
 
-/** Called after a start with these settings. */
+/** Called after a successful start with these settings. */
 export async function keepTls({ stateDir, dataDir, user }: SafeStartOptions, parts: readonly Part[]): Promise<void> {
   const values = new Map(parts.map((part) => [part.name, settingValue(part)]));
   if (!/^(on|true|yes|1)$/i.test(values.get("ssl") ?? "")) return;
@@ -39,7 +39,7 @@ export async function keepTls({ stateDir, dataDir, user }: SafeStartOptions, par
   }
 }
 
-/** The settings of TLS that worked last, with the copies in place of the files. Empty if there are none. */
+/** Returns the last working TLS settings, pointing to the copies. Empty if there are no copies. */
 export async function keptTls({ stateDir }: SafeStartOptions, worked: readonly Part[]): Promise<readonly Part[]> {
   const folder = folderOf(stateDir);
   const names = await readdir(folder).catch(() => []);

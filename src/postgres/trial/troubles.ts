@@ -1,4 +1,4 @@
-/** What people read about a refused part of the configuration. */
+/** Problem messages for rejected parts of the configuration. */
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 import type { IdentRefusedRow } from "../sql/configuration.js";
 import type { Refused } from "./find_refused.js";
@@ -10,7 +10,7 @@ const PLACES: Readonly<Record<Part["from"], string>> = {
   altered: "ALTER SYSTEM",
 };
 
-/** @param accepted the parts in force; without them nothing is in force yet. */
+/** @param accepted the parts in effect; omitted if nothing has been applied yet. */
 export function troubleOf({ parts, said }: Refused, accepted?: readonly Part[]): Trouble {
   const names = parts.map(({ name }) => name).join(", ");
   const first = parts[0];
@@ -20,11 +20,12 @@ export function troubleOf({ parts, said }: Refused, accepted?: readonly Part[]):
     accepted === undefined
       ? ""
       : still.length === 0
-        ? "; it is left out"
-        : `; the last value that worked stays: ${still.map(({ name, text, from }) => (from === "settings" ? `${name} = ${text}` : text)).join(", ")}`;
+        ? "; the setting is ignored"
+        : "; the last working value remains in effect: " +
+          `${still.map(({ name, text, from }) => (from === "settings" ? `${name} = ${text}` : text)).join(", ")}`;
   return {
     code: "setting_refused",
-    text: `Postgres refuses ${names} of ${place}: ${said}${instead}`,
+    text: `PostgreSQL rejects ${names} from ${place}: ${said}${instead}`,
     next: nextOf(first, names),
   };
 }
@@ -32,26 +33,32 @@ export function troubleOf({ parts, said }: Refused, accepted?: readonly Part[]):
 function nextOf(first: Part | undefined, names: string): string {
   switch (first?.from) {
     case "own":
-      return `correct ${first.at}, then reload Postgres`;
+      return `correct ${first.at}, then reload PostgreSQL`;
     case "altered":
-      return `mend what it says, or ALTER SYSTEM RESET ${first.name}; from Postgres 17 on, delete its line in postgresql.auto.conf`;
+      return (
+        `fix the reported error, or run ALTER SYSTEM RESET ${first.name}; on PostgreSQL 17 and later, delete the ` +
+        "line from postgresql.auto.conf instead"
+      );
     default:
-      return `correct ${names} in the configuration, try it with quorate config check --node, and restart the sidecar`;
+      return (
+        `correct ${names} in the configuration, validate it with quorate config check --node, and restart the ` +
+        "sidecar"
+      );
   }
 }
 
 export function wouldNotStart(said: string): Trouble {
   return {
     code: "would_not_start",
-    text: `the Postgres of this node would not start again, with none of its settings: ${said}`,
-    next: "mend what it says before Postgres is restarted",
+    text: `PostgreSQL on this node would fail to restart, even without any custom settings: ${said}`,
+    next: "fix the reported error before PostgreSQL is restarted",
   };
 }
 
 export function identTrouble({ line, error }: IdentRefusedRow): Trouble {
   return {
     code: "ident_refused",
-    text: `Postgres refuses line ${line} of its ident file: ${error}; from its next start on, no user name map works`,
-    next: "correct the line in pg_ident.conf, then reload Postgres",
+    text: `PostgreSQL rejects line ${line} of pg_ident.conf: ${error}; no user name map will work after the next restart`,
+    next: "correct the line in pg_ident.conf, then reload PostgreSQL",
   };
 }

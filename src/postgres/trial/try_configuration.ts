@@ -1,4 +1,7 @@
-/** Tries the settings and the hba lines of a node without its sidecar, for `quorate config check`. It changes nothing. */
+/**
+ * Validates a node's settings and hba lines for `quorate config check`, without a sidecar and without changing
+ * anything.
+ */
 import { spawn } from "node:child_process";
 import { access, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -18,11 +21,11 @@ import { troubleOf, wouldNotStart } from "./troubles.js";
 const TIMEOUT_MS = 30_000;
 
 export interface Refusal extends Trouble {
-  /** Where it was written, below `postgres` of the configuration; empty: not there. */
+  /** Path of the key under `postgres` in the configuration, or empty if the cause is elsewhere. */
   readonly key: readonly (string | number)[];
 }
 
-/** Makes an empty cluster in a temporary folder: only a Postgres with a catalog reads hba lines. */
+/** Creates a temporary cluster, because PostgreSQL needs a catalog to report errors in hba lines. */
 export async function tryConfiguration(start: SafeStartOptions): Promise<readonly Refusal[]> {
   const folder = await mkdtemp(join(tmpdir(), "quorate-check-"));
   try {
@@ -52,7 +55,7 @@ async function trySettings(start: SafeStartOptions, folder: string): Promise<rea
   }
 }
 
-/** Parts have their names in lower case, and the file has them as people write them. */
+/** Part names are lowercased, whereas the configuration keeps the user's spelling. */
 function keyOf(part: Part | undefined, settings: SafeStartOptions["userSettings"] = {}): Refusal["key"] {
   const name = Object.keys(settings).find((each) => each.toLowerCase() === part?.name);
   return part?.from === "settings" && name !== undefined ? ["settings", name] : [];
@@ -68,7 +71,7 @@ async function tryHba(start: SafeStartOptions, lines: readonly string[], folder:
   return first === undefined ? [] : [{ ...hbaTrouble(first, lines), key: ["hba", first.index] }];
 }
 
-/** The rows as a Postgres without a server prints them: `1: line = "2"`, and so on. */
+/** Parses rows as single-user mode prints them: `1: line = "2"`, and so on. */
 export function readRefused(answer: string): readonly RefusedLine[] {
   const lines = [...answer.matchAll(/\bline = "(\d+)"/g)].map(([, line]) => Number(line));
   const errors = [...answer.matchAll(/\berror = "(.*)"\t\(typeid/g)].map(([, error = ""]) => error);
@@ -97,7 +100,7 @@ function askAlone({ binaries, user, dataDir }: SafeStartOptions, hbaFile: string
     child.once("error", fail);
     child.once("close", (code) => {
       if (code === 0) done(output);
-      else fail(new Error(`Postgres could not read the hba lines: ${said.trim()}`));
+      else fail(new Error(`could not validate the hba lines: ${said.trim()}`));
     });
     child.stdin.end(`${query.replaceAll(/\s+/g, " ")};\n`);
   });

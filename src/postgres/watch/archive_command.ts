@@ -6,23 +6,23 @@ import { type OsUser, spawnIdentity } from "../../platform/os_user.js";
 import { postgresEnvironment } from "../../platform/program_environment.js";
 
 export interface ArchiveOptions {
-  /** The operator's `archive_command`. */
+  /** The configured `archive_command`. */
   readonly command: string;
   readonly dataDir: string;
   readonly user: OsUser;
-  /** The file, inside the data directory. */
+  /** The file to archive, inside the data directory. */
   readonly path: string;
-  /** Aborted when the sidecar ends. */
+  /** Aborted when the sidecar shuts down. */
   readonly signal?: AbortSignal;
 }
 
-/** A command that hangs must not keep the sidecar from the next file for ever. */
+/** Keeps a hung command from blocking the remaining files forever. */
 const DEADLINE_MS = 300_000;
 const COMPLAINT_CHARS_MAX = 300;
 
 /**
- * Hands a file to the operator's `archive_command` as Postgres' archiver does: by a shell, in the data directory, with
- * `%p` and `%f` replaced. Null: the file is archived. Else what went wrong.
+ * Runs `archive_command` as PostgreSQL's archiver does: in a shell, in the data directory, with `%p` and `%f` replaced.
+ * Returns null on success, otherwise the error.
  * https://www.postgresql.org/docs/current/runtime-config-wal.html#GUC-ARCHIVE-COMMAND
  */
 export async function archive({ command, dataDir, user, path, signal }: ArchiveOptions): Promise<string | null> {
@@ -40,7 +40,7 @@ export async function archive({ command, dataDir, user, path, signal }: ArchiveO
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
     said = (said + text).slice(0, COMPLAINT_CHARS_MAX);
   });
-  // Null: the process succeeded.
+  // Null if the process succeeded.
   const ended = await new Promise<string | null>((done) => {
     child.once("error", (error) => done(error.message));
     child.once("close", (code, killedBy) => done(code === 0 ? null : (killedBy ?? `exit code ${code}`)));
@@ -54,10 +54,10 @@ const LOG_TAIL_BYTES = 64 * 1024;
 const LINES_SHOWN = 2;
 const CHARS_SHOWN = 300;
 const FAILED = /archive command (failed|was terminated)/;
-/** A line of Postgres itself; the others are what the command printed. */
+/** Matches PostgreSQL's own log lines. All others are output of the command. */
 const OF_POSTGRES = /\b(?:DEBUG\d|LOG|INFO|NOTICE|WARNING|ERROR|FATAL|PANIC|DETAIL|HINT|CONTEXT|STATEMENT): {2}/;
 
-/** What `archive_command` printed before its last failure, from the end of Postgres' log. Null: nothing. */
+/** Returns the output of the last failed `archive_command` from the end of the server log, or null. */
 export async function lastComplaint(logFile: string): Promise<string | null> {
   const handle = await open(logFile, "r");
   try {
@@ -70,7 +70,7 @@ export async function lastComplaint(logFile: string): Promise<string | null> {
   }
 }
 
-/** The command writes to the same log as Postgres, without the prefix of its lines. */
+/** The command writes to the server log, but without the log line prefix. */
 export function complaintIn(log: string): string | null {
   const lines = log.split("\n");
   const failure = lines.findLastIndex((line) => FAILED.test(line));

@@ -1,6 +1,6 @@
 /**
- * Sees to it that the archive gets everything, after a failover too: history files for the numbers that no leader used,
- * and what a former leader had not archived. Tells of a backlog. docs/development/postgres.md#wal-archiving-and-restore
+ * Keeps the WAL archive complete across failovers, by archiving history files for unused timelines and a former
+ * leader's remaining WAL. Also reports a backlog. docs/development/postgres.md#wal-archiving-and-restore
  */
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -23,18 +23,21 @@ interface ArchiveKeeperOptions {
   readonly ending: AbortSignal;
 }
 
-/** Postgres itself tries three times, a second apart. */
+/** PostgreSQL itself tries three times, one second apart. */
 const FAILING_MS = 10_000;
-/** A new leader offers again what it has, which takes a moment. */
+/** Allows a new leader time to archive its existing WAL again. */
 const BEHIND_MS = 60_000;
-/** After a failure the next attempt waits, as Postgres' own does. */
+/** Delay after a failure, as in PostgreSQL's archiver. */
 const PAUSE_MS = 60_000;
 const KEEP_KB_DEFAULT = 4 * 1024 * 1024;
-/** The part of the WAL that followers keep for the archive from which on a backlog is a trouble. */
+/** A backlog is reported once it exceeds `rejoin.keep_wal` divided by this. */
 const BACKLOG_PART = 4;
 const FOLDER = "quorate_timelines";
 
-/** Whether the last attempt of Postgres' archiver failed. The end of the WAL is older than any list of files read later. */
+/**
+ * `failing`: the archiver's last attempt failed. The flush LSN is read first, so it predates the later directory
+ * listing.
+ */
 const ARCHIVER_STATE = `
   select pg_current_wal_flush_lsn()::text as flush_lsn,
          coalesce(last_failed_time > coalesce(last_archived_time, '-infinity'), false) as failing
@@ -42,9 +45,9 @@ const ARCHIVER_STATE = `
 
 export class ArchiveKeeper {
   private readonly command: string | null;
-  /** The history whose files the archive has. */
+  /** The history whose files have all been archived. */
   private completed: History | null = null;
-  /** Why it does not take one of them. */
+  /** Why archiving a history file failed. */
   private refused: string | null = null;
   private failingSinceMs: number | null = null;
   private behindSinceMs: number | null = null;
@@ -54,12 +57,12 @@ export class ArchiveKeeper {
     this.command = archiveCommandOf(options.start.userSettings);
   }
 
-  /** Whether the settings name an archive. */
+  /** Whether an archive_command is configured. */
   get isWanted(): boolean {
     return this.command !== null;
   }
 
-  /** Runs now and then on an established leader. */
+  /** Called periodically on an established leader. */
   async lead(session: SqlRunner, logFile: string, history: History): Promise<void> {
     const { start, troubles } = this.options;
     if (this.command === null) return keepArchiveSlot(session, null);
@@ -77,8 +80,8 @@ export class ArchiveKeeper {
   }
 
   /**
-   * Runs now and then on a follower of an established leader, whose history this is. Postgres has no archiver on a
-   * standby, and would delete what still waits.
+   * Called periodically on a follower, with its established leader's history. A standby has no archiver and would
+   * delete unarchived segments.
    */
   async follow(history: History): Promise<void> {
     const { start, troubles } = this.options;
@@ -111,7 +114,7 @@ export class ArchiveKeeper {
     return this.behindSinceMs !== null && nowMs - this.behindSinceMs >= BEHIND_MS ? [behind(files, bytes)] : [];
   }
 
-  /** Archives the history files that the archive may lack. Null: it has all. */
+  /** Archives any history files that may be missing. Returns null on success, otherwise the error. */
   private async complete(history: History): Promise<string | null> {
     const wal = join(this.options.start.dataDir, "pg_wal");
     const present = new Set(await readdir(wal));
@@ -124,7 +127,7 @@ export class ArchiveKeeper {
     return null;
   }
 
-  /** Some commands look for the mark beside the file, as beside one of Postgres. */
+  /** Also creates a `.ready` file, which some archive commands expect. */
   private async handMade(folder: string, { name, text }: TimelineFile): Promise<string | null> {
     const { user } = this.options.start;
     const marks = join(folder, "archive_status");
@@ -147,35 +150,39 @@ export class ArchiveKeeper {
   }
 }
 
-const MEND = "mend archive_command, or the archive that it writes to";
+const MEND = "fix archive_command or the archive storage";
 
 function fails(files: number, complaint: string | null): Trouble {
   const why = complaint === null ? "" : `: ${complaint}`;
-  const text = `archive_command fails, and ${files} files wait for the archive${why}`;
-  return { code: "archive_fails", text, next: `${MEND}; until then a restore ends where the archive does` };
+  const text = `archive_command is failing, and ${files} files are waiting to be archived${why}`;
+  return {
+    code: "archive_fails",
+    text,
+    next: `${MEND}; until then, a restore cannot go beyond the last archived file`,
+  };
 }
 
 function behind(files: number, bytes: bigint): Trouble {
-  const text = `${files} files wait for the archive, ${bytes / 1_048_576n} MB of WAL`;
+  const text = `${files} files (${bytes / 1_048_576n} MB of WAL) are waiting to be archived`;
   return {
     code: "archive_behind",
     text,
-    next: "make archive_command faster: after a failover, followers have no more of this than rejoin.keep_wal",
+    next: "speed up archive_command; followers retain at most rejoin.keep_wal of this backlog for a failover",
   };
 }
 
 function incomplete(refused: string): Trouble {
   return {
     code: "archive_lacks_timelines",
-    text: `the archive does not take a history file, so a restore to the latest timeline would end in the past: ${refused}`,
-    next: "let archive_command return 0 for a file that the archive has already, and mend what else it says",
+    text: `could not archive a timeline history file, so a restore to the latest timeline would end early: ${refused}`,
+    next: "make archive_command return 0 for files that are already archived, and fix any other reported error",
   };
 }
 
 function leftOver(files: number, refused: string): Trouble {
   return {
     code: "archive_left_over",
-    text: `${files} files that this node wrote as the leader are not archived yet: ${refused}`,
-    next: `${MEND}, on this host`,
+    text: `${files} files that this node wrote as leader have not been archived: ${refused}`,
+    next: `${MEND} on this host`,
   };
 }

@@ -1,4 +1,4 @@
-/** Opens a new connection to the local server, and tells a fault from a rejection that the configuration intends. */
+/** Opens a new connection to the local server, and distinguishes faults from rejections caused by configuration. */
 import { DatabaseError } from "pg";
 import { explain, hasCode } from "../../platform/errors.js";
 import type { Instance } from "../server/instance.js";
@@ -8,18 +8,18 @@ import { probe } from "../session/startup_probe.js";
 
 export type Connected =
   | { readonly kind: "connected"; readonly session: Session }
-  /** The server works, but the probe got no session. */
+  /** The server is healthy but rejected the probe. */
   | { readonly kind: "rejected" }
-  /** The server has not answered in time. It may only be overloaded. */
+  /** The server did not respond in time. It may only be overloaded. */
   | { readonly kind: "unanswered" }
   | { readonly kind: "failed"; readonly error: string };
 
 const REJECTED: Connected = { kind: "rejected" };
 const UNANSWERED: Connected = { kind: "unanswered" };
 const TOO_MANY = "53300";
-/** hba lines, passwords and privileges. */
+/** Rejections by pg_hba.conf, password or privileges. */
 const NOT_AUTHORIZED = ["28000", "28P01", "42501"];
-/** PostgreSQL uses the codes of a missing privilege or database for its files too. `lc_messages` is always C. */
+/** PostgreSQL also uses the codes for a missing privilege or database for file errors. `lc_messages` is always C. */
 const OF_A_FILE = /^could not |subdirectory .* is missing|is not a valid data directory/m;
 /** The socket file was removed or cannot be accessed. That does not affect clients, which use TCP. */
 const NO_SOCKET = ["ENOENT", "EACCES", "ECONNREFUSED", "ENOTDIR"];
@@ -35,7 +35,7 @@ export async function connectProbe(instance: Instance): Promise<Connected> {
       return { kind: "connected", session };
     } catch (error) {
       const cause = error instanceof Error ? error.cause : error;
-      // The entrance then tries the next role or database.
+      // Rethrowing makes the connector try the next role or database.
       if (isRejection(cause)) throw error;
       if (isUnanswered(cause)) return UNANSWERED;
       return hasCode(cause, ...NO_SOCKET) ? overTcp(instance) : { kind: "failed", error: errorText(cause) };
@@ -46,7 +46,7 @@ export async function connectProbe(instance: Instance): Promise<Connected> {
 
 /** Whether the server rejects a connection because of its configuration or catalogs, which a failover would not change. */
 export function isRejection(error: unknown): boolean {
-  // The driver refuses by itself to log in without a password, with an error that has no code.
+  // The driver itself fails when a password is required, with an error that has no code.
   if (!(error instanceof DatabaseError)) return !hasCode(error, ...NO_SOCKET) && /password/.test(explain(error));
   if (hasCode(error, TOO_MANY)) return true;
   const isOfAFile = OF_A_FILE.test(`${error.message}\n${error.detail ?? ""}`);
@@ -63,7 +63,7 @@ function errorText(error: unknown): string {
   return `${error.message}${error.detail === undefined ? "" : ` (${error.detail})`} (SQLSTATE ${error.code})`;
 }
 
-/** Goes as far as the request for a password: the sidecar's role cannot log in over TCP. */
+/** Stops at the password request, since the sidecar's role cannot log in over TCP. */
 async function overTcp({ start }: Instance): Promise<Connected> {
   const [address = "*"] = start.listenAddresses;
   const host = address === "*" || address === "0.0.0.0" ? "127.0.0.1" : address === "::" ? "::1" : address;

@@ -1,6 +1,6 @@
 /**
- * Others than our followers read WAL: the archive, and whoever streams through a slot of a user. This keeps for them what
- * the next leader will need, and ends what belonged to the last one.
+ * Manages WAL consumers other than followers: the archive and user slots. Preserves what the next leader will need for
+ * them, and cleans up after a former leader.
  */
 
 import { readdir, readFile } from "node:fs/promises";
@@ -28,12 +28,12 @@ import { USER_SLOTS, type UserSlot, type UserSlotsRow } from "../sql/slots.js";
 import { ArchiveKeeper } from "./archive_keeper.js";
 
 interface ConsumersOptions extends LocalPostgresOptions {
-  /** The history of the timeline that this node leads; null: it does not lead. */
+  /** The history of this node's timeline, or null if it is not the leader. */
   readonly leads: () => History | null;
   readonly ending: AbortSignal;
 }
 
-/** Slots move on all the time, so what is missing now may be there in a moment. */
+/** Slots advance continuously, so only problems that persist this long are reported. */
 const LASTING_MS = 60_000;
 
 export class Consumers {
@@ -41,11 +41,11 @@ export class Consumers {
   private readonly leader: LeaderSession;
   private busy = false;
   private role: "leader" | "follower" | null = null;
-  /** This node led since it last looked as a follower. */
+  /** This node has been leader since its last check as a follower. */
   private led = false;
-  /** A session of its own: a slot or an archive that takes long must hold up no observation, and no operation. */
+  /** A dedicated session, so that a slow slot or archive delays no observation or operation. */
   private own: { readonly instance: Instance; readonly session: Session } | null = null;
-  /** What the file of the leader's slots says; null before it is read. */
+  /** Cached contents of slots_of_leader.json, or null before it is read. */
   private names: readonly string[] | null = null;
   private readonly lacks = new Lasting();
   private readonly failures = new Lasting();
@@ -61,7 +61,7 @@ export class Consumers {
     ending.addEventListener("abort", () => void this.leave(), { once: true });
   }
 
-  /** Returns at once, since an archive or a leader may take long to answer. */
+  /** Runs in the background, since the archive or the leader may be slow. */
   look(instance: Instance, as: "leader" | "follower"): void {
     if (this.busy || this.options.ending.aborted) return;
     this.busy = true;
@@ -72,7 +72,7 @@ export class Consumers {
 
   private async lookAs(as: "leader" | "follower", instance: Instance): Promise<void> {
     const { troubles, ending } = this.options;
-    // What was wrong in the other role says nothing now.
+    // Problems from the previous role no longer apply.
     if (this.role !== as) for (const source of ["slots", "subscriptions", "archive"]) troubles(source, []);
     this.role = as;
     try {
@@ -80,7 +80,7 @@ export class Consumers {
       await (as === "leader" ? this.lead(instance, session) : this.follow(session));
       troubles("consumers", this.failures.of([]));
     } catch (error) {
-      // If Postgres has ended, `Instance` reports that.
+      // `Instance` reports a server exit.
       if (instance.lost === null && !ending.aborted) troubles("consumers", this.failures.of([failure(as, error)]));
     }
   }
@@ -126,7 +126,7 @@ export class Consumers {
     ]);
     if (leader.in_recovery) return;
     const before = await userSlots(session);
-    // Slots that were made in the last moments of this node's leadership.
+    // Include slots created just before this node stepped down.
     if (this.led) await this.remember([...(await this.remembered()), ...before.slots.map((slot) => slot.slot_name)]);
     this.led = false;
     const users = leader.slots.length + before.slots.length + (await this.remembered()).length;
@@ -137,27 +137,28 @@ export class Consumers {
     if (read.kind === "history") await this.archive.follow(read.history);
   }
 
-  /** Returns what the copies lack. */
+  /** Returns the problems with the copied slots. */
   private async copySlots(
     session: Session,
     leader: readonly UserSlot[],
     before: readonly UserSlot[],
   ): Promise<readonly Trouble[]> {
     const plan = planSlots(leader, before, new Set(await this.remembered()));
-    // A crash in between leaves a slot that is known, and goes the next time.
+    // Record the slots first, so that one left by a crash is dropped next time.
     await this.remember([...plan.ofLeader, ...plan.drop]);
     await carryOut(session, plan);
     await this.remember(plan.ofLeader);
     for (const { slot_name, database } of plan.gone)
       this.options.warn(
-        `logical slot ${slot_name} (${database}) ended with the leadership of this node, and the leader has none of this name; create it there again, and let its subscriber copy the tables anew`,
+        `dropped logical slot ${slot_name} (${database}) because this node is no longer the leader, and the new ` +
+          "leader has no slot with that name. Hint: recreate it on the leader and resynchronize the subscriber.",
         null,
       );
     const { slots } = await userSlots(session);
     return troublesOfFollower(leader, slots, beginTooLate(leader, slots, await this.walHere()));
   }
 
-  /** Whether pg_wal has the segment of an LSN, on any timeline. */
+  /** Returns a test for whether pg_wal has the segment containing an LSN, on any timeline. */
   private async walHere(): Promise<(lsn: bigint) => boolean> {
     const { dataDir } = this.options.start;
     const bytes = BigInt((await readControlData(dataDir)).walSegmentBytes);
@@ -180,7 +181,7 @@ export class Consumers {
     const sorted = [...new Set(names)].sort();
     if (sameItems(sorted, await this.remembered())) return;
     const content = `${JSON.stringify(sorted)}\n`;
-    // If this fails, either list may be in the file.
+    // After a failed write, the file may contain either list.
     this.names = null;
     await writeFileDurably({ path: this.file, content, user: this.options.start.user, sync: "file" });
     this.names = sorted;
@@ -192,7 +193,7 @@ async function namesFrom(file: string): Promise<readonly string[]> {
     const read: unknown = JSON.parse(await readFile(file, "utf8"));
     return Array.isArray(read) ? read.filter((name) => typeof name === "string") : [];
   } catch (error) {
-    // Without the list no slot is dropped.
+    // With an empty list, no slot is dropped.
     if (error instanceof SyntaxError || hasCode(error, "ENOENT")) return [];
     throw error;
   }
@@ -205,16 +206,16 @@ async function userSlots(session: Session): Promise<{ readonly slots: readonly U
 function failure(as: "leader" | "follower", error: unknown): Trouble {
   const what =
     as === "leader"
-      ? "the sidecar cannot look after replication slots and the archive"
-      : "this follower cannot keep the replication slots of users, and would lose them if it led";
+      ? "could not maintain the replication slots and the WAL archive"
+      : "could not maintain user replication slots on this follower, so they would be lost if it were promoted";
   return {
     code: "slots_not_kept",
     text: `${what}: ${explain(error)}`,
-    next: "look into the logs of Postgres here and on the leader, and mend what they name",
+    next: "check the PostgreSQL logs on this node and on the leader, and fix the reported errors",
   };
 }
 
-/** Passes on the troubles that were found again and again for a while. */
+/** Passes on only the problems that have persisted for `LASTING_MS`. */
 class Lasting {
   private readonly sinceMs = new Map<string, number>();
 

@@ -1,4 +1,4 @@
-/** Looks at the disks of a running Postgres for what the next clone or start will prove wrong. */
+/** Checks a running server's disks for problems that would break the next clone or start. */
 import { join } from "node:path";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 import { isData } from "../clone/backup_notices.js";
@@ -11,7 +11,7 @@ import type { SqlRunner } from "../session/runner.js";
 
 const LOOK_EVERY_MS = 60_000;
 
-/** Postgres counts the corrupt pages that a query or a base backup has met. The sidecar forgets them after a week. */
+/** Checksum failures found by queries or base backups. They are no longer reported after a week. */
 export const CORRUPT_PAGES = `
   select coalesce(datname, 'the shared catalogs') as database, checksum_failures::int as pages
   from pg_stat_database
@@ -25,7 +25,7 @@ export class DiskLook {
 
   constructor(private readonly options: Pick<LocalPostgresOptions, "start" | "troubles">) {}
 
-  /** Looks at most once a minute. */
+  /** Checks at most once a minute. */
   async look(session: SqlRunner): Promise<void> {
     const nowMs = performance.now();
     if (nowMs - this.lookedMs < LOOK_EVERY_MS) return;
@@ -41,15 +41,17 @@ export async function diskTroubles(dataDir: string): Promise<Trouble[]> {
   if (await isMountPoint(dataDir))
     troubles.push({
       code: "data_is_mount_point",
-      text: `${dataDir} is a mount point, so no clone can take its place`,
-      next: "stop this node and its Postgres, mount the disk one folder higher, and put the data into a folder of this name",
+      text: `data directory ${dataDir} is a mount point, so it cannot be replaced by a clone`,
+      next:
+        "stop the sidecar and PostgreSQL, mount the disk at the parent directory, and move the data into a " +
+        "subdirectory with this name",
     });
   for (const name of (await otherLinks(dataDir)).keys()) {
     if (!isData(name)) continue;
     troubles.push({
       code: "data_behind_link",
-      text: `${join(dataDir, name)} is a link, and Postgres leaves it out of every base backup: no node can be cloned from here`,
-      next: "stop this node and its Postgres, and put the directory itself in the place of the link",
+      text: `${join(dataDir, name)} is a symbolic link, which base backups skip, so no node can be cloned from this one`,
+      next: "stop the sidecar and PostgreSQL, and replace the link with the directory itself",
     });
   }
   const busy = tablespacesOfOthers(dataDir);
@@ -67,21 +69,25 @@ async function partTrouble(part: OutsidePart, busy: ReadonlySet<string>): Promis
   if (obstacle !== null)
     return {
       code: "disk_missing",
-      text: `${what} should be in ${path}, and ${obstacle}`,
-      next: "mend the disk, then restart Postgres of this node",
+      text: `${what} should be in ${path}, but ${obstacle}`,
+      next: "repair the disk, then restart PostgreSQL on this node",
     };
   if (!busy.has(keyAt(path) ?? "")) return null;
   return {
     code: "tablespace_shared",
-    text: `${what} is in ${path}, where another Postgres of this machine writes as well: each overwrites the pages of the other`,
-    next: "move its tables to another tablespace and drop it; nodes on one machine cannot have tablespaces under one path",
+    text:
+      `${what} is in ${path}, which another PostgreSQL server on this host also uses; they overwrite each other's ` +
+      "pages",
+    next: "move its tables to another tablespace and drop it; nodes on the same host cannot share a tablespace path",
   };
 }
 
 function corruptPages({ database, pages }: CorruptPagesRow): Trouble {
   return {
     code: "corrupt_pages",
-    text: `Postgres found ${pages} corrupt pages in ${database} within the last week`,
-    next: "let another node lead and rebuild this one; if no copy is whole, restore the table. SELECT pg_stat_reset() in that database ends this notice",
+    text: `PostgreSQL found ${pages} corrupt pages in ${database} within the last week`,
+    next:
+      "switch over to another node and clone this one again; if no node has intact data, restore the table. SELECT " +
+      "pg_stat_reset() in that database clears this warning",
   };
 }

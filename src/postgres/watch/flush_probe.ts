@@ -1,4 +1,4 @@
-/** Whether a primary has WAL to flush, and whether the disks of a standby accept writes. */
+/** Checks whether a primary has WAL to flush, and whether a standby's disks accept writes. */
 import { randomUUID } from "node:crypto";
 import { open, unlink } from "node:fs/promises";
 import { join } from "node:path";
@@ -9,12 +9,12 @@ export type WalDemandRow = {
   flush_lsn: string;
   insert_lsn: string;
   wal_block_size: number;
-  /** A transaction that writes is waiting for I/O. One that extends a table has not inserted its WAL record yet. */
+  /** A writing transaction is waiting for I/O. One that is extending a table has not inserted its WAL record yet. */
   writer_waits: boolean;
   log_connections: string;
 };
 
-/** Runs in a new session each second, so it reads no view: a function needs fewer catalog entries. */
+/** Runs in a new session every second, so it calls functions, which need fewer catalog lookups than views. */
 const WAL_DEMAND = `
   select pg_current_wal_flush_lsn()::text as flush_lsn,
          pg_current_wal_insert_lsn()::text as insert_lsn,
@@ -25,12 +25,12 @@ const WAL_DEMAND = `
 
 export interface WalDemand {
   readonly flushLsn: Lsn;
-  /** WAL is inserted and not flushed, or is about to be inserted. */
+  /** WAL has been inserted but not flushed, or is about to be inserted. */
   readonly pending: boolean;
   readonly logsConnections: boolean;
 }
 
-/** The header of the first page of a segment. Other pages have a shorter one. */
+/** Header size of a segment's first page. Other pages have a shorter header. */
 const PAGE_HEADER_MAX = 40n;
 
 export async function readWalDemand(session: SqlRunner): Promise<WalDemand> {

@@ -1,7 +1,7 @@
 /**
- * Runs the health probes and reports their results; the core decides what follows: docs/development/protocol.md#health-probes
+ * Runs the health probes and reports their results to the core: docs/development/protocol.md#health-probes
  *
- * They have their own timer and their own connections, because a hung disk may block the sessions that observe the server.
+ * They use their own timer and connections, because a hung disk may block the observer's session.
  */
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -20,9 +20,9 @@ import { WAL_MARK } from "../sql/replication.js";
 import { connectProbe } from "./connect_probe.js";
 import { readWalDemand, syncProbeFile } from "./flush_probe.js";
 
-/** The interval between connections while each one is written to the server log: with `log_connections`, or as an error. */
+/** Connection interval when each attempt appears in the server log, through `log_connections` or as an error. */
 const LOGGED_EVERY_MS = 5_000;
-/** After this many failures in a row the core has confirmed the fault, unless `timings.detect` is unusually long. */
+/** After this many consecutive failures the core has confirmed the fault, unless `timings.detect` is unusually long. */
 const QUICK_FAILURES = 10;
 
 const OK: ProbeResult = { kind: "ok" };
@@ -31,7 +31,7 @@ const PENDING: ProbeResult = { kind: "pending", ms: PROBE_PENDING_MS };
 type Task = ProbeKind | "standing_in";
 type Options = NonNullable<LocalPostgresOptions["health"]> & Pick<LocalPostgresOptions, "warn">;
 
-/** Probes whichever server runs, in the role that the core asks for, until `ending` aborts. */
+/** Probes the running server in the role that the core requests, until `ending` aborts. */
 export function startHealthProbes(options: Options, current: () => Instance | null, ending: AbortSignal): void {
   let probes: HealthProbes | null = null;
   const timer = setInterval(() => {
@@ -81,8 +81,8 @@ export class HealthProbes {
       if (fresh === null) await this.alone("standing_in", () => this.flushWithoutNewSession());
       else await this.alone("flush", () => this.flushIn(fresh));
     } catch (error) {
-      // The session was terminated, for example. This is no evidence about the disk, and the next probe tries again.
-      const text = `could not probe whether WAL is flushed: ${explain(error)}`;
+      // For example, the session was terminated. That is not evidence of a disk fault, and the next probe retries.
+      const text = `could not run the WAL flush probe: ${explain(error)}`;
       if (text !== this.warned && this.isCurrent()) this.options.warn(text, error);
       this.warned = text;
       this.report("flush", OK);
@@ -111,7 +111,10 @@ export class HealthProbes {
     this.report("flush", OK);
   }
 
-  /** As at `max_connections`. The observer's session may be busy with other queries, so a slow read proves nothing here. */
+  /**
+   * Used when no connection is available, as at `max_connections`. The observer's session may be busy, so a slow read
+   * is not evidence of a fault.
+   */
   private async flushWithoutNewSession(): Promise<void> {
     const { observer } = this.instance;
     if (this.running.has("flush") || !(await this.flushStandsStill(observer))) return;
@@ -123,8 +126,9 @@ export class HealthProbes {
   }
 
   /**
-   * Whether WAL is pending and the flush LSN does not advance. That alone is no fault: nothing flushes the last records of an
-   * open transaction, and an asynchronous commit waits for the WAL writer. The caller commits a record, which must be flushed.
+   * Whether WAL is pending while the flush LSN does not advance. That alone is not a fault: nothing flushes the last
+   * records of an open transaction, and asynchronous commits wait for the WAL writer. The caller then commits a record,
+   * which must be flushed.
    */
   private async flushStandsStill(session: Session): Promise<boolean> {
     const before = await readWalDemand(session);
@@ -153,7 +157,10 @@ export class HealthProbes {
     }
   }
 
-  /** The report is repeated, because the core drops it while the server is not probed, as during a failed switchover. */
+  /**
+   * Repeats the report, because the core discards it while the server is not being probed, as during a failed
+   * switchover.
+   */
   private async reportingPending<T>(probe: ProbeKind, work: Promise<T>): Promise<T> {
     const timer = setInterval(() => this.report(probe, PENDING), PROBE_PENDING_MS).unref();
     try {
@@ -164,7 +171,9 @@ export class HealthProbes {
   }
 
   private async close(session: Session | null): Promise<void> {
-    await session?.close().catch((error: unknown) => this.options.warn("could not close a probe's connection", error));
+    await session
+      ?.close()
+      .catch((error: unknown) => this.options.warn("could not close the health probe's connection", error));
   }
 
   private report(probe: ProbeKind, result: ProbeResult): void {

@@ -1,4 +1,6 @@
-/** Looks at what the host may have taken from a running Postgres: it goes on, and the next start or promotion would fail. */
+/**
+ * Checks for removed sockets and binaries, which a running server survives but its next start or promotion would not.
+ */
 import { access } from "node:fs/promises";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 import { explain, hasCode } from "../../platform/errors.js";
@@ -15,7 +17,7 @@ export class HostLook {
 
   constructor(private readonly options: Pick<LocalPostgresOptions, "self" | "start" | "troubles" | "fitPrograms">) {}
 
-  /** Looks every ten seconds at most. */
+  /** Checks at most every ten seconds. */
   async look({ running }: Pick<Instance, "running">, as: "leader" | "follower"): Promise<void> {
     const nowMs = performance.now();
     if (nowMs - this.lookedMs < LOOK_EVERY_MS) return;
@@ -23,12 +25,12 @@ export class HostLook {
     const { self, start, troubles, fitPrograms } = this.options;
     const command = as === "leader" ? "quorate failover" : `quorate restart ${self}`;
     troubles("socket", await socketTroubles(start, running.socketDir, command));
-    // A package may be removed, or moved, while its Postgres runs. This tells of its troubles by itself.
+    // The package may be removed or moved while the server runs. This call reports its own problems.
     await fitPrograms?.(majorOfData(start.dataDir));
   }
 }
 
-/** Puts back what was removed of the socket. */
+/** Restores removed socket files where possible. */
 async function socketTroubles(start: SafeStartOptions, socketDir: string, command: string): Promise<Trouble[]> {
   if ((await holdSocket(start)) === null) {
     const socket = socketFile(socketDir, start.port);
@@ -50,16 +52,23 @@ async function isGone(path: string): Promise<boolean> {
 function unreachable(error: unknown): Trouble {
   return {
     code: "socket_unreachable",
-    text: `programs of this host do not reach Postgres by its socket, and its next start fails: ${explain(error)}`,
-    next: "clear the way; the sidecar puts the rest right by itself",
+    text:
+      "local clients cannot reach PostgreSQL through its Unix socket, and the next start will fail: " +
+      `${explain(error)}`,
+    next: "fix the reported error; the sidecar then restores the socket automatically",
   };
 }
 
-/** Both names of the socket are gone. Postgres makes it at a start only. A leader cannot hand over without one, since it could not prove that it serves no client. */
+/**
+ * Both links to the socket are gone, and PostgreSQL creates it only at startup. A leader cannot switch over without it,
+ * since it could not verify that client access is closed.
+ */
 function removed(socket: string, command: string): Trouble {
   return {
     code: "socket_removed",
-    text: `${socket} was removed while Postgres runs, perhaps by a cleaner of temporary files: the sidecar keeps its sessions, and can open none for a promotion`,
-    next: `${command}; and keep the cleaner out of that folder`,
+    text:
+      `socket ${socket} was removed while PostgreSQL was running, possibly by a temporary file cleaner; existing ` +
+      "sidecar sessions still work, but none can be opened for a promotion",
+    next: `run ${command}, and exclude that directory from cleanup`,
   };
 }

@@ -18,13 +18,13 @@ interface MaintenanceOptions extends LocalPostgresOptions {
   readonly lifetime: { readonly instance: Instance | null; readonly closing: AbortController };
   readonly leading: { readonly followers: readonly NodeIdentity[]; readonly leads: History | null };
   readonly leaderships: LeadershipKeeper;
-  /** Begins to count the data: a later rejoin chooses by its size. */
+  /** Starts measuring the data size, on which a later rejoin bases its method. */
   readonly count: () => void;
 }
 
 /**
- * What the sidecar does to a running Postgres every few seconds, while no operation waits: it maintains the slots,
- * checks the table of rulesets, and keeps the history of leaders.
+ * Periodic maintenance of a running server, done while no operation is waiting: maintains the slots, checks the ruleset
+ * table and records the leadership history.
  */
 export function maintainer(options: MaintenanceOptions) {
   const { lifetime, leading, leaderships, count, slots, report, warn } = options;
@@ -33,31 +33,33 @@ export function maintainer(options: MaintenanceOptions) {
   const unlogged = new UnloggedLook(report);
   const consumers = new Consumers({ ...options, leads: () => leading.leads, ending: lifetime.closing.signal });
   const moves = new MoveWatch({ ...options, ending: lifetime.closing.signal });
-  /** The last warning about the table of rulesets: the same one is not repeated. */
+  /** The last warning about the ruleset table, to avoid repeating it. */
   let tableTrouble = "";
   return async (instance: Instance, as: "leader" | "follower"): Promise<void> => {
     count();
-    await disks.look(instance.observer).catch((error: unknown) => warn("the disks cannot be looked at", error));
-    await host.look(instance, as).catch((error: unknown) => warn("the host cannot be looked at", error));
+    await disks.look(instance.observer).catch((error: unknown) => warn("could not check the disks", error));
+    await host
+      .look(instance, as)
+      .catch((error: unknown) => warn("could not check the socket and the PostgreSQL binaries", error));
     await instance.goHome();
     consumers.look(instance, as);
     moves.look(instance, as);
     const { followers } = leading;
     await maintainSlots(instance.observer, as, followers, slots());
     if (as === "follower") return;
-    // The list of followers changed meanwhile: drop the slots that were made by the old one.
+    // The followers changed in the meantime, so drop slots created from the old list.
     if (leading.followers !== followers) await serveOnly(instance.observer, leading.followers, SERVE_DEADLINE_MS);
     const read = await readNewest(instance.observer).catch(
       (error: unknown) => ({ kind: "unreadable", reason: explain(error) }) as const,
     );
     if (lifetime.instance !== instance) return;
-    const trouble = "reason" in read ? read.reason : read.kind === "locked" ? "a session had locked it" : "";
-    if (trouble !== tableTrouble && trouble !== "") warn(`quorate.ruleset_history cannot be read: ${trouble}`, trouble);
+    const trouble = "reason" in read ? read.reason : read.kind === "locked" ? "the table was locked by a session" : "";
+    if (trouble !== tableTrouble && trouble !== "") warn(`could not read quorate.ruleset_history: ${trouble}`, trouble);
     tableTrouble = trouble;
-    // Rows that say nothing to a sidecar are no records: the leader writes its own in their place.
+    // A damaged table counts as empty, so the leader rewrites its records.
     if (read.kind !== "unreadable" && read.kind !== "locked")
       report({ kind: "records_seen", records: read.kind === "rows" ? read.rows : [] });
     await leaderships.keep(instance);
-    await unlogged.look(instance).catch((error: unknown) => warn("unlogged tables cannot be counted", error));
+    await unlogged.look(instance).catch((error: unknown) => warn("could not count unlogged tables", error));
   };
 }

@@ -1,6 +1,7 @@
 /**
- * Reads how this side of a `quorate move` stands, for the poolers that listen to this node: they lead clients to the side that
- * serves, and hold them while the sides change. The command asks for that by a row, since it has no other way to an old side.
+ * Polls this cluster's migration state for the poolers subscribed to this node. They route clients to the active
+ * cluster and pause them during a cutover. `quorate move` requests the pause through a table row, since it has only SQL
+ * access to the source.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { MoveNotes, Trouble } from "../../core/messages/postgres_facts.js";
@@ -26,12 +27,12 @@ interface MoveWatchOptions {
   readonly ending: AbortSignal;
 }
 
-/** Clients wait for what is read next. */
+/** Poll interval during a cutover, when clients are waiting. */
 const NEAR_MS = 10;
 const LEADER_MS = 250;
-/** A follower only has to know it when it leads. */
+/** A follower needs the state only once it becomes leader. */
 const FOLLOWER_MS = 2_000;
-/** People read it. */
+/** Refresh interval of the text in `quorate status`. */
 const TELL_EVERY_MS = 60_000;
 const NOT_TOLD = { of: "", atMs: Number.NEGATIVE_INFINITY };
 const TRUSTED: MoveTrustRow = { untrusted: null, ready: true };
@@ -39,14 +40,14 @@ const TRUSTED: MoveTrustRow = { untrusted: null, ready: true };
 export class MoveWatch {
   private as: "leader" | "follower" = "follower";
   private watching = false;
-  /** A session is lost whenever the door is shut, and when the move is over. */
+  /** The session is lost whenever client access is closed, and when the migration ends. */
   private failures = 0;
-  /** What `status` was told of last, and when. */
+  /** The state last reported for `quorate status`, and when. */
   private told = NOT_TOLD;
 
   constructor(private readonly options: MoveWatchOptions) {}
 
-  /** Returns at once, and goes on as long as a move concerns this cluster. */
+  /** Starts polling in the background, for as long as this cluster takes part in a migration. */
   look(instance: Instance, as: "leader" | "follower"): void {
     const { moving, warn, ending } = this.options;
     this.as = as;
@@ -55,7 +56,7 @@ export class MoveWatch {
     this.watch(instance, moving)
       .catch((error: unknown) => {
         this.failures += 1;
-        if (this.failures === 3 && !ending.aborted) warn("the notes of quorate move cannot be read", error);
+        if (this.failures === 3 && !ending.aborted) warn("could not read the migration state", error);
       })
       .finally(() => {
         this.watching = false;
@@ -81,7 +82,7 @@ export class MoveWatch {
     try {
       let near = false;
       while (!signal.aborted) {
-        // Clients wait during a cutover, so the check is not repeated then.
+        // Skip the check during a cutover, when clients are waiting.
         const trust: MoveTrustRow = near ? TRUSTED : await oneRow<MoveTrustRow>(session, MOVE_TRUST);
         if (trust.untrusted !== null) return ignore(trust.untrusted);
         near = trust.ready && (await this.read(session, tell));
@@ -93,7 +94,7 @@ export class MoveWatch {
     }
   }
 
-  /** @returns whether the sides are about to change. */
+  /** @returns whether a cutover is imminent. */
   private async read(session: Session, tell: (notes: MoveNotes | null) => string | null): Promise<boolean> {
     const [row] = await session.query<MoveNotesRow>(MOVE_NOTES);
     if (row === undefined) return false;
@@ -116,28 +117,35 @@ export class MoveWatch {
   }
 }
 
-/* What `quorate status` says of a move, on the side that serves or has left. One that follows has subscriptions, which tell. */
+/**
+ * Migration notices for `quorate status`. A cluster that is replicating is reported through its subscriptions instead.
+ */
 
-/** @param lastsS how long the other side may be away before it has missed too much of the log; null: for ever. */
+/** @param lastsS the subscriber outage in seconds that the retained WAL covers, or null if unlimited. */
 export function troublesOfMove({ state, turn }: MoveNotes, lastsS: number | null): readonly Trouble[] {
   if (state === "left")
     return [
       {
         code: "moved_away",
-        text: "the databases of this cluster have moved to another one, and quorate move end has let this one go",
-        next: "stop it once no client needs its data",
+        text: "this cluster's databases were migrated to another cluster, and quorate move end has detached this one",
+        next: "stop this cluster once no client needs its data",
       },
     ];
   if (state === "follows") return [];
   const lasts =
-    lastsS === null ? "" : `. If that one is away, the log for it lasts ${roughly(lastsS)} at the usual rate`;
-  // Each change adds one on both sides, and the old side has served first.
+    lastsS === null
+      ? ""
+      : `. At the average write rate, the retained WAL covers a subscriber outage of ${roughly(lastsS)}`;
+  // Each cutover increments `turn` on both clusters, and the source is active first.
   const [text, next] =
     turn % 2 === 0
-      ? ["databases move from this cluster to another one", "quorate move status, typed there, shows how far they are"]
+      ? [
+          "databases are being migrated from this cluster to another one",
+          "run quorate move status on the target cluster to see the progress",
+        ]
       : [
-          "databases have moved to this cluster, and can return to the one before",
-          "quorate move back returns; quorate move end forgets the other cluster",
+          "databases have been migrated to this cluster, and a rollback to the source is still possible",
+          "run quorate move back to roll back, or quorate move end to detach the source cluster",
         ];
   return [{ code: "move_under_way", text: `${text}${lasts}`, next }];
 }
@@ -154,9 +162,9 @@ const MINUTE_S = 60;
 const HOUR_S = 60 * MINUTE_S;
 const DAY_S = 24 * HOUR_S;
 
-/** Rounded down so far that the same text stands for a while: each new one goes to all nodes. */
+/** Rounds down coarsely so that the text rarely changes, since every change is sent to all nodes. */
 function roughly(seconds: number): string {
-  if (seconds >= 60 * DAY_S) return "for months";
+  if (seconds >= 60 * DAY_S) return "months";
   if (seconds >= 2 * DAY_S) return `${Math.floor(seconds / DAY_S)} days`;
   if (seconds >= 2 * HOUR_S) return `${Math.floor(seconds / HOUR_S)} hours`;
   const minutes = Math.floor(seconds / (10 * MINUTE_S)) * 10;

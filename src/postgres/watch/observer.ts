@@ -7,16 +7,19 @@ import { isGate } from "../replication/sync_names.js";
 import { readRulesets, rulesetsEnd } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
 
-/** Looking at a process costs a microsecond, and asking Postgres a hundred times that. */
+/** Checking a process takes about a microsecond, a hundredth of a query. */
 const EVERY_MS = 5;
 
-/** Tells as soon as a walsender is gone: its follower has closed the connection, and Postgres tells no client of that. */
+/**
+ * Detects the exit of a walsender, which means that its follower disconnected. PostgreSQL sends no notification for
+ * this.
+ */
 class WalsenderWatch {
   private timer: NodeJS.Timeout | null = null;
 
   constructor(private readonly gone: () => void) {}
 
-  /** Watches these processes alone, until one of them is gone. One that is gone already was news before. */
+  /** Watches these processes until one exits. Those that have already exited are ignored. */
   watch(pids: readonly number[]): void {
     this.stop();
     const running = pids.filter(answersSignalZero);
@@ -34,17 +37,20 @@ class WalsenderWatch {
   }
 }
 
-/** The slowest pace at which a decision waits for an observation. At every slower one there is time for maintenance. */
+/**
+ * An interval up to this means that a decision is waiting for an observation. Maintenance runs only at longer
+ * intervals.
+ */
 const DECISION_PACE_MS = 30;
-/** A lost slot, or one that holds WAL back for no node, can wait this long. */
+/** A lost or orphaned slot can wait this long. */
 const MAINTAIN_EVERY_MS = 2_000;
-/** How often a standby's sidecar reads the rulesets. It only tells other nodes of them, and decides nothing by them. */
+/** How often a follower reads the rulesets. It only reports them to other nodes and bases no decision on them. */
 const RULESETS_EVERY_MS = 1_000;
 
-/** If an answer takes longer, Postgres hangs or its machine is far too busy. The core hears of it either way. */
+/** A slower response means that PostgreSQL is hung or the host is overloaded. Either is reported to the core. */
 const UNANSWERED_MS = 250;
 
-/** Observes the running Postgres at the pace that the core asks for: often while a decision waits, else rarely. */
+/** Polls the running server at the interval that the core requests, which is short while a decision is pending. */
 export class Observer {
   private readonly current: () => Instance | null;
   private readonly seen: (observation: Observation) => void;
@@ -65,7 +71,7 @@ export class Observer {
     seen: (observation: Observation) => void,
     unanswered: (ms: number) => void,
     maintain: (instance: Instance, as: "leader" | "follower") => Promise<void>,
-    /** Hears of each look at a leader, and holds none up. */
+    /** Called with each observation of a primary. Must not block. */
     private readonly viewed: (instance: Instance, view: LeaderView) => void = () => undefined,
   ) {
     this.current = current;
@@ -94,7 +100,7 @@ export class Observer {
   }
 
   private async look(): Promise<void> {
-    // The core changed the pace during a look: look again at once.
+    // The core changed the interval during a poll, so poll again immediately afterwards.
     if (this.looking) {
       this.again = true;
       return;
@@ -113,8 +119,8 @@ export class Observer {
         if (this.everyMs > DECISION_PACE_MS) await this.maintainNow(instance, as);
       }
     } catch {
-      // The session is gone, or Postgres changed its role during the query. The instance reports the end of its
-      // sessions, and the next look shows the rest.
+      // The session was lost, or the server changed its role during the query. The instance reports lost sessions, and
+      // the next poll observes the new state.
     } finally {
       this.looking = false;
     }
@@ -142,11 +148,11 @@ export class Observer {
   }
 
   private async lookAtStandby(instance: Instance): Promise<Observation | null> {
-    const seen = await standbySeen(instance);
-    return seen === null ? null : { ...seen, rulesets: await this.replayedRulesets(instance) };
+    const observation = await standbySeen(instance);
+    return observation === null ? null : { ...observation, rulesets: await this.replayedRulesets(instance) };
   }
 
-  /** Reads the whole table, but only when its last row has changed: the table grows for ever. */
+  /** Reads the whole table only when its last row has changed, since the table grows without bound. */
   private async replayedRulesets(instance: Instance): Promise<readonly RulesetRecord[] | null> {
     const nowMs = performance.now();
     const before = this.rulesets?.instance === instance ? this.rulesets : null;
@@ -173,7 +179,7 @@ function leaderSeen(instance: Instance, view: LeaderView): Observation {
     postmasterPid: instance.running.pid,
     streaming: false,
     receiverBusy: false,
-    // The sidecar itself is changing them.
+    // A barrier means that the sidecar is changing the value.
     syncStandbyNames: isGate(view.names) ? null : view.names,
     senders: sendersOf(view),
     rulesets: null,
@@ -182,13 +188,14 @@ function leaderSeen(instance: Instance, view: LeaderView): Observation {
 
 export function sendersOf({ walsenders }: LeaderView): readonly SenderSeen[] {
   return walsenders.flatMap((w) => {
-    // A connection without a slot may be a follower's second one, and does not count: docs/development/postgres.md#trap-17
+    // A connection without a slot may be a follower's second one, and does not count:
+    // docs/development/postgres.md#trap-17
     if (w.flushLsn === null || w.slot === null) return [];
     return [{ name: w.applicationName, streaming: w.state === "streaming", flushLsn: w.flushLsn, pid: w.backendPid }];
   });
 }
 
-/** The highest LSN counts: a new walreceiver begins at the start of its segment, below what was replayed long ago. */
+/** Uses the highest LSN, because a new walreceiver starts at the beginning of a segment, below the replay LSN. */
 export function standbyFlushLsn(view: StandbyView): Lsn {
   const known = [view.walreceiver?.flushedLsn, view.receiveLsn, view.replayLsn].filter((lsn) => lsn != null);
   return known.reduce((a, b) => maxLsn(a, b), LSN_ZERO);

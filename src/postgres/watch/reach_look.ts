@@ -1,6 +1,6 @@
 /**
- * Looks whether this node could follow each of the others. A port that a firewall closes, or a line in the hba file that is
- * missing, would else show only when that node leads, and then no election helps.
+ * Checks that this node could replicate from each other node. Otherwise a firewall rule or missing pg_hba.conf line
+ * would surface only when that node becomes leader, and no election could fix it.
  */
 import { DatabaseError } from "pg";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
@@ -12,18 +12,18 @@ import type { Sources } from "../session/sources.js";
 
 const FIRST_MS = 15_000;
 const EVERY_MS = 60_000;
-/** One refusal may be a restart, or a host that is busy. */
+/** A single failure may be a restart or a busy host. */
 const AGAIN_MS = 10_000;
 const TIMES = 3;
 const CONNECT_MS = 5_000;
-/** Starting up, shutting down, too many connections: Postgres can be reached, and that passes. */
+/** Transient errors from a reachable server: starting up, shutting down, too many connections. */
 const PASSES = new Set(["57P01", "57P02", "57P03", "53300"]);
 const REJECTED_BY_HBA = "28000";
 
 interface ReachOptions extends Pick<LocalPostgresOptions, "report" | "troubles"> {
-  /** The other nodes whose sidecars say that their Postgres runs. */
+  /** The other nodes whose sidecars report a running server. */
   readonly others: () => readonly NodeId[];
-  /** Rejects if this node could not stream from there. */
+  /** Rejects if this node could not stream from that node. */
   readonly tryOut: (node: NodeId) => Promise<unknown>;
 }
 
@@ -36,7 +36,7 @@ export class ReachLook {
     private readonly ending: AbortSignal,
   ) {}
 
-  /** Looks from now on, until the sidecar ends. */
+  /** Checks periodically until the sidecar shuts down. */
   start(afterMs = FIRST_MS): void {
     setTimeout(() => {
       void this.look().then(() => {
@@ -52,7 +52,7 @@ export class ReachLook {
     for (const node of others) {
       if (this.ending.aborted) return;
       const refusal = await this.options.tryOut(node).then(() => null, whyNot);
-      // Its Postgres may have ended meanwhile.
+      // The other server may have stopped in the meantime.
       if (refusal === null || !this.options.others().includes(node)) this.failed.delete(node);
       else this.failed.set(node, { times: (this.failed.get(node)?.times ?? 0) + 1, ...refusal });
     }
@@ -65,10 +65,12 @@ export class ReachLook {
       "reach",
       lasting.map(([node, { why, byServer }]) => ({
         code: "could_not_follow",
-        text: `this node could not follow ${node} if that led: its Postgres does not let it in (${why})`,
+        text:
+          `could not open a replication connection to ${node}, so this node could not follow it after a failover ` +
+          `(${why})`,
         next: byServer
           ? `check the PostgreSQL log of ${node} for this error`
-          : `open the port of Postgres on ${node} for this host, in its firewall and its hba file`,
+          : `allow connections from this host to PostgreSQL on ${node}, in its firewall and pg_hba.conf`,
       })),
     );
     const unreached = lasting.map(([node]) => node).sort();
@@ -79,7 +81,7 @@ export class ReachLook {
 
 interface Refusal {
   readonly why: string;
-  /** The server was reached, and its hba file is not the cause. */
+  /** The server was reached, and pg_hba.conf is not the cause. */
   readonly byServer: boolean;
 }
 
@@ -88,7 +90,7 @@ function whyNot(error: unknown): Refusal | null {
   return PASSES.has(error.code ?? "") ? null : { why: explain(error), byServer: error.code !== REJECTED_BY_HBA };
 }
 
-/** Logs in as a follower does, and out again. */
+/** Opens and closes a replication connection as a follower would. */
 export async function logInAt(node: NodeId, sources: Sources, as: { self: NodeId; user: string }): Promise<void> {
   const { replicationPassword } = sources.credentials();
   const { client } = await reach(sources.place(node), (target) =>
@@ -96,7 +98,7 @@ export async function logInAt(node: NodeId, sources: Sources, as: { self: NodeId
       ...target,
       user: as.user,
       password: replicationPassword,
-      // No follower has this name, so no commit counts the connection.
+      // No follower has this name, so the connection never counts toward a quorum.
       applicationName: `${as.self}-looks`,
       connectTimeoutMs: CONNECT_MS,
     }),

@@ -1,24 +1,26 @@
-/** From the free bytes of each disk to what the others and people are told. */
+/** Evaluates the free space of the node's disks, for other nodes and for `quorate status`. */
 
 import type { Room, Trouble } from "../../core/messages/postgres_facts.js";
 import { explain, hasCode } from "../../platform/errors.js";
 import { formatMegabytes, MB } from "../../platform/format.js";
 
 /**
- * Postgres makes a WAL segment as a whole, and panics if it cannot. So a node needs room for the next one, and as much
- * again for the tables that grow until the next look. That holds on a disk of any size: 5 % of a small one is less than a
- * segment, and with 5 % of 10 TB Postgres works well for weeks. Whoever wants to know earlier has the metric.
+ * PostgreSQL allocates a WAL segment in full and panics if it cannot. A node needs space for the next segment, and as
+ * much again for table growth until the next check. A percentage would not work: 5% of a small disk is less than a
+ * segment, and 5% of 10 TB lasts for weeks. Use the metric for earlier warnings.
  */
 const SEGMENTS_NEEDED = 2;
-/** For clusters with small segments: a checkpoint of such a one writes as much as any other. */
+/** Minimum for clusters with small segments, whose checkpoints write as much as any other's. */
 const NEEDED_AT_LEAST = 32 * MB;
-/** A node has room again only with so much more: the files that come and go with each checkpoint must not make it flap. */
+/**
+ * Hysteresis factor for recovering from a shortage, so that the files of each checkpoint do not make the state flap.
+ */
 const ENOUGH_AGAIN = 2;
-/** With so much more, a reserve leaves enough. */
+/** With this multiple of the required space, there is enough for a reserve. */
 const AMPLE = 3;
 
 export interface Disk {
-  /** What lies there, for people. */
+  /** Display name of what the disk holds. */
   readonly what: string;
   readonly path: string;
   readonly freeBytes: number;
@@ -27,18 +29,18 @@ export interface Disk {
 export interface RoomLeft {
   readonly room: Room;
   readonly fullest: Disk;
-  /** Postgres may be unable to make its next segment right now. */
+  /** PostgreSQL may be unable to create its next segment. */
   readonly none: boolean;
-  /** Some of it can be held in reserve. */
+  /** There is enough space to hold a reserve. */
   readonly ample: boolean;
   readonly trouble: Trouble | null;
 }
 
-/** @param lackedBefore what the last look found. Null: no disk has told its room. */
+/** Returns null if no disk reported its free space. @param lackedBefore whether the previous check found a shortage. */
 export function roomLeft(disks: readonly Disk[], segmentBytes: number, lackedBefore: boolean): RoomLeft | null {
   const [first, ...others] = disks;
   if (first === undefined) return null;
-  // Places on one disk differ by what was written between two looks: then the first of them is named.
+  // Paths on the same disk differ slightly because of concurrent writes. In that case, report the first.
   const fullest = others.reduce((least, disk) => (disk.freeBytes <= least.freeBytes - MB ? disk : least), first);
   const needed = Math.max(SEGMENTS_NEEDED * segmentBytes, NEEDED_AT_LEAST);
   const again = needed * ENOUGH_AGAIN;
@@ -55,12 +57,16 @@ export function roomLeft(disks: readonly Disk[], segmentBytes: number, lackedBef
 function diskFull({ what, path, freeBytes }: Disk, needed: number, again: number): Trouble {
   return {
     code: "disk_full",
-    text: `the disk of ${what} is full: ${megabytes(freeBytes)} free in ${path}, and Postgres needs ${megabytes(needed)} to go on writing`,
-    next: `make that disk larger, or free ${megabytes(again)} on it: drop tables, or remove files that are not of Postgres; all else goes on by itself then`,
+    text:
+      `the disk for ${what} is full: ${megabytes(freeBytes)} free in ${path}, but PostgreSQL needs ` +
+      `${megabytes(needed)} to keep writing`,
+    next:
+      `enlarge the disk, or free ${megabytes(again)} by dropping tables or removing files that do not belong to ` +
+      "PostgreSQL; the node then recovers automatically",
   };
 }
 
-/** What Linux, a quota and Postgres say of a write without room; 53100 is Postgres' `disk_full`. */
+/** Out-of-space errors from the kernel, from quotas, and from PostgreSQL (`disk_full`). */
 const NO_SPACE = ["ENOSPC", "EDQUOT", "53100"];
 
 function saysNoSpace(error: unknown): boolean {
@@ -69,21 +75,27 @@ function saysNoSpace(error: unknown): boolean {
 }
 
 /**
- * Why an operation on Postgres failed, if that is for want of room; else null. A Postgres without room panics, and then the
- * operation sees no more than a session that ended.
+ * Returns an error message if an operation failed for lack of disk space, otherwise null. PostgreSQL may panic in that
+ * case, and the operation then only sees a closed session.
  */
 export function whyNoSpace(error: unknown, left: RoomLeft | null): string | null {
   const said = saysNoSpace(error);
   if (left !== null && (left.none || (said && left.room.lacking))) {
     const { path, freeBytes } = left.fullest;
-    // Without a word of Postgres itself, the other reason may be the true one.
-    const seen = said ? "" : ` (it saw: ${explain(error)})`;
-    return `no space left on device: ${megabytes(freeBytes)} free in ${path}; make that disk larger, or remove files from it${seen}`;
+    // Without an explicit out-of-space error, the original error may be the real cause.
+    const seen = said ? "" : ` (original error: ${explain(error)})`;
+    return (
+      `no space left on device: ${megabytes(freeBytes)} free in ${path}${seen}. Hint: enlarge the disk, or remove ` +
+      "files from it."
+    );
   }
-  return said ? `no space left on device, at that moment: ${explain(error)}; see what fills that disk` : null;
+  return said
+    ? `no space left on device at the time of the operation: ${explain(error)}. Hint: find out what is filling the ` +
+        "disk."
+    : null;
 }
 
-/** Down to the next of eight steps between two powers of two, and to whole MB. */
+/** Rounds down to one of eight steps between powers of two, and to whole megabytes. */
 export function inSteps(bytes: number): number {
   const step = Math.max(MB, 2 ** (Math.floor(Math.log2(Math.max(bytes, 1))) - 3));
   return Math.floor(bytes / step) * step;

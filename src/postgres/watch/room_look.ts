@@ -1,4 +1,4 @@
-/** Looks at the room on the disks of this node, whether its Postgres runs or not. */
+/** Monitors the free space on this node's disks, whether or not PostgreSQL is running. */
 
 import { statfs } from "node:fs/promises";
 import type { PostgresAction } from "../../core/messages/postgres.js";
@@ -9,15 +9,15 @@ import type { LocalPostgresOptions } from "../local_options.js";
 import { type Disk, type RoomLeft, roomLeft, whyNoSpace } from "./room_left.js";
 
 const LOOK_EVERY_MS = 3_000;
-/** A disk with less than this may be full within a few seconds. */
+/** A disk with less free space than this may fill up within seconds. */
 const NEARLY_FULL_BYTES = 2 ** 30;
 const LOOK_CLOSELY_MS = 500;
-/** A disk that has not answered for so long is told of. */
+/** A disk that is unresponsive for this long is reported. */
 const SILENT_MS = 15_000;
-/** Nobody waits longer for a disk. */
+/** Maximum time that a caller waits for a disk. */
 const ANSWERS_WITHIN_MS = 200;
 const SEGMENT_MB = 16;
-/** A Postgres that stands still, and one that is promoted, is all that an election needs. `drain` shuts the door before one. */
+/** The operations that an election needs: stopping replication, promotion, and the `drain` that may precede it. */
 const NEEDS_ROOM: ReadonlySet<string> = new Set<PostgresAction["kind"]>(["revoke", "promote", "drain"]);
 
 type Options = Pick<LocalPostgresOptions, "start" | "walSegmentSizeMb" | "report" | "reserve" | "troubles">;
@@ -28,25 +28,27 @@ export class RoomLook {
   private told = "";
   private left: RoomLeft | null = null;
 
-  /** @param free the bytes that are free below a path; null: nothing is there, or its disk does not say. */
+  /**
+   * @param free returns the free bytes at a path, or null if the path is missing or its file system reports no size.
+   */
   constructor(
     private readonly options: Options,
     private readonly ending: AbortSignal,
     private readonly free: (path: string) => Promise<number | null> = freeBytes,
   ) {}
 
-  /** What the last look found; null before the first. */
+  /** The result of the last check, or null before the first. */
   get last(): RoomLeft | null {
     return this.left;
   }
 
-  /** Why an operation failed, with a look at the disks: the last one may be older than the failure. */
+  /** Describes why an operation failed. Checks the disks again, since the last result may predate the failure. */
   async explain(error: unknown): Promise<string> {
     await withTimeout(this.look(), ANSWERS_WITHIN_MS, () => undefined, { ref: false });
     return whyNoSpace(error, this.left) ?? explain(error);
   }
 
-  /** Looks from now on, until the sidecar ends. */
+  /** Checks periodically until the sidecar shuts down. */
   async start(): Promise<void> {
     await this.look();
     if (this.ending.aborted) return;
@@ -55,8 +57,8 @@ export class RoomLook {
   }
 
   /**
-   * There is never more than one look: on a disk that hangs, each takes one of the few threads of this process for ever,
-   * and the state file needs one of them too.
+   * At most one check runs at a time. On a hung disk each would occupy a thread pool thread forever, and the state file
+   * needs one too.
    */
   look(): Promise<void> {
     this.looking ??= this.lookOnce().finally(() => {
@@ -72,7 +74,7 @@ export class RoomLook {
       const segmentBytes = (options.walSegmentSizeMb ?? SEGMENT_MB) * 2 ** 20;
       this.left = roomLeft(await this.disks(), segmentBytes, left?.room.lacking === true);
     } catch {
-      // A disk that cannot be read has troubles of its own (`disk_look.ts`). Its room is not known.
+      // An unreadable disk is reported by `disk_monitor.ts`. Its free space is unknown.
       this.left = null;
     } finally {
       clearTimeout(silent);
@@ -81,19 +83,19 @@ export class RoomLook {
     if (this.left?.ample) this.options.reserve?.hold();
   }
 
-  /** Before an operation that writes files: on a full disk it gets what was held for it. */
+  /** Releases the reserve before an operation that writes files, if the disk is full. */
   async prepare(kind: PostgresAction["kind"]): Promise<void> {
     if (this.left?.none !== true || !NEEDS_ROOM.has(kind)) return;
     await this.options.reserve?.free(kind === "promote");
   }
 
-  /** One after the other, as there may be one that hangs. */
+  /** Checks the disks sequentially, since one may hang. */
   private async disks(): Promise<Disk[]> {
     const { dataDir, stateDir } = this.options.start;
     this.at = dataDir;
     const outside = await outsideParts(dataDir);
     const places = [
-      { what: "the data", path: dataDir },
+      { what: "the data directory", path: dataDir },
       ...outside.map(({ link, path }) => ({ what: link === WAL_LINK ? "the WAL" : "a tablespace", path })),
       { what: "the state file", path: stateDir },
     ];
@@ -116,17 +118,17 @@ export class RoomLook {
   }
 
   private tellOfSilence(): void {
-    const text = `the disk of ${this.at} has not answered for ${SILENT_MS / 1000} s`;
-    const next = "see what the kernel says of it (dmesg), and mend the disk or its mount";
+    const text = `the disk containing ${this.at} has been unresponsive for ${SILENT_MS / 1000} s`;
+    const next = "check dmesg for kernel errors, and repair the disk or its mount";
     this.options.troubles("room", [{ code: "disk_silent", text, next }]);
   }
 }
 
-/** Space that is reserved for root does not count. */
+/** Excludes space reserved for root. */
 async function freeBytes(path: string): Promise<number | null> {
   try {
     const { bavail, bsize, blocks } = await statfs(path);
-    // A file system without a size of its own tells nothing: a tmpfs without a limit, some network mounts.
+    // Some file systems report no size, such as an unlimited tmpfs and certain network mounts.
     return blocks === 0 ? null : bavail * bsize;
   } catch (error) {
     if (hasCode(error, "ENOENT")) return null;

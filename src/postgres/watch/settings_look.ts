@@ -20,27 +20,26 @@ import {
 import { AcceptedSettings } from "../trial/accepted_settings.js";
 import { identTrouble } from "../trial/troubles.js";
 
-/** Soon enough for an operator who reloads Postgres and then looks at the status. */
+/** Short enough for an operator who reloads PostgreSQL and then checks the status. */
 const LOOK_EVERY_MS = 2_000;
-/** A library that was removed, or a limit of the machine, shows only if the settings are tried again. */
+/** A removed library or a changed OS limit is detected only by validating again. */
 const TRY_AGAIN_EVERY_MS = 300_000;
 
-/** SQLSTATE: there is no such file. */
 const UNDEFINED_FILE = "58P01";
 
-/** Runs this once no operation is under way: an operation must not take another one's reload for its own. */
+/** Runs its argument while no operation is in progress, so that no operation mistakes this reload for its own. */
 export type InTurn = (run: () => Promise<void>) => Promise<void>;
 
 interface Running {
   readonly instance: () => Instance | null;
   readonly inTurn: InTurn;
-  /** Aborted when the sidecar ends. */
+  /** Aborted when the sidecar shuts down. */
   readonly ending: AbortSignal;
 }
 
 /**
- * Finds out which settings Postgres takes, keeps those of the running one in step with them, and tells which of them wait
- * for a restart, for `quorate status`. Postgres is asked in detail only after a start or a reload.
+ * Validates the settings, applies them to the running server, and reports pending restarts for `quorate status`. The
+ * detailed queries run only after a start or a reload.
  */
 export class SettingsLook {
   readonly accepted: AcceptedSettings;
@@ -67,7 +66,7 @@ export class SettingsLook {
     running.ending.addEventListener("abort", () => clearInterval(timer), { once: true });
   }
 
-  /** Looks now, without waiting for the timer: for a Postgres that has just started. */
+  /** Checks immediately, as for a server that has just started. */
   async look(): Promise<void> {
     const instance = this.running.instance();
     if (this.looking || instance === null) return;
@@ -82,12 +81,15 @@ export class SettingsLook {
     }
   }
 
-  /** A Postgres that is about to end breaks a look or two, and `Instance` reports its end: only what lasts is told, once. */
+  /**
+   * Logs only a persistent failure, and only once. A server that is exiting fails a check or two, and `Instance`
+   * reports that.
+   */
   private failed(text: string, error: unknown): void {
     if (text !== this.trouble.text) this.trouble = { text, sinceMs: performance.now(), told: false };
     if (this.trouble.told || performance.now() - this.trouble.sinceMs < LOOK_EVERY_MS) return;
     this.trouble.told = true;
-    this.options.warn(`cannot tell which settings wait for a restart: ${text}`, error);
+    this.options.warn(`could not determine which settings are pending a restart: ${text}`, error);
   }
 
   private async lookAt(instance: Instance): Promise<void> {
@@ -97,12 +99,12 @@ export class SettingsLook {
     const start = await this.accepted.settle(wanted, again);
     const { loaded_at: loadedAt } = await oneRow<SettingsLoadRow>(instance.observer, SETTINGS_LOAD);
     if (this.last?.instance === instance && this.last.loadedAt === loadedAt) return;
-    // An administrator who reloads Postgres wants the present postgresql.conf of its directory.
+    // An administrator who reloads PostgreSQL expects the data directory's current postgresql.conf to apply.
     await this.running.inTurn(async () => {
       if (this.running.instance() === instance) await applySettings(instance, start);
     });
     const refused = await instance.observer.query<IdentRefusedRow>(IDENT_REFUSED).catch((error: unknown) => {
-      // An adopted Postgres of Debian has none in its data directory, and needs none.
+      // An adopted Debian cluster has no pg_ident.conf in its data directory, and needs none.
       if (hasCode(error, UNDEFINED_FILE)) return [];
       throw error;
     });
@@ -127,12 +129,12 @@ async function settingsOf(instance: Instance, start: SafeStartOptions): Promise<
   return { postmasterPid: instance.running.pid, version: start.binaries.version, ...pendingAndHeld(settings, rows) };
 }
 
-/** The command line that the next start would have. */
+/** Returns the command line of the next start. */
 async function wantedNow(start: SafeStartOptions): Promise<Map<string, string>> {
   return commandLineIn(` "${(await startArguments(start)).join('" "')}"`);
 }
 
-/** Puts settings in force that have changed since the start of this Postgres, as far as a reload can. */
+/** Applies changed settings, as far as a reload can. */
 async function applySettings(instance: Instance, start: SafeStartOptions): Promise<void> {
   const changed = await writeSettingsFile(start);
   if (!changed) return;

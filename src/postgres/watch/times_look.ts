@@ -1,18 +1,18 @@
-/** What monitoring asks of Postgres itself, at the moment when it asks. No node decides by it. */
+/** Timestamps that are queried on demand for monitoring. No decision depends on them. */
 
 import type { Instance } from "../server/instance.js";
 import { oneRow } from "../session/runner.js";
 
 export interface Times {
   readonly startedUnixSeconds: number;
-  /** The commit time of the last transaction that a standby replayed; null on a leader, and before the first one. */
+  /** Commit time of the last replayed transaction. Null on a primary and before the first one. */
   readonly replayedUnixSeconds: number | null;
   readonly replayPaused: boolean;
 }
 
 type TimesRow = { started: number; replayed: number | null; paused: boolean };
 
-/** A Postgres that was promoted still knows what it replayed before. */
+/** A promoted server keeps reporting its last replay timestamp, hence the recovery check. */
 const TIMES = `
   select extract(epoch from pg_postmaster_start_time())::float8 as started,
          case when pg_is_in_recovery() then extract(epoch from pg_last_xact_replay_timestamp())::float8 end as replayed,
@@ -27,7 +27,7 @@ export class TimesLook {
     this.instance = instance;
   }
 
-  /** When the Postgres that runs now was started. Null: it has not told yet, and is asked meanwhile. */
+  /** Start time of the running server. Returns null and queries it in the background if it is not cached yet. */
   startedUnixSeconds(): number | null {
     const instance = this.instance();
     if (instance === null) return null;
@@ -36,7 +36,7 @@ export class TimesLook {
     return null;
   }
 
-  /** One question at a time, however long Postgres takes. @throws when Postgres does not run, or refuses. */
+  /** Concurrent callers share one query. @throws if PostgreSQL is not running or the query fails. */
   ask(): Promise<Times> {
     this.asking ??= this.query().finally(() => {
       this.asking = null;
@@ -46,7 +46,7 @@ export class TimesLook {
 
   private async query(): Promise<Times> {
     const instance = this.instance();
-    if (instance === null) throw new Error("its Postgres does not run");
+    if (instance === null) throw new Error("PostgreSQL is not running");
     const { started, replayed, paused } = await oneRow<TimesRow>(instance.observer, TIMES);
     this.started = { instance, unixSeconds: started };
     return { startedUnixSeconds: started, replayedUnixSeconds: replayed, replayPaused: paused };

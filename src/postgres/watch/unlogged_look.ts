@@ -7,24 +7,24 @@ import { oneRow } from "../session/runner.js";
 import { DATABASES, type DatabaseRow, UNLOGGED_TABLES, type UnloggedTablesRow } from "../sql/databases.js";
 
 const LOOK_EVERY_MS = 60_000;
-/** Postgres keeps an empty copy of each unlogged table, which a start puts in its place. */
+/** The init fork of an unlogged relation, which replaces its contents at startup. */
 const EMPTY_COPY = /^\d+_init$/;
 
-/** Counts the unlogged tables of a leader that have rows: each start of Postgres empties them. */
+/** Counts a leader's non-empty unlogged tables, which every restart empties. */
 export class UnloggedLook {
   private lookedMs = Number.NEGATIVE_INFINITY;
   private told = 0;
 
   constructor(private readonly report: (report: PostgresReport) => void) {}
 
-  /** Looks at most once a minute. */
+  /** Checks at most once a minute. */
   async look(instance: Instance): Promise<void> {
     const nowMs = performance.now();
     if (nowMs - this.lookedMs < LOOK_EVERY_MS) return;
     this.lookedMs = nowMs;
     let tables = 0;
     for (const { oid, name } of await instance.observer.query<DatabaseRow>(DATABASES)) {
-      // Most databases have none: a look at their files saves a connection to each.
+      // Most databases have none, and checking their files avoids a connection to each.
       if (await mayHaveSome(instance.start.dataDir, oid)) tables += await countIn(instance, name);
     }
     if (tables !== this.told) this.report({ kind: "found", findings: { unloggedTables: tables } });
@@ -38,7 +38,7 @@ function countIn(instance: Instance, database: string): Promise<number> {
   });
 }
 
-/** Whether a database may have unlogged tables, by the names of its files. */
+/** Whether a database may have unlogged tables, judging by its file names. */
 export async function mayHaveSome(dataDir: string, database: string): Promise<boolean> {
   const tablespaces = join(dataDir, "pg_tblspc");
   const folders = [join(dataDir, "base", database)];
