@@ -1,12 +1,12 @@
-/** How a process of root becomes an unprivileged user: for one look, or for good. */
+/** Switches a root process to an unprivileged user, temporarily or permanently. */
 import { userInfo } from "node:os";
 import type { OsUser } from "./os_user.js";
 
 type Who = Pick<OsUser, "name" | "uid" | "gid">;
 
 /**
- * Calls `look` with the rights of this user, and then is root again. `look` must be synchronous, and no other work may
- * be under way: the rights belong to all threads of the process.
+ * Calls `look` with the privileges of this user, then switches back to root. `look` must be synchronous and no other
+ * work may be in progress, because credentials apply to all threads of the process.
  */
 export function asUser<T>({ name, uid, gid }: Who, look: () => T): T {
   const groups = process.getgroups?.() ?? [];
@@ -23,21 +23,22 @@ export function asUser<T>({ name, uid, gid }: Who, look: () => T): T {
   }
 }
 
-/** Becomes this user with all its groups, for good. @throws if this process could still become root. */
+/** Permanently switches to this user and its groups. @throws if the process could still regain root. */
 export function becomeForGood({ name, uid, gid }: Who): void {
   takeGroups(name, gid);
   process.setgid?.(gid);
   process.setuid?.(uid);
   if (process.getuid?.() !== uid || process.geteuid?.() !== uid || process.getegid?.() !== gid || canBeRoot())
     throw new Error(
-      `this process became ${name}, and could still become root; take the capability CAP_SETUID from ${name}, or start it as ${name}`,
+      "could not drop root privileges permanently: the process can still regain root after switching to user " +
+        `${name}. Hint: remove the capability CAP_SETUID from ${name}, or start the process as ${name}.`,
     );
-  // The programs that Postgres runs, such as those of an archive, look for their files in the home of their user.
+  // Commands run by PostgreSQL, such as archive_command, look for their files in the user's home directory.
   const { homedir, username, shell } = userInfo();
   Object.assign(process.env, { HOME: homedir, USER: username, LOGNAME: username, SHELL: shell ?? "/bin/sh" });
 }
 
-/** Node has `initgroups`, and its types do not. */
+/** Node.js has `initgroups`, but its type declarations omit it. */
 function takeGroups(name: string, gid: number): void {
   (process as { initgroups?: (user: string, group: number) => void }).initgroups?.(name, gid);
 }

@@ -1,30 +1,30 @@
 import { statfsSync, statSync } from "node:fs";
 import { formatMegabytes } from "./format.js";
 
-/** A clone may be larger than Postgres estimates: WAL is written and files grow while it is copied. */
+/** A clone can exceed PostgreSQL's estimate, because WAL is written and files grow during the copy. */
 const MORE_RATIO = 1.02;
 
-/** The space that a complete clone has to leave free. */
+/** The disk space that must remain free after a clone. */
 export const KEEP_FREE_BYTES = 64 * 2 ** 20;
 
-/** The disk has not enough room. The message names a folder on it, and says how much is free. */
+/** Insufficient disk space. The message names a directory on the affected disk. */
 export class NoRoom extends Error {
   override readonly name = "NoRoom";
   readonly code = "ENOSPC";
 
   constructor(folder: string, obstacle: string) {
-    super(`in ${folder}: ${obstacle}`);
+    super(`not enough disk space in ${folder}: ${obstacle}`);
   }
 }
 
-/** Why the folder has no room for so many bytes; null: it has. Space that is reserved for root does not count. */
+/** Describes the shortage if `bytes` do not fit, otherwise returns null. Space reserved for root does not count. */
 export function obstacleTo(folder: string, bytes: number, keepFreeBytes: number): string | null {
   const { bavail, bsize } = statfsSync(folder);
   const freeBytes = bavail * bsize;
   const neededBytes = bytes * MORE_RATIO + keepFreeBytes;
   return freeBytes >= neededBytes
     ? null
-    : `it needs ${formatMegabytes(neededBytes, Math.ceil)}, and ${formatMegabytes(freeBytes, Math.ceil)} are free`;
+    : `${formatMegabytes(neededBytes, Math.ceil)} required, but only ${formatMegabytes(freeBytes, Math.ceil)} free`;
 }
 
 export interface RoomNeeded {
@@ -32,7 +32,7 @@ export interface RoomNeeded {
   readonly bytes: number;
 }
 
-/** Folders on one disk share its room. @throws {NoRoom} */
+/** Adds up the requirements of directories on the same device. @throws {NoRoom} */
 export function checkRoom(needed: readonly RoomNeeded[], keepFreeBytes: number): void {
   const disks = new Map<number, { readonly folder: string; bytes: number }>();
   for (const { folder, bytes } of needed) {

@@ -4,7 +4,7 @@ import { open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { OsUser } from "./os_user.js";
 
-/** Makes creations, renames and deletions inside the directory survive a power cut. */
+/** Makes file creations, renames and deletions in the directory durable. */
 export async function syncDirectory(path: string): Promise<void> {
   const handle = await open(path, "r");
   try {
@@ -14,7 +14,7 @@ export async function syncDirectory(path: string): Promise<void> {
   }
 }
 
-/** Syncs a file that was written by other means, such as a copy, and then its name. */
+/** Syncs a file that was written by other means, such as a copy, and then its directory entry. */
 export async function syncFile(path: string): Promise<void> {
   await syncDirectory(path);
   await syncDirectory(dirname(path));
@@ -25,8 +25,8 @@ export interface DurableFile {
   readonly content: string | Uint8Array;
   readonly user: OsUser;
   /**
-   * What is there after a power cut. `directory`, the default: the new text. `file`: the old text or the new one.
-   * `none`: perhaps no file, which is enough for files that every safe start writes again.
+   * What survives a power failure. `directory` (default): the new content. `file`: the old or the new content. `none`:
+   * possibly no file, which is sufficient for files that every safe start rewrites.
    */
   readonly sync?: "directory" | "file" | "none";
 }
@@ -34,13 +34,13 @@ export interface DurableFile {
 const NEW_FILE = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL;
 
 /**
- * Replaces the whole file by a rename: a reader sees the old text or the new one, also after a crash. It takes few turns of
- * the event loop, since a failover waits for it several times.
+ * Replaces the file atomically: a reader sees the old or the new content, even after a crash. Uses few event loop
+ * iterations, because a failover waits for several such writes.
  */
 export async function writeFileDurably({ path, content, user, sync = "directory" }: DurableFile): Promise<void> {
   const temporary = `${path}.${randomBytes(6).toString("hex")}.tmp`;
   try {
-    // By O_SYNC the text is on disk when the write returns, together with the owner that was set before.
+    // With O_SYNC, the content and the ownership are durable when the write returns.
     const handle = await open(temporary, sync === "none" ? NEW_FILE : NEW_FILE | constants.O_SYNC, 0o600);
     try {
       if (user.drop) await handle.chown(user.uid, user.gid);
@@ -52,7 +52,9 @@ export async function writeFileDurably({ path, content, user, sync = "directory"
     await Promise.all([rename(temporary, path), handle.close()]);
   } catch (cause) {
     await rm(temporary, { force: true });
-    throw new Error(`cannot write ${path}; check the free space and the owner of its directory`, { cause });
+    throw new Error(`could not write file ${path}. Hint: check the free disk space and the owner of the directory.`, {
+      cause,
+    });
   }
   if (sync === "directory") await syncDirectory(dirname(path));
 }

@@ -1,4 +1,4 @@
-/** True if the error of a file operation has this code, such as `ENOENT`. */
+/** Whether the error has one of these codes, such as `ENOENT`. */
 export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
   return error instanceof Error && "code" in error && typeof error.code === "string" && codes.includes(error.code);
 }
@@ -14,7 +14,7 @@ export class CodedError extends Error {
   }
 }
 
-/** The message of whatever was thrown. */
+/** Returns the message of any thrown value. */
 export function explain(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

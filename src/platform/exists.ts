@@ -1,7 +1,7 @@
 import { lstat } from "node:fs/promises";
 import { hasCode } from "./errors.js";
 
-/** Whether something has this path, also a link that leads nowhere. @throws if that cannot be looked at. */
+/** Whether the path exists; a dangling symbolic link counts. @throws if the path cannot be inspected. */
 export async function exists(path: string): Promise<boolean> {
   try {
     await lstat(path);

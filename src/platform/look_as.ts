@@ -5,7 +5,7 @@ export interface Owner {
   readonly gid: number;
 }
 
-/** Finds the same processes as `listByDataDir`. It needs bash, as the fuse does. */
+/** Finds the same processes as `listByDataDir`. Requires bash, as does the fencing watchdog. */
 const LOOK = `
 for path in /proc/[0-9]*; do
   [[ $path/cwd -ef $1 ]] || continue
@@ -17,16 +17,17 @@ printf 'end\\n'
 const DEADLINE_MS = 5_000;
 
 /**
- * Lists the Postgres processes that work in `dataDir`, through a child that runs as their user. Null: the child failed.
+ * Lists the PostgreSQL processes whose working directory is `dataDir`, using a child process that runs as their user.
+ * Returns null if the child fails.
  *
- * Root without CAP_SYS_PTRACE, as in most containers, may signal the processes of another user, and not look at them.
- * The processes of one user may look at one another (ptrace(2), "Ptrace access mode checking"). It takes 3 to 8 ms, and
- * up to 60 on a busy machine.
+ * Root without CAP_SYS_PTRACE, as in most containers, can signal another user's processes but cannot inspect them.
+ * Processes of the same user can inspect each other (ptrace(2), "Ptrace access mode checking"). Takes 3 to 8 ms, and up
+ * to 60 ms on a busy host.
  */
 export function lookAs(owner: Owner, dataDir: string): ReadonlySet<number> | null {
   const { status, stdout } = runScriptAs(owner, LOOK, [dataDir]);
   const lines = status === 0 ? stdout.trimEnd().split("\n") : [];
-  // Without its last line the list is incomplete.
+  // The list is incomplete without the end marker.
   return lines.pop() === "end" ? new Set(lines.map(Number)) : null;
 }
 
@@ -45,6 +46,6 @@ export function runScriptAs(
     env: { PATH: process.env.PATH },
     stdio: ["ignore", "pipe", "ignore"],
   });
-  // It is null if bash could not be started.
+  // stdout is null if bash could not be started.
   return { status, stdout: stdout ?? "" };
 }

@@ -1,6 +1,6 @@
 /**
- * Whether a process can reach a directory, by its mounts. The kernel shows these to every user, unlike its working directory.
- * https://man7.org/linux/man-pages/man5/proc_pid_mountinfo.5.html
+ * Determines from a process's mounts whether it can access a directory. Unlike its working directory, its mounts are
+ * visible to every user. https://man7.org/linux/man-pages/man5/proc_pid_mountinfo.5.html
  */
 import { readFileSync, realpathSync } from "node:fs";
 import { relative } from "node:path";
@@ -8,12 +8,12 @@ import { relative } from "node:path";
 interface Mount {
   readonly id: string;
   readonly device: string;
-  /** The directory of the device that is mounted. */
+  /** The directory on the device that forms the root of this mount. */
   readonly root: string;
   readonly place: string;
 }
 
-/** True: it runs in a container that does not have the directory. False also if nothing tells. */
+/** Whether the process runs in a container that does not mount the directory. False if this cannot be determined. */
 export function isShutOut(pid: number, directory: string): boolean {
   try {
     return lacks(mountsOf(pid), mountsOf("self"), realpathSync(directory));
@@ -26,13 +26,13 @@ function mountsOf(pid: number | "self"): string {
   return readFileSync(`/proc/${pid}/mountinfo`, "utf8");
 }
 
-/** @param own the mounts by which this process reaches `path`. */
+/** Whether no mount in `theirs` exposes `path`. @param own the mountinfo through which this process accesses `path`. */
 export function lacks(theirs: string, own: string, path: string): boolean {
   const [their, our] = [parse(theirs), parse(own)];
   const ids = new Set(our.map(({ id }) => id));
-  // After a chroot to a folder that is no mount of its own the list lacks the mount of that folder.
+  // After a chroot to a directory that is not a mount point, mountinfo omits the mount that contains it.
   if (!their.some(({ place }) => place === "/") || their.some(({ id }) => ids.has(id))) return false;
-  // Of two mounts at one place the later one hides the other.
+  // Of two mounts at the same mount point, the later one hides the earlier one.
   const holds = our
     .filter(({ place }) => within(place, path) !== null)
     .reduce<Mount | null>((best, next) => (next.place.length >= (best?.place.length ?? 0) ? next : best), null);
@@ -41,7 +41,7 @@ export function lacks(theirs: string, own: string, path: string): boolean {
   return !their.some(({ device, root }) => device === holds.device && within(root, onDevice) !== null);
 }
 
-/** The way from `folder` to `path`; null: it is not in there. */
+/** Returns `path` relative to `folder`, or null if it is outside. */
 function within(folder: string, path: string): string | null {
   const way = relative(folder, path);
   return way === ".." || way.startsWith("../") ? null : way;
@@ -55,7 +55,7 @@ function parse(text: string): readonly Mount[] {
   });
 }
 
-/** The kernel writes a blank as `\040`. */
+/** The kernel escapes a space as `\040`. */
 function plain(path: string): string {
   return path.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8)));
 }

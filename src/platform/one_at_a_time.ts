@@ -1,12 +1,12 @@
-/** A queue that carries out one item after another, in the order of their arrival. */
+/** A FIFO queue that processes one item at a time. */
 export class OneAtATime<T> {
   private readonly waiting: T[] = [];
   private busy = false;
   private readonly carryOut: (item: T) => Promise<void>;
-  /** Resolves when the queue is empty and its last item is done. */
+  /** Resolves when all queued items have been processed. */
   idle: Promise<void> = Promise.resolve();
 
-  /** @param carryOut must not reject: it reports its own failures. */
+  /** @param carryOut must handle its own errors and never reject. */
   constructor(carryOut: (item: T) => Promise<void>) {
     this.carryOut = carryOut;
   }
@@ -18,7 +18,7 @@ export class OneAtATime<T> {
     this.idle = this.workOff();
   }
 
-  /** Drops the items that have not begun. */
+  /** Discards the items that have not started. */
   clear(): void {
     this.waiting.length = 0;
   }

@@ -1,4 +1,4 @@
-/** The operating system's user of Postgres: which one it is, and what it may enter. Postgres refuses to run as root. */
+/** Selects the OS user for PostgreSQL, which refuses to run as root, and checks that user's directory permissions. */
 import { execFile } from "node:child_process";
 import { constants } from "node:fs";
 import { open, readFile, stat } from "node:fs/promises";
@@ -9,32 +9,31 @@ import { CodedError, hasCode } from "./errors.js";
 
 const run = promisify(execFile);
 
-/** The operating system's user that every Postgres program runs as. */
+/** The OS user that all PostgreSQL processes run as. */
 export interface OsUser {
   readonly name: string;
   readonly uid: number;
   readonly gid: number;
-  /** True if the sidecar is root and every Postgres program must be dropped to this user. */
+  /** True if the sidecar is root, so that every PostgreSQL process must be switched to this user. */
   readonly drop: boolean;
 }
 
 export interface ChooseOsUserOptions {
   readonly configured?: string | null;
-  /** An existing data directory: its owner is a candidate. */
+  /** An existing data directory. Its owner is a candidate. */
   readonly dataDir?: string | null;
-  /** The owner of what a sidecar of this node has kept: a better candidate. */
+  /** The owner of this node's state directory. Takes precedence over the owner of the data directory. */
   readonly keptBy?: number | null;
-  /** Whether the sidecar is root; read from the process by default. */
+  /** Whether the sidecar runs as root. Defaults to the effective user of the process. */
   readonly root?: boolean;
 }
 
-/** The sidecar tries these in order if it is root and no user is configured or owns the data. */
+/** Tried in order if the sidecar is root and no other user is configured or owns the data. */
 const USUAL_NAMES = ["postgres", "nobody"];
 
 /**
- * The current user, unless that is root, which Postgres refuses. Then the first of these: the configured user,
- * QUORATE_OS_USER, whoever ran the sidecar before, the owner of the data directory (Postgres accepts no other),
- * `postgres`, `nobody`.
+ * Returns the current user unless it is root. For root, returns the first of: the configured user, QUORATE_OS_USER, the
+ * user that last ran the sidecar, the owner of the data directory (PostgreSQL accepts no other), `postgres`, `nobody`.
  */
 export async function chooseOsUser(options: ChooseOsUserOptions): Promise<OsUser> {
   if (!(options.root ?? process.geteuid?.() === 0)) return currentUser();
@@ -44,12 +43,14 @@ export async function chooseOsUser(options: ChooseOsUserOptions): Promise<OsUser
     if (user === null)
       throw new CodedError(
         "unknown_os_user",
-        `Postgres cannot run as ${wanted}: there is no such user; create it or name another one`,
+        `could not run PostgreSQL as OS user ${wanted}: the user does not exist. Hint: create the user or ` +
+          "specify another one.",
       );
     if (user.uid === 0)
       throw new CodedError(
         "os_user_is_root",
-        `Postgres cannot run as ${wanted}: Postgres refuses root; name an unprivileged user`,
+        `could not run PostgreSQL as OS user ${wanted}: PostgreSQL cannot run as root. Hint: specify an ` +
+          "unprivileged user.",
       );
     return user;
   }
@@ -63,7 +64,8 @@ export async function chooseOsUser(options: ChooseOsUserOptions): Promise<OsUser
     if (user !== null && user.uid !== 0) return user;
   }
   throw new Error(
-    "Postgres refuses to run as root and there is no user `postgres` or `nobody`; create one (useradd --system postgres) or name one in QUORATE_OS_USER",
+    "could not find an OS user for PostgreSQL: PostgreSQL cannot run as root, and neither `postgres` nor " +
+      "`nobody` exists. Hint: create a user (useradd --system postgres) or set QUORATE_OS_USER.",
   );
 }
 
@@ -73,7 +75,8 @@ function currentUser(): OsUser {
     return { name: info.username, uid: info.uid, gid: info.gid, drop: false };
   } catch (cause) {
     throw new Error(
-      `user id ${process.geteuid?.()} has no entry in the passwd database, and Postgres wants one; add it or run as another user`,
+      `could not look up user ID ${process.geteuid?.()}: PostgreSQL requires an entry in the passwd database. ` +
+        "Hint: add an entry or run as another user.",
       { cause },
     );
   }
@@ -86,7 +89,10 @@ async function ownerOf(dataDir: string | null): Promise<OsUser | null> {
     if (uid === 0) return null;
     const user = (await passwdEntries()).find((entry) => entry.uid === uid);
     if (user === undefined)
-      throw new Error(`${dataDir} belongs to user id ${uid}, which has no passwd entry; add one or change the owner`);
+      throw new Error(
+        `could not look up the owner of ${dataDir}: user ID ${uid} has no passwd entry. Hint: add an entry or ` +
+          "change the owner.",
+      );
     return user;
   } catch (error) {
     if (hasCode(error, "ENOENT")) return null;
@@ -98,7 +104,7 @@ async function byName(name: string): Promise<OsUser | null> {
   const local = (await passwdEntries()).find((entry) => entry.name === name);
   if (local !== undefined) return local;
   try {
-    // `id` also finds the users of a directory service, which are not in /etc/passwd.
+    // `id` also finds users from a directory service, which are not in /etc/passwd.
     const uid = await run("id", ["-u", "--", name]);
     const gid = await run("id", ["-g", "--", name]);
     return { name, uid: Number(uid.stdout), gid: Number(gid.stdout), drop: true };
@@ -115,12 +121,14 @@ async function passwdEntries(): Promise<OsUser[]> {
   });
 }
 
-/** The options of child_process.spawn that make a child run as this user. */
+/** Returns the child_process.spawn options that run a child as this user. */
 export function spawnIdentity(user: OsUser): { uid?: number; gid?: number } {
   return user.drop ? { uid: user.uid, gid: user.gid } : {};
 }
 
-/** Makes the file or directory belong to the user, and never what a link leads to. Does nothing unless the process is root. */
+/**
+ * Changes the owner of a file or directory without following a symbolic link. Does nothing unless the process is root.
+ */
 export async function giveTo(user: OsUser, path: string): Promise<void> {
   if (!user.drop) return;
   const handle = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
@@ -131,7 +139,7 @@ export async function giveTo(user: OsUser, path: string): Promise<void> {
   }
 }
 
-/** The first directory, from the root down to `path`, that the user may not enter; null: it may enter all. */
+/** Returns the first directory from / down to `path` on which the user has no search permission, or null. */
 export async function closedDirectory(user: OsUser, path: string): Promise<string | null> {
   if (!user.drop) return null;
   const parent = dirname(path);
@@ -145,7 +153,10 @@ export async function closedDirectory(user: OsUser, path: string): Promise<strin
 
 const groupsByName = new Map<string, readonly number[]>();
 
-/** All groups of the user, such as `ssl-cert`: the sidecar that leaves root takes them, and so has Postgres. */
+/**
+ * Includes supplementary groups such as `ssl-cert`: the sidecar assumes them when it drops root, and PostgreSQL
+ * inherits them.
+ */
 async function groupsOf({ name, gid }: OsUser): Promise<readonly number[]> {
   const known = groupsByName.get(name);
   if (known !== undefined) return known;

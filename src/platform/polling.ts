@@ -1,7 +1,6 @@
 /** Deadlines, polling and timeouts. All of them use the monotonic clock. */
 import { setTimeout as sleep } from "node:timers/promises";
 
-/** A bound on waiting, by a monotonic clock. */
 export interface Deadline {
   readonly leftMs: () => number;
   readonly elapsedMs: () => number;

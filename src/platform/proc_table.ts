@@ -1,7 +1,6 @@
 /**
- * The processes of this machine, from /proc: which belong to a data directory, whether they run, and how to signal
- * them. A fence depends on a complete list, so a process that may belong to it and cannot be seen is an error, and
- * never ignored.
+ * Finds and signals processes through /proc. Fencing depends on a complete list of a data directory's processes, so a
+ * process that may belong to it but cannot be inspected is an error and is never ignored.
  */
 import {
   closeSync,
@@ -20,15 +19,15 @@ import { hasCode } from "./errors.js";
 import { lookAs, type Owner } from "./look_as.js";
 import { isShutOut } from "./mounts.js";
 
-/** Identifies a process: a later one with the same number has other `startTicks`. */
+/** Identifies a process. A later process that reuses the PID has different `startTicks`. */
 export interface ProcessId {
   readonly pid: number;
-  /** Field 22 of /proc/PID/stat, in clock ticks since the boot; null: there is no /proc. */
+  /** Field 22 of /proc/PID/stat, in clock ticks since boot. Null without /proc. */
   readonly startTicks: string | null;
 }
 
 interface ProcStat {
-  /** The program's name, which a process title does not change. */
+  /** The executable name, which is not affected by the process title. */
   readonly name: string;
   readonly state: string;
   readonly parent: number;
@@ -37,17 +36,17 @@ interface ProcStat {
   readonly startTicks: string;
 }
 
-/*
- * Synchronous on purpose: no other event may come between a fence's list and its signals. /proc never waits for a disk,
- * and a scan of some hundred processes takes a few milliseconds.
+/**
+ * This module is synchronous so that no event can run between listing processes and signaling them during fencing.
+ * /proc never waits for a disk, and scanning a few hundred processes takes a few milliseconds.
  */
 const PROC = "/proc";
-/** A line of `stat` has some 52 numbers and one name. */
+/** A `stat` line has about 52 numbers and one name. */
 const STAT = Buffer.alloc(2048);
 
 export const HAS_PROC = process.platform === "linux" && readStat(process.pid) !== null;
 
-/** A look at all processes reads hundreds of these files, and `readFileSync` takes twice as many calls for each. */
+/** Avoids `readFileSync`, which needs twice as many system calls: a full scan reads hundreds of these files. */
 function readStat(pid: number): ProcStat | null {
   let text: string;
   try {
@@ -60,7 +59,7 @@ function readStat(pid: number): ProcStat | null {
   } catch {
     return null;
   }
-  // The second field is the command in parentheses and may hold blanks and parentheses of its own.
+  // The second field is the command in parentheses, which can itself contain spaces and parentheses.
   const nameEnds = text.lastIndexOf(")");
   const fields = text.slice(nameEnds + 2).split(" ");
   const [state, parent, , session, , , flags] = fields;
@@ -70,12 +69,12 @@ function readStat(pid: number): ProcStat | null {
   return { name, state, parent: Number(parent), session: Number(session), flags: Number(flags), startTicks };
 }
 
-/** A zombie that is never reaped, as in a container without an init, looks alive to kill(pid, 0). */
+/** An unreaped zombie, as in a container without an init process, still appears alive to kill(pid, 0). */
 function runs(stat: ProcStat): boolean {
   return stat.state !== "Z" && stat.state !== "X";
 }
 
-/** The process with this number if it runs; a zombie does not. */
+/** Returns the identity of a running process, or null if it has exited or is a zombie. */
 export function identify(pid: number): ProcessId | null {
   if (!Number.isSafeInteger(pid) || pid <= 0) return null;
   if (HAS_PROC) {
@@ -85,7 +84,7 @@ export function identify(pid: number): ProcessId | null {
   return answersSignalZero(pid) ? { pid, startTicks: null } : null;
 }
 
-/** Costs a microsecond. A zombie answers too, so this is for processes that their parent reaps. */
+/** Takes about a microsecond. Also true for a zombie, so use it only for processes that their parent reaps. */
 export function answersSignalZero(pid: number): boolean {
   try {
     process.kill(pid, 0);
@@ -101,12 +100,17 @@ export function isRunning(id: ProcessId): boolean {
 
 const PF_EXITING = 0x4;
 
-/** A killed process closes its files milliseconds before it is a zombie. No proof that it is gone: `isRunning` gives that. */
+/**
+ * A killed process closes its files a few milliseconds before it becomes a zombie. Only `isRunning` proves that it has
+ * exited.
+ */
 export function isDying(id: ProcessId): boolean {
   return !isRunning(id) || ((readStat(id.pid)?.flags ?? 0) & PF_EXITING) !== 0;
 }
 
-/** Signals exactly this process; false: it is gone. Signals no group, since every backend is a group of its own. */
+/**
+ * Signals exactly this process; returns false if it has exited. Process groups are of no use: each backend has its own.
+ */
 export function signal(id: ProcessId, name: NodeJS.Signals): boolean {
   if (!isRunning(id)) return false;
   try {
@@ -114,9 +118,12 @@ export function signal(id: ProcessId, name: NodeJS.Signals): boolean {
     return true;
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code === "ESRCH") return false;
-    throw new Error(`cannot send ${name} to process ${id.pid}; the sidecar has to run as Postgres' user or as root`, {
-      cause: error,
-    });
+    throw new Error(
+      `could not send ${name} to process ${id.pid}. Hint: run the sidecar as the PostgreSQL OS user or as root.`,
+      {
+        cause: error,
+      },
+    );
   }
 }
 
@@ -124,7 +131,7 @@ function pids(): number[] {
   return readdirSync(PROC).flatMap((name) => (/^\d+$/.test(name) ? [Number(name)] : []));
 }
 
-/** The running children of this process. Empty if there is no /proc. */
+/** Lists the running children of a process. Empty without /proc. */
 export function listChildren(pid: number): ProcessId[] {
   if (!HAS_PROC) return [];
   return pids().flatMap((child) => {
@@ -138,9 +145,9 @@ export interface DataDirProcess extends ProcessId {
 }
 
 /**
- * Every Postgres process whose working directory is the data directory, the postmaster included. Directories are
- * compared by device and inode: the path may be spelled differently, or the directory renamed.
- * @throws if a process may belong to it and cannot be looked at: an empty list would pass for a fenced Postgres.
+ * Lists all PostgreSQL processes whose working directory is the data directory, including the postmaster. Directories
+ * are compared by device and inode, because the path can be spelled differently or renamed.
+ * @throws if a possible match cannot be inspected: an empty list would be mistaken for a fenced server.
  */
 export function listByDataDir(dataDir: string): DataDirProcess[] {
   if (!HAS_PROC) return byPidFile(dataDir);
@@ -157,18 +164,18 @@ export function listByDataDir(dataDir: string): DataDirProcess[] {
   let seenByOwner: ReadonlySet<number> | null = null;
   return pids().flatMap((pid) => {
     const place = join(PROC, String(pid), "cwd");
-    // Most processes are root's. The error of a `stat` would take several times as long as this.
+    // Most processes belong to root. Letting `stat` throw for each would take several times as long as this check.
     if (!existsSync(place) && maybeOwnerOf(pid, directory.uid) === null) return [];
     try {
       const cwd = statSync(place);
       if (cwd.ino !== directory.ino || cwd.dev !== directory.dev || !isPostgres(pid)) return [];
     } catch (error) {
-      // Ignore a process that is gone, a zombie, no Postgres, or not of the directory's owner: Postgres accepts no
-      // other.
+      // Ignore a process that has exited, is a zombie, is not PostgreSQL, or does not run as the directory's owner,
+      // which PostgreSQL requires.
       const owner = isDenied(error) ? maybeOwnerOf(pid, directory.uid) : null;
       if (owner === null) return [];
       seenByOwner ??= process.geteuid?.() === 0 ? lookAs(owner, dataDir) : null;
-      // In a container, the same path is another directory.
+      // In a container, the same path can be a different directory.
       const belongs = seenByOwner?.has(pid) ?? (!isShutOut(pid, dataDir) && isStartedFor(pid, directory));
       if (belongs === null && staysFor(pid, directory.uid, ENDS_MS))
         throw new Error(unseen(pid, dataDir), { cause: error });
@@ -212,7 +219,8 @@ function isDenied(error: unknown): boolean {
 }
 
 /**
- * The owner of what may be a Postgres of this user, else null. /proc shows root as the owner of a protected process.
+ * Returns the owner of a process that may be this user's PostgreSQL, otherwise null. /proc shows a non-dumpable process
+ * as owned by root.
  */
 function maybeOwnerOf(pid: number, uid: number): Owner | null {
   const stat = readStat(pid);
@@ -221,10 +229,13 @@ function maybeOwnerOf(pid: number, uid: number): Owner | null {
   return owner !== undefined && (owner.uid === uid || owner.uid === 0) ? { uid, gid: owner.gid } : null;
 }
 
-/** A process that is ending has no command line any more. */
+/** How long to wait for a process that may be exiting, and therefore no longer has a command line. */
 const ENDS_MS = 50;
 
-/** Whether this process may still be a Postgres of this user after so long. The operation under way needs the answer. */
+/**
+ * Whether the process may still be this user's PostgreSQL after `ms`. Blocks, because the caller needs the result to
+ * continue.
+ */
 function staysFor(pid: number, uid: number, ms: number): boolean {
   const step = new Int32Array(new SharedArrayBuffer(4));
   for (let leftMs = ms; leftMs > 0; leftMs -= 5) {
@@ -234,12 +245,12 @@ function staysFor(pid: number, uid: number, ms: number): boolean {
   return maybeOwnerOf(pid, uid) !== null;
 }
 
-/** `postgres --version`, as root may type it at any moment, prints a line and ends. */
+/** Options with which `postgres` only prints a text and exits. Root can run `postgres --version` at any time. */
 const PRINTS: ReadonlySet<string | undefined> = new Set(["--version", "-V", "--help", "-?"]);
 
 /**
- * Whether the command line of this process, or of its postmaster, names the directory. Null: neither names any. The
- * kernel also hides processes of the same user if they run with another group.
+ * Whether the command line of this process or its postmaster specifies the directory; null if neither specifies one.
+ * Needed because the kernel also hides processes of the same user that run with another group.
  */
 function isStartedFor(pid: number, directory: Stats): boolean | null {
   if (PRINTS.has(readArguments(pid)?.[1])) return false;
@@ -251,7 +262,7 @@ function isStartedFor(pid: number, directory: Stats): boolean | null {
       const found = statSync(named);
       return found.ino === directory.ino && found.dev === directory.dev;
     } catch {
-      // Renamed since, or closed to this user: it may still be the one.
+      // The directory was renamed or is inaccessible to this user, so it may still be a match.
       return null;
     }
   }
@@ -259,20 +270,24 @@ function isStartedFor(pid: number, directory: Stats): boolean | null {
 }
 
 function unseen(pid: number, dataDir: string): string {
-  return `process ${pid} may be a Postgres of ${dataDir}, and the sidecar is not allowed to look; ${MAY_LOOK}`;
+  return (
+    `could not inspect process ${pid}, which may be a PostgreSQL process for ${dataDir}: permission denied. Hint: ` +
+    `${MAY_LOOK}.`
+  );
 }
 
 const MAY_LOOK =
-  "install bash, give it the capability CAP_SYS_PTRACE (a container: `--cap-add SYS_PTRACE`), or run it as Postgres' user";
+  "install bash, grant the sidecar CAP_SYS_PTRACE (`--cap-add SYS_PTRACE` for a container), or run it as the " +
+  "PostgreSQL OS user";
 
 /**
- * A pg_rewind that outlived its sidecar still writes to the directory, and must end before the next start. A Postgres is called
- * `postmaster` if it was started by that link, as the units of some distributions do.
+ * A pg_rewind that outlived its sidecar still writes to the directory and must exit before the next start. The server
+ * is named `postmaster` when started through that symbolic link, as the units of some distributions do.
  */
 const PROGRAMS: ReadonlySet<string> = new Set(["postgres", "postmaster", "pg_rewind"]);
 
 function isPostgres(pid: number): boolean {
-  // After an upgrade of the package /proc marks the program of a running Postgres as deleted.
+  // After a package upgrade, /proc marks the executable of a running server as deleted.
   const program = readlinkSync(join(PROC, String(pid), "exe")).replace(/ \(deleted\)$/, "");
   return PROGRAMS.has(basename(program));
 }
@@ -288,15 +303,15 @@ function byPidFile(dataDir: string): DataDirProcess[] {
 }
 
 export interface Process {
-  /** The program's name, or that of the script that it runs. */
+  /** The name of the executable or script. */
   readonly name: string;
   readonly parent: number;
-  /** The process that began its session, which may have ended. */
+  /** The PID of the session leader, which may have exited. */
   readonly session: number;
   readonly args: readonly string[];
 }
 
-/** Null: it is gone, or there is no /proc. */
+/** Returns null if the process has exited or there is no /proc. */
 export function processOf(pid: number): Process | null {
   const stat = readStat(pid);
   const args = readArguments(pid);
@@ -305,7 +320,7 @@ export function processOf(pid: number): Process | null {
   return { name, parent, session, args: args.filter((arg) => arg !== "") };
 }
 
-/** The process title, as in `ps`; null: the process is gone. */
+/** Returns the process title as shown by `ps`, or null if the process has exited. */
 export function title(pid: number): string | null {
   return readArguments(pid)?.join(" ").trim() ?? null;
 }

@@ -1,34 +1,39 @@
-/** What a program needs to run. The demo finds its processes by its variable. */
+/** Variables that every child process needs. The demo finds its processes by QUORATE_DEMO_HOME. */
 const NEEDED: ReadonlySet<string> = new Set([
   ...["PATH", "HOME", "USER", "LOGNAME", "SHELL", "TMPDIR", "TZ", "LD_LIBRARY_PATH"],
   "QUORATE_DEMO_HOME",
 ]);
 
 /**
- * Variables that change what a program of Postgres does, or the library `pg`. Those of pgBackRest do not. PG_OOM_ADJUST_FILE and
- * PG_OOM_ADJUST_VALUE are for Postgres: by them its backends give up the protection of the postmaster. PG_CLUSTER_CONF_ROOT says
- * where Debian's tools keep their configuration.
+ * Variables that affect PostgreSQL binaries or the `pg` library. Exceptions: those of pgBackRest; PG_OOM_ADJUST_FILE
+ * and PG_OOM_ADJUST_VALUE, with which backends drop the postmaster's OOM protection; and PG_CLUSTER_CONF_ROOT, which
+ * locates the configuration of Debian's tools.
  * https://www.postgresql.org/docs/current/kernel-resources.html#LINUX-MEMORY-OVERCOMMIT
  */
 const CLIENT_SETTINGS = /^(PG(?!BACKREST_|_OOM_ADJUST_|_CLUSTER_CONF_ROOT$)|NODE_PG_FORCE_NATIVE$)/;
 
-/** Never passed to Postgres: the sidecar's passwords, and variables by which a process speaks to systemd for the sidecar. */
+/**
+ * Never passed to PostgreSQL: the sidecar's passwords, and variables that let a process notify systemd on its behalf.
+ */
 const KEPT_BACK = /^(QUORATE_\w*PASSWORD$|NOTIFY_SOCKET$|WATCHDOG_|LANGUAGE$)/;
 
 /**
- * Removes what the libraries of Postgres read: PGSSLMODE, PGOPTIONS or PGSERVICE are an administrator's settings for
- * `psql`, and would change our own connections, also those over a socket. Call it before any connection is made.
+ * Removes libpq's variables. PGSSLMODE, PGOPTIONS or PGSERVICE are set by an administrator for `psql`, and would also
+ * affect the sidecar's connections, even over a Unix socket. Call before making any connection.
  */
 export function forgetClientSettings(environment: NodeJS.ProcessEnv): void {
   for (const name of Object.keys(environment)) if (CLIENT_SETTINGS.test(name)) delete environment[name];
 }
 
-/** The environment of a program that the sidecar starts. Messages are English, since the sidecar reads them. */
+/** Returns the environment for a child process. Messages are in English, because the sidecar parses them. */
 export function programEnvironment(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return only(environment, (name) => NEEDED.has(name));
 }
 
-/** The environment of Postgres itself, which hands it on to `archive_command`: that may need any variable of the service. */
+/**
+ * Returns the environment for the server, which passes it on to `archive_command`. That may need any variable of the
+ * service.
+ */
 export function postgresEnvironment(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return only(environment, (name) => NEEDED.has(name) || !(KEPT_BACK.test(name) || CLIENT_SETTINGS.test(name)));
 }

@@ -1,19 +1,19 @@
 /**
- * A small `sh` that keeps the rights of root, while the process that started it becomes another user for good. Its script
- * has the few words that it takes. It ends with its standard input, and so with that process.
+ * A small `sh` process that keeps root privileges after its parent has permanently dropped them. Its script accepts a
+ * fixed set of commands. It exits when its standard input closes, and therefore with its parent.
  */
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import type { Socket } from "node:net";
 import type { Readable, Writable } from "node:stream";
 
 export interface KeptShell {
-  /** For lists of processes. */
+  /** The name shown in process listings. */
   readonly name: string;
-  /** Reads a word from each line, and ends each answer with a NUL. */
+  /** Reads one command per line and terminates each response with a NUL. */
   readonly script: string;
   readonly args: readonly string[];
   readonly env: NodeJS.ProcessEnv;
-  /** What to say once it has ended. */
+  /** The error message for requests after the shell has exited. */
   readonly ended: string;
 }
 
@@ -28,10 +28,10 @@ export class RootShell {
   private heard = "";
   private over: Error | null = null;
 
-  /** Must be called while this process has the rights that the script needs. */
+  /** Must be called while this process has the privileges that the script needs. */
   constructor({ name, script, args, env, ended }: KeptShell) {
     this.child = spawn("/bin/sh", ["-c", script, name, ...args], {
-      // Ctrl-C at the terminal is for the process that asks.
+      // Ctrl-C at the terminal must reach only the parent.
       detached: true,
       cwd: "/",
       env,
@@ -39,7 +39,7 @@ export class RootShell {
     });
     this.child.once("error", (error) => this.end(error));
     this.child.once("exit", () => this.end(new Error(ended)));
-    // The exit event reports a process that has ended.
+    // A write error means that the shell has exited, which the exit event reports.
     this.child.stdin.on("error", () => undefined);
     this.child.stdout.setEncoding("utf8").on("data", (text: string) => this.hear(text));
     this.child.unref();
@@ -50,7 +50,7 @@ export class RootShell {
     return new Promise((done, fail) => {
       if (this.over !== null) return fail(this.over);
       this.waiting.push({ done, fail });
-      // Node would end while it waits for nothing else.
+      // Keep the event loop alive until the response arrives.
       (this.child.stdout as Socket).ref();
       this.child.stdin.write(`${word}\n`);
     });

@@ -1,4 +1,4 @@
-/** A path as one word of a command that people paste into a shell. */
+/** Quotes a path for a command that users paste into a shell. */
 export function shellWord(path: string): string {
   return /^[\w@%+=:,./-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
 }

@@ -3,18 +3,18 @@ import { uptime } from "node:os";
 import { performance } from "node:perf_hooks";
 import type { ClockPort } from "./ports.js";
 
-/** `os.uptime()` counts in hundredths of a second, so only a larger gap proves a suspended machine. */
+/** `os.uptime()` has a resolution of 10 ms, so only a larger gap proves that the host was suspended. */
 const SUSPENSION_MIN_MS = 200;
-/** The wall clock goes on during a suspension: a jump of this much is reason to read the uptime. */
+/** The wall clock advances during a suspend. A jump of this size triggers a read of the uptime. */
 const WALL_GAP_MS = 100;
-/** The uptime is read this often in any case, since a wall clock that was set back can hide a suspension. */
+/** The uptime is also read at this interval, because setting the wall clock back can hide a suspend. */
 const LOOK_EVERY_MS = 10_000;
 const RANDOM_STEPS = 2 ** 32;
 
 /**
- * Monotonic time that counts suspended time. Node's own clock stands still while the machine is suspended,
- * `os.uptime()` does not. Reading the uptime opens a file of /proc, so the wall clock tells when that is worth it.
- * Nothing else depends on the wall clock.
+ * A monotonic clock that includes suspended time. Node's own clock stops while the host is suspended; `os.uptime()`
+ * does not. Reading the uptime opens a file in /proc, so the wall clock is used to decide when to read it, and for
+ * nothing else.
  */
 export class SystemClock implements ClockPort {
   private offsetMs = uptime() * 1000 - performance.now();
@@ -37,7 +37,7 @@ export class SystemClock implements ClockPort {
     return randomInt(RANDOM_STEPS) / RANDOM_STEPS;
   }
 
-  /** Never early: Node drops fractions, and a tick that comes before its time does nothing but plan the next one. */
+  /** Never fires early. Node.js truncates fractional delays, and an early tick would only schedule another one. */
   after(ms: number, callback: () => void): () => void {
     const timer = setTimeout(callback, Math.ceil(ms) + 1);
     return () => clearTimeout(timer);

@@ -1,3 +1,4 @@
+/** Computes, for status output, which nodes the cluster is waiting for and which failures it can tolerate. */
 import type { Blocked } from "../core/messages/nodes.js";
 import { kindsOf, setsThatPass } from "../core/quorum/alike.js";
 import { satisfiedAll } from "../core/quorum/policy.js";
@@ -8,16 +9,14 @@ import type { NodeId, Ruleset } from "../core/ruleset/ruleset.js";
 
 export interface EnoughOptions {
   readonly blocked: Blocked;
-  /** Undefined before the cluster exists. */
+  /** Undefined before bootstrap. */
   readonly rules: InForce | undefined;
   readonly leader: NodeId | null;
-  /** The nodes whose copies and votes count now. */
+  /** The nodes whose acknowledgements and votes currently count. */
   readonly there: ReadonlySet<NodeId>;
 }
 
-/**
- * The smallest sets of nodes that would let the cluster go on if they came back; empty if it does not wait for nodes.
- */
+/** Returns the minimal sets of nodes whose return would unblock the cluster. Empty if it is not waiting for nodes. */
 export function enoughToGoOn({ blocked, rules, leader, there }: EnoughOptions): NodeId[][] {
   if (rules === undefined) return blocked.missing.length === 0 ? [] : [[...blocked.missing]];
   if (blocked.code === "not_enough") return missingFor(rules.all, there);
@@ -30,8 +29,8 @@ export function enoughToGoOn({ blocked, rules, leader, there }: EnoughOptions): 
 }
 
 /**
- * The largest sets of followers that a leader can lose and keep its quorum: commits do not even wait.
- * @param full nodes without room on their disks, as below.
+ * Returns the maximal sets of followers that the leader can lose without losing its quorum or delaying commits.
+ * @param full nodes that are out of disk space; see `survivable`.
  */
 export function spareFollowers(
   rules: InForce,
@@ -48,11 +47,11 @@ export function spareFollowers(
 }
 
 /**
- * The largest sets of nodes that the cluster can lose now and still go on by itself.
- * @param alive the members that vote and have every write.
- * @param stays of a node that no other one replaces.
- * @param full nodes without room on their disks. They may be unable to write at any moment, so they are no help to the
- * others, and can be lost with any set.
+ * Returns the maximal sets of nodes that the cluster can lose and still recover automatically.
+ * @param alive the members that vote and have all writes.
+ * @param stays true for a node that no other node would replace.
+ * @param full nodes that are out of disk space. Their writes can fail at any time, so they do not count toward a quorum
+ * and can be lost in addition to any set.
  */
 export function survivable(
   rulesets: readonly Ruleset[],

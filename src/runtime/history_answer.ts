@@ -1,4 +1,4 @@
-/** What `quorate history` prints: the leaders of this node's log, when each led and why. */
+/** Builds the output of `quorate history`: each term known to this node, with its leader, time and cause. */
 
 import { formatLsn } from "../core/log/lsn.js";
 import type { State } from "../core/state/state.js";

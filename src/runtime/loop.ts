@@ -1,9 +1,9 @@
 /**
- * The loop: mailbox → step → persist → effects.
+ * The main loop: mailbox → step → persist → effects.
  *
- * The loop handles one event at a time. After a step that changes the state file, it runs no effect and takes no event
- * until the file is on disk. It uses callbacks and no JavaScript promises: so the same loop runs in the sidecar, on
- * real ports, and in the simulator, on simulated ones.
+ * Events are handled one at a time. After a step that changes the state file, the loop runs no effect and handles no
+ * event until the file is durable. It uses callbacks instead of JavaScript promises, so that the same code runs on real
+ * ports in the sidecar and on simulated ports in the simulator.
  */
 import { InvariantBroken } from "../core/assert.js";
 import { TERM_NONE } from "../core/log/position.js";
@@ -22,14 +22,14 @@ import type { Credentials, FatalCode, Ports } from "./ports.js";
 import type { Recorder } from "./record.js";
 import { ReplayMeter } from "./replay_meter.js";
 
-/** A timer that is later than this means that the process was held up, and not only busy. */
+/** A timer that fires at least this late indicates that the process was stalled, not merely busy. */
 const HELD_UP_MS = 100;
-/** Events that wait while one is being made durable; far above what a few peers and one Postgres can send meanwhile. */
+/** Limit on queued events. Far above what the peers and PostgreSQL can produce during one write of the state file. */
 const MAILBOX_MAX = 10_000;
 
 /**
- * Who made an event. What other nodes and operators say may be odd, and is dropped if its step fails. This node's own reports
- * are true: if it cannot go on from them, it must not lead.
+ * The origin of each event. Input from peers and operators can be invalid, and is dropped if its step fails. Local
+ * reports are facts: a node that cannot process them must not remain leader.
  */
 const COMES_FROM: Readonly<Record<Event["kind"], "outside" | "here">> = {
   tick: "here",
@@ -80,28 +80,31 @@ export class Loop {
     return this.current;
   }
 
-  /** Whether no step and no write is under way, and the loop has not ended. */
+  /** Whether the loop is running and no step or write is in progress. */
   get settled(): boolean {
     return !this.ended && !this.persisting && !this.pumping;
   }
 
-  /** Takes the first step, with the Postgres that was found running, if any. */
+  /** Runs the first step. @param found the PostgreSQL server that was already running, if any. */
   start(found: FoundPostgres | null = null): void {
     this.deliver(found === null ? { kind: "tick" } : { kind: "found", postgres: found });
   }
 
-  /** Takes an event; it is handled before this returns unless another one is being handled or made durable. */
+  /** Enqueues an event. It is handled synchronously unless another step or a write is in progress. */
   deliver(event: Event): void {
     if (this.ended) return;
     if (this.mailbox.length >= MAILBOX_MAX) {
-      this.fail("mailbox_full", `more than ${MAILBOX_MAX} events wait: the disk or the machine does not keep up`);
+      this.fail(
+        "mailbox_full",
+        `event queue overflow: more than ${MAILBOX_MAX} events are pending because the disk or the host is too slow`,
+      );
       return;
     }
     this.mailbox.push(event);
     this.pump();
   }
 
-  /** Takes no more events and carries out no more effects. */
+  /** Stops handling events and running effects. */
   end(): void {
     this.ended = true;
     this.cancelTick();
@@ -130,9 +133,9 @@ export class Loop {
     try {
       result = step(this.current, event, stamp);
     } catch (error) {
-      // A pure step throws only if the program is wrong: an assertion failed, or one is missing.
+      // A step is pure, so it throws only because of a bug: an assertion failed or is missing.
       const code = error instanceof InvariantBroken ? "invariant_broken" : "step_failed";
-      const what = code === "invariant_broken" ? "an invariant is broken" : "a step failed unexpectedly";
+      const what = code === "invariant_broken" ? "invariant violated" : "unexpected error in the state machine";
       const reason = `${what}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`;
       if (COMES_FROM[event.kind] === "outside") return this.drop(event, stamp, code, reason);
       this.recorder?.broke(event, stamp, reason);
@@ -141,7 +144,7 @@ export class Loop {
     }
     const before = this.current;
     this.current = result.state;
-    // Before any effect of the step: so what is missing in the record was not done either.
+    // Record the step before running its effects, so that no effect runs for an unrecorded step.
     this.recorder?.stepped(event, stamp, result.output, result.state);
     this.ports.fuse.update(result.state);
     this.replay.stepped(before, result.state);
@@ -154,9 +157,9 @@ export class Loop {
     const early = earlyOperation(persist, after);
     if (early !== undefined) this.ports.postgres.perform(early.op, early.action);
     if (this.ended) return;
-    // A disk that hangs must not keep a leader in office, so a timer fences without a step. It also stands for the end
-    // of the lease, which no step notices while the loop waits for the disk. Any other Postgres goes on: on a slow machine
-    // each election would end the one that just starts.
+    // A hung disk must not keep a leader in place, so a timer fences without a step. The timer also covers lease
+    // expiry, which no step can detect while the loop waits for the disk. A server that cannot be serving clients is
+    // not fenced: on a slow host, every election would otherwise kill the server that is starting.
     const deadlineMs = Math.min(this.persistDeadlineMs, fenceInMs);
     const cancelDeadline = mayServe(before, result.state)
       ? clock.after(deadlineMs, () => this.ports.postgres.emergencyFence())
@@ -167,7 +170,7 @@ export class Loop {
       if (error === null) this.recorder?.persisted();
       if (this.ended) return;
       if (error !== null) {
-        this.fail("persist_failed", `the state file could not be written: ${error.message}`);
+        this.fail("persist_failed", `could not write the state file: ${error.message}`);
         return;
       }
       this.pumping = true;
@@ -182,14 +185,16 @@ export class Loop {
   }
 
   /**
-   * Nothing of the step has happened, so its message counts as lost, which the protocol bears. A sidecar that ended for it
-   * would end at the next one again, and with it every healthy node that hears the same.
+   * The failed step had no effects, so its message is treated as lost, which the protocol tolerates. Exiting instead
+   * would repeat on the next such message, and on every healthy node that receives it.
    */
   private drop(event: Event, stamp: Stamp, code: FatalCode, reason: string): void {
     this.recorder?.dropped(event, stamp, reason);
     const [first = ""] = reason.split("\n");
     const from = "peer" in event ? event.peer : "from" in event ? event.from.node : null;
-    const text = `drops a message (${event.kind}${from === null ? "" : ` of ${from}`}), as if it had been lost: ${first}; next: report this line, it is a defect of Quorate`;
+    const text =
+      `could not process a ${event.kind} message${from === null ? "" : ` from ${from}`}; ignoring it: ${first}. ` +
+      "Hint: this is a bug in Quorate; please report this log line.";
     const data = { from, code, reason };
     this.ports.notes.note({ kind: "note", level: "error", mark: "message_dropped", text, data });
   }
@@ -218,7 +223,7 @@ export class Loop {
     }
   }
 
-  /** A request of this node to itself, as it would arrive from another one. */
+  /** Converts a request addressed to this node into the event that a remote request would produce. */
   private asArrival({ kind, request }: Request): Event {
     const asked = kind.slice("send_".length);
     const { node, incarnation, systemIdentifier } = this.current.durable;
@@ -226,7 +231,7 @@ export class Loop {
     return { kind: asked, call: `${SELF}${asked}/${request.attempt.nonce}`, from, request } as Event;
   }
 
-  /** A node handles its own requests like those of others: in the mailbox they wait until the state file is on disk. */
+  /** Local requests go through the mailbox like remote ones, so they too wait until the state file is durable. */
   private toSelf(event: Event): void {
     this.mailbox.push(event);
   }
@@ -234,7 +239,7 @@ export class Loop {
   private answerSelf(effect: Reply): void {
     const { election } = this.current.volatile;
     const peer = this.current.config.self;
-    // Drop an answer to an attempt that was given up.
+    // Drop a response to an abandoned attempt.
     if (election.stage === "idle" || !effect.call.endsWith(election.attempt.nonce)) return;
     if (effect.kind === "answer_recruit" && election.stage === "recruiting") {
       this.toSelf({
@@ -270,8 +275,8 @@ export class Loop {
 }
 
 /**
- * Whether clients may have a primary here: this node is established, or its last primary is not proven to be gone. The
- * children of a dead postmaster may still serve them.
+ * Whether a primary on this node may be serving clients: the node is an established leader, or its last primary is not
+ * confirmed to have exited. Backends can outlive their postmaster.
  */
 function mayServe(...states: readonly State[]): boolean {
   return states.some(({ durable, volatile: { leading, postgres } }) =>
@@ -279,17 +284,17 @@ function mayServe(...states: readonly State[]): boolean {
   );
 }
 
-/** How the calls of this node to itself begin; the nonce of the attempt follows. */
+/** Prefix of the IDs of this node's calls to itself. They end with the nonce of the attempt. */
 const SELF = "self/";
 
 export type PostgresEffect = Extract<Effect, { kind: "postgres" }>;
 
 /**
- * The operation of a step that begins while its state file is written: a standstill, or the preparation of a promotion. It
- * takes power from this node alone, and no node hears of it before the file is on disk.
+ * Returns the operation that may start while the state file is still being written: stopping replication, or preparing
+ * a promotion. It restricts only this node, and no peer is notified before the file is durable.
  *
- * None begins early if the file says for the first time that the data may be touched: when a Postgres is adopted, and when a
- * founder replaces its data directory. A fence of the same step comes first.
+ * Nothing starts early if this write is what first permits modifying the data, as when a server is adopted or a
+ * bootstrap node replaces its data directory. Fencing in the same step also takes precedence.
  */
 export function earlyOperation(persist: Durable, effects: readonly Effect[]): PostgresEffect | undefined {
   const operations = effects.filter((effect) => effect.kind === "postgres");
@@ -298,7 +303,10 @@ export function earlyOperation(persist: Durable, effects: readonly Effect[]): Po
   return operations.find(({ action }) => action.kind === "revoke" || (action.kind === "promote" && !action.founding));
 }
 
-/** What travels to this node with `Follow`. A witness replicates, and never logs in as the superuser. */
+/**
+ * Returns the credentials to send with `Follow`. A witness only replicates, so it never receives the superuser
+ * password.
+ */
 function passwordsFor({ volatile }: State, to: NodeId, known: Credentials | null): Credentials | null {
   const isWitness = lookUp(volatile.peers, to)?.status?.witness !== undefined;
   return known === null || !isWitness ? known : { ...known, superuserPassword: PASSWORD_NOT_KNOWN };

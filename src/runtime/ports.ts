@@ -1,7 +1,4 @@
-/**
- * What the loop needs from the world, as interfaces: the sidecar implements them on real adapters, the simulator on its
- * own.
- */
+/** The interfaces through which the loop performs I/O. The sidecar and the simulator each implement them. */
 
 import type { Note, Reply, Request } from "../core/messages/effects.js";
 import type { Event } from "../core/messages/events.js";
@@ -11,76 +8,79 @@ import type { NodeId } from "../core/ruleset/ruleset.js";
 import type { Durable } from "../core/state/durable.js";
 import type { State } from "../core/state/state.js";
 
-/** Names one incoming call until it is answered. */
+/** Identifies an incoming call until its response is sent. */
 export type CallId = string;
 
 /**
- * Passwords of the superuser and of the replication role. They travel with `Follow`, and never enter the core, a log or
- * a status.
+ * The passwords of the superuser and the replication role. They are sent with `Follow`, and never reach the core, a log
+ * or a status message.
  */
 export interface Credentials {
   readonly superuserPassword: string;
   readonly replicationPassword: string;
 }
 
-/** The passwords with which a founder makes the roles. */
+/** The passwords with which the bootstrap node creates the roles. */
 export interface MadeCredentials extends Credentials {
-  /** The replication password is a random one of the sidecar: it needs no slow hash. */
+  /** The sidecar generated the replication password randomly, so it does not need a slow hash. */
   readonly replicationMade: boolean;
 }
 
-/** What comes from another node or an operator: a call to answer, or news of a peer. */
+/** An incoming event: a call from a peer or an operator, or a notification about a peer. */
 export type Arrival = Extract<Event, { readonly call: string } | { readonly peer: NodeId }>;
 
 /**
- * Takes what has arrived. It may not throw. Malformed and foreign messages never get here. Credentials come with `Follow`
- * alone, and must be on disk before it is handled.
+ * Receives an incoming event and must not throw. Malformed messages and those of other clusters are rejected earlier.
+ * Credentials accompany only `Follow`, and must be durable before it is handled.
  */
 export type Deliver = (arrival: Arrival, credentials?: Credentials | null) => void;
 
 export interface TransportPort {
-  /** Ends in exactly one result, which arrives by `Deliver`. Credentials travel with `Follow` alone. */
+  /** Produces exactly one result, through `Deliver`. Credentials are sent only with `Follow`. */
   send(request: Request, credentials: Credentials | null): void;
-  /** An answer to a call that is no longer open is dropped. */
+  /** A response to a call that is no longer open is dropped. */
   answer(reply: Reply): void;
-  /** Sends the status to all peers at once; the transport repeats the last one as a heartbeat. */
+  /** Sends the status to all peers immediately. The transport repeats the latest status as a heartbeat. */
   publish(status: NodeStatus): void;
 }
 
-/** The local Postgres: takes an action, reports by event with the operation's number. */
+/** The local PostgreSQL server. Performs an action and reports the result as an event with the operation's ID. */
 export interface PostgresPort {
   perform(op: OpId, action: PostgresAction): void;
   /**
-   * The state file says that this promotion begins. Before that Postgres may be prepared for it, and must not be asked to
-   * promote itself.
+   * Signals that the state file records the start of this promotion. Until then, PostgreSQL may be prepared for
+   * promotion but must not be promoted.
    */
   permitPromotion(op: OpId): void;
-  /** Fences at once, whatever is under way. The loop calls this itself when the disk or an invariant fails. */
+  /**
+   * Fences immediately, regardless of operations in progress. The loop calls this on a disk failure or a violated
+   * invariant.
+   */
   emergencyFence(): void;
 }
 
-/** Stops Postgres if the sidecar is dead or hangs for too long (docs/development/protocol.md#fencing-watchdog). */
+/** Stops PostgreSQL if the sidecar dies or hangs for too long (docs/development/protocol.md#fencing-watchdog). */
 export interface FusePort {
-  /** Called after each step, before any effect of it. */
+  /** Called after each step, before its effects. */
   update(state: State): void;
 }
 
 export interface StorePort {
-  /** Calls back once `durable` is on disk, its directory entry included; with an error if it is not. */
+  /** Calls `done` once `durable` and its directory entry are on disk, or with an error. */
   persist(durable: Durable, done: (error: Error | null) => void): void;
 }
 
 export interface ClockPort {
-  /** Monotonic, counting suspended time, in ms. */
+  /** Monotonic time in ms, including suspended time. */
   nowMs(): number;
   /** Uniform in [0, 1). */
   jitter(): number;
-  /** Calls back once after `ms`; the returned function cancels it. */
+  /** Calls `callback` once after `ms`. Returns a function that cancels the timer. */
   after(ms: number, callback: () => void): () => void;
 }
 
 export interface NotePort {
-  note(note: Note): void;
+  note(event: Note): void;
 }
 
 export interface Ports {
@@ -90,9 +90,12 @@ export interface Ports {
   readonly store: StorePort;
   readonly clock: ClockPort;
   readonly notes: NotePort;
-  /** What travels with `Follow`; null while this node knows none. */
+  /** The credentials to send with `Follow`, or null while this node has none. */
   readonly credentials: () => Credentials | null;
-  /** The sidecar must end: an invariant broke, or a promise could not be made durable. Postgres is fenced already. */
+  /**
+   * Requests that the sidecar exit: an invariant was violated or a promise could not be persisted. PostgreSQL is
+   * already fenced.
+   */
   readonly fatal: (reason: string, code: FatalCode) => void;
 }
 

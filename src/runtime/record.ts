@@ -1,14 +1,14 @@
 /**
- * The format of a record of a sidecar's run: JSON lines from which `npm run sim -- --replay` steps the core again.
+ * The format of a sidecar recording: JSON lines that `npm run sim -- --replay` feeds to the core.
  *
- *     begin       the state that the following steps start from; a sidecar that was restarted begins again in the same file
- *     step        one event with its stamp, the state file that it asked for, and one word for each effect
- *     persisted   the state file of the last step is on disk
- *     dropped     the step failed, and its message from outside counts as lost; the sidecar went on
- *     broke       the step failed; the sidecar fenced itself and ended
- *     end         the sidecar was stopped; without it the record was cut short, and may lack its last steps
+ *     begin       the initial state for the following steps; a restarted sidecar appends another `begin`
+ *     step        one event with its stamp, the state file to write, and a digest of each effect
+ *     persisted   the state file of the last step is durable
+ *     dropped     the step failed and its external message was treated as lost; the sidecar continued
+ *     broke       the step failed; the sidecar fenced PostgreSQL and exited
+ *     end         the sidecar was stopped; without this line the last steps may be missing
  *
- * Passwords never reach the core, so a record holds none.
+ * Passwords never reach the core, so a recording contains none.
  */
 import { createHash } from "node:crypto";
 import { decodeBigintJson, encodeBigintJson } from "../core/bigint_json.js";
@@ -18,10 +18,10 @@ import type { Durable } from "../core/state/durable.js";
 import type { State } from "../core/state/state.js";
 import type { Output } from "../core/step.js";
 
-/** Raise it with each change of shape of the state or an event: only a program of the same format replays a record. */
+/** Increment when the structure of the state or of an event changes. Replay requires the same format. */
 export const RECORD_FORMAT = 8;
 
-/** Sees every step of a loop. None of these may throw or wait. */
+/** Observes every step of a loop. Its methods must not throw or block. */
 export interface Recorder {
   stepped(event: Event, stamp: Stamp, output: Output, state: State): void;
   dropped(event: Event, stamp: Stamp, reason: string): void;
@@ -29,14 +29,14 @@ export interface Recorder {
   persisted(): void;
 }
 
-/** An event, or a reference to the last one with this key if it came again unchanged, as heartbeats do. */
+/** An event, or a reference to the previous event with this key if it is identical, as heartbeats often are. */
 export type RecordedEvent = Event | { readonly again: string };
 
 export type RecordLine =
   | {
       readonly line: "begin";
       readonly format: number;
-      /** Set when the steps before these are in the file that was filled before this one. */
+      /** True if the preceding steps are in the rotated file. */
       readonly continued: boolean;
       readonly state: State;
     }
@@ -69,14 +69,14 @@ const LINES: readonly string[] = [
 ] satisfies RecordLine["line"][];
 const DIGEST_DIGITS = 12;
 
-/** Events with the same key may repeat one another. */
+/** An event is compared for repetition with the previous event that has the same key. */
 export function repetitionKey(event: Event): string {
   const peer = "peer" in event ? `/${event.peer}` : "";
   const report = event.kind === "postgres" ? `/${event.report.kind}` : "";
   return `${event.kind}${peer}${report}`;
 }
 
-/** One word for an effect: what it is, for people, and a digest of all of it. */
+/** Summarizes an effect as a readable label followed by a hash of the whole effect. */
 export function effectWord(effect: Effect): string {
   const digest = createHash("sha256").update(encodeBigintJson(effect)).digest("hex").slice(0, DIGEST_DIGITS);
   const what = effect.kind === "note" ? effect.mark : effect.kind === "postgres" ? effect.action.kind : "";
@@ -87,10 +87,10 @@ export function encodeLine(line: RecordLine): string {
   return `${encodeBigintJson(line)}\n`;
 }
 
-/** @throws SyntaxError for text that `encodeLine` cannot have written. */
+/** @throws SyntaxError for text that `encodeLine` cannot have produced. */
 export function decodeLine(text: string): RecordLine {
   const value = decodeBigintJson(text);
   if (typeof value !== "object" || value === null || !("line" in value) || !LINES.includes(String(value.line)))
-    throw new SyntaxError("no line of a record");
+    throw new SyntaxError("invalid line in recording");
   return value as RecordLine;
 }

@@ -4,7 +4,7 @@ import type { State } from "../core/state/state.js";
 import type { Output } from "../core/step.js";
 import { effectWord, encodeLine, RECORD_FORMAT, type RecordedEvent, repetitionKey } from "./record.js";
 
-/** One thing to record, as the loop told it. */
+/** An entry to record, as reported by the loop. */
 export type Happening =
   | {
       readonly kind: "step";
@@ -17,10 +17,10 @@ export type Happening =
   | { readonly kind: "persisted" }
   | { readonly kind: "end" };
 
-/** Turns what happened into lines, in order, and shortens events that repeat an earlier one. */
+/** Encodes entries as lines, in order, and replaces repeated events with references. */
 export class RecordEncoder {
   private steps = 0;
-  /** The state after the last encoded step: a new file begins with it. */
+  /** The state after the last encoded step. A new file starts with it. */
   private state: State;
   private readonly last = new Map<string, string>();
 

@@ -5,31 +5,32 @@ import type { Output } from "../core/step.js";
 import type { Recorder } from "./record.js";
 import { type Happening, RecordEncoder } from "./record_encoder.js";
 
-/** Steps are encoded and written this much later, in one piece, so that the loop is never slowed. */
+/** Steps are encoded and written in batches after this delay, so that recording does not slow the loop. */
 const FLUSH_MS = 100;
 /**
- * If more steps than this wait, the record ends and the sidecar goes on: a disk that hangs must not fill the memory.
+ * Recording stops if more steps than this are pending, so that a hung disk cannot exhaust memory. The sidecar
+ * continues.
  */
 const WAITING_MAX = 50_000;
-/** A full file is renamed to FILE.1 and replaces the one before, so a record never takes much more than twice this. */
+/** A full file is renamed to FILE.1, replacing the previous one, so a recording uses about twice this size at most. */
 const BYTES_MAX = 256 * 1024 * 1024;
 
 const DENIED: ReadonlySet<string> = new Set(["EACCES", "EPERM"]);
 
 export interface RecordFileOptions {
   readonly path: string;
-  /** The file, if it is open already: to append and to read. */
+  /** The file, if it is already open for appending and reading. */
   readonly file?: FileHandle | null;
   readonly initial: State;
-  /** Called if the record ends before the sidecar does. */
+  /** Called if recording stops while the sidecar continues. */
   readonly warn: (text: string, cause: unknown) => void;
   /** 256 MB by default. */
   readonly bytesMax?: number;
 }
 
 /**
- * Appends what a loop does to a file, behind the records of earlier sidecars. `kill -9` loses what was not flushed yet,
- * and may cut off the last line.
+ * Appends the steps of a loop to a file, after the recordings of earlier runs. `kill -9` loses unflushed steps and can
+ * truncate the last line.
  */
 export class RecordFile implements Recorder {
   private readonly options: RecordFileOptions;
@@ -49,7 +50,7 @@ export class RecordFile implements Recorder {
     this.bytes = bytes;
   }
 
-  /** @throws when the file cannot be opened or written: an operator who wants a record must not find out later. */
+  /** @throws if the file cannot be opened or written, so that the operator learns of it at startup. */
   static async open(options: RecordFileOptions): Promise<RecordFile> {
     const file = options.file ?? (await open(options.path, "a+", 0o600));
     const { size } = await file.stat();
@@ -77,13 +78,13 @@ export class RecordFile implements Recorder {
     this.add({ kind: "persisted" });
   }
 
-  /** Writes what is left. The loop must have ended. */
+  /** Flushes the pending entries. The loop must have ended. */
   async close(): Promise<void> {
     await this.end();
     await this.file.close();
   }
 
-  /** The same for a process that goes on with another loop: a file that it had opened before stays open. */
+  /** Like `close`, for a process that continues with another loop: a file handle passed in the options stays open. */
   async leave(): Promise<void> {
     await this.end();
     if (this.file !== this.options.file) await this.file.close();
@@ -91,7 +92,7 @@ export class RecordFile implements Recorder {
 
   private async end(): Promise<void> {
     this.add({ kind: "end" });
-    // After this line no new file begins, however full this one is.
+    // Do not rotate after the `end` line, however large the file is.
     this.closing = true;
     await this.flush();
     this.over = true;
@@ -99,7 +100,8 @@ export class RecordFile implements Recorder {
 
   private add(what: Happening): void {
     if (this.over) return;
-    if (this.waiting.length >= WAITING_MAX) return this.giveUp(new Error(`${WAITING_MAX} steps wait to be written`));
+    if (this.waiting.length >= WAITING_MAX)
+      return this.giveUp(new Error(`${WAITING_MAX} steps are waiting to be written`));
     this.waiting.push(what);
     this.timer ??= setTimeout(() => void this.flush(), FLUSH_MS).unref();
   }
@@ -107,7 +109,7 @@ export class RecordFile implements Recorder {
   private flush(): Promise<void> {
     if (this.timer !== null) clearTimeout(this.timer);
     this.timer = null;
-    // One write after the other, or lines could overtake one another.
+    // Serialize writes to keep the lines in order.
     this.flushing = this.flushing.then(() => this.writeWaiting()).catch((error: unknown) => this.giveUp(error));
     return this.flushing;
   }
@@ -119,7 +121,7 @@ export class RecordFile implements Recorder {
     if (this.bytes >= (this.options.bytesMax ?? BYTES_MAX) && !this.closing) await this.beginAnew();
   }
 
-  /** Begins a new file, between two batches. The `persisted` line of the last step may then stand in the new one. */
+  /** Rotates the file between two batches. The `persisted` line of the last step can end up in the new file. */
   private async beginAnew(): Promise<void> {
     const { path } = this.options;
     try {
@@ -127,7 +129,7 @@ export class RecordFile implements Recorder {
       await this.file.close();
       this.file = await open(path, "a", 0o600);
     } catch (error) {
-      // The file was opened as root, in a folder that this user may not write: go on in the same file.
+      // The file was opened as root in a directory that this user cannot write to, so reuse the file.
       if (!DENIED.has((error as NodeJS.ErrnoException).code ?? "")) throw error;
       await this.file.truncate();
     }
@@ -144,6 +146,9 @@ export class RecordFile implements Recorder {
     if (this.over) return;
     this.over = true;
     this.waiting = [];
-    this.options.warn(`the record ${this.options.path} ends here; the sidecar goes on without it`, cause);
+    this.options.warn(
+      `could not write to recording ${this.options.path}; the sidecar continues without recording`,
+      cause,
+    );
   }
 }

@@ -28,7 +28,7 @@ interface Track {
 export class ReplayMeter {
   private readonly tracks = new Map<NodeId, Track>();
 
-  /** Takes the positions that a step has changed. */
+  /** Records the positions that a step has changed. */
   stepped(before: State, { config, volatile }: State): void {
     const { postgres, peers, nowMs } = volatile;
     if (postgres !== before.volatile.postgres) this.record(config.self, postgres, nowMs);
@@ -47,7 +47,8 @@ export class ReplayMeter {
     if (flushLsn === last?.flushLsn && replayLsn === last.replayLsn) return;
     if (last === null || flushLsn !== last.flushLsn || replayLsn < last.replayLsn) track.backlogStart = replayLsn;
     track.last = { flushLsn, replayLsn, atMs: replayLsn === last?.replayLsn ? last.atMs : nowMs };
-    // Only a node that had WAL left throughout shows its replay rate. Any other shows the primary's write rate.
+    // Only a node with a backlog for the whole interval reveals its replay rate. Otherwise this would measure the
+    // primary's write rate.
     if (last === null || replayLsn <= last.replayLsn || replayLsn >= last.flushLsn) return;
     const ms = nowMs - last.atMs;
     if (ms > INTERVAL_MAX_MS) return;
@@ -56,7 +57,7 @@ export class ReplayMeter {
     track.ms = track.ms * weight + ms;
   }
 
-  /** Null until the node has been seen to replay a backlog. */
+  /** Null until the node has been observed replaying a backlog. */
   bytesPerSecond(id: NodeId): number | null {
     const track = this.tracks.get(id);
     return track === undefined || track.ms < MEASURED_MIN_MS ? null : Math.ceil((track.bytes / track.ms) * 1000);

@@ -3,19 +3,22 @@ import type { Trouble } from "../core/messages/postgres_facts.js";
 
 type Told = Extract<PostgresReport, { kind: "troubles_seen" }>;
 
-/** Collects the troubles that the parts of a sidecar find, each its own, and tells the core of all whenever they change. */
+/**
+ * Collects the problems detected by the sidecar's components, and reports the combined list to the core when it
+ * changes.
+ */
 export class TroubleBoard {
   private readonly bySource = new Map<string, readonly Trouble[]>();
   private deliver: ((told: Told) => void) | null = null;
   private told = "[]";
 
-  /** Replaces what the same source told before; an empty list ends it. */
+  /** Replaces the problems previously reported by this source. An empty list clears them. */
   readonly tell = (source: string, troubles: readonly Trouble[]): void => {
     this.bySource.set(source, troubles);
     this.pass();
   };
 
-  /** From now on the core hears of them, of earlier ones too. */
+  /** Starts delivering reports to the core, including the problems collected so far. */
   connect(deliver: (told: Told) => void): void {
     this.deliver = deliver;
     this.pass();

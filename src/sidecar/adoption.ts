@@ -1,4 +1,7 @@
-/** Sets up what stands between the core and a Postgres that ran before Quorate. Part of the composition root (sidecar.ts). */
+/**
+ * Wires up the adapter between the core and a PostgreSQL server that predates Quorate. Part of the composition root
+ * (sidecar.ts).
+ */
 
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { initialRuleset } from "../config/initial_ruleset.js";
@@ -22,14 +25,14 @@ interface Wiring {
   readonly takenOver: () => Promise<void>;
 }
 
-/** @param isUnknown the state file knows nothing of the data. */
+/** @param isUnknown true if the state file has no record of the data directory. */
 export async function adoptedPostgres(wiring: Wiring, isUnknown: boolean): Promise<AdoptedPostgres> {
   const { config, node, ground, link, log, behind, takenOver } = wiring;
   const start = startOptionsOf(node, { ...ground, binaries: () => ground.programs.binaries });
   const durable = () => link.loop?.state.durable ?? ground.durable;
   const peers = () => Object.entries(link.loop?.state.volatile.peers ?? {});
   const { superuser, replication } = node.postgres;
-  // An earlier sidecar may have ended between the operator's word and the stop of that Postgres.
+  // A previous sidecar may have exited between the adopt request and the shutdown of the unmanaged server.
   const untouched = isUnknown || (ground.durable.adopting != null && (await runsForeign(start)));
   return new AdoptedPostgres(
     {
@@ -59,7 +62,7 @@ export async function adoptedPostgres(wiring: Wiring, isUnknown: boolean): Promi
   );
 }
 
-/** What the core hears first of a Postgres that is left alone. */
+/** Returns the initial on-disk state for a server that the sidecar does not manage yet. */
 export async function leftAlone(adopted: AdoptedPostgres, isUnknown: boolean): Promise<FoundOnDisk> {
   const common = { present: true, previousDataKept: false, running: null };
   return isUnknown ? { ...common, unadopted: await adopted.first() } : common;

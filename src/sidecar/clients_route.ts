@@ -1,24 +1,27 @@
-/** Where poolers lead clients: what the core decides, until Postgres is heard no more, or databases move to another cluster. */
+/**
+ * Computes the route for poolers: the core's decision, overridden while PostgreSQL is unreachable or during a migration
+ * cutover.
+ */
 import { TERM_NONE } from "../core/log/position.js";
 import type { MoveNotes } from "../core/messages/postgres_facts.js";
 import { whoseClientsRun } from "../core/orders/held_clients.js";
 import type { State } from "../core/state/state.js";
 import { type Route, routeInMove, routeOf } from "../core/view/route.js";
 
-/** What the command reads once it may shut the door: src/move/hold_clients.ts */
+/** The value that tells the cutover command that it may block writes. */
 const HELD = "held";
 
 export class ClientsRoute {
   /**
-   * Whether the sidecar has a session on its Postgres. The core waits for a proof that Postgres is gone; until then each client that
-   * begins would get an error, and one that is held in vain waits for some milliseconds.
+   * Whether the sidecar has a session on its PostgreSQL server. The core waits for proof that the server has exited,
+   * and until then every new client would get an error. Pausing a client unnecessarily costs only a few milliseconds.
    */
   postgresHeard = true;
   private notes: MoveNotes | null = null;
-  /** The wish that poolers were asked to fulfil last. */
+  /** The most recent pause request sent to the poolers. */
   private asked: { readonly wish: string; readonly askedMs: number } | null = null;
 
-  /** @returns whether the clients are held, for the command that wants it; null: none does. */
+  /** @returns the pause status for the command that requested the pause, or null if there is no request. */
   hear(notes: MoveNotes | null, { volatile }: State, nowMs: number): string | null {
     this.notes = notes;
     const wish = notes?.state === "open" || notes?.state === "follows" ? notes.wish : null;

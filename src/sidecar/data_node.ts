@@ -1,4 +1,4 @@
-/** A node with a Postgres: its adapter, what stands before a Postgres that ran earlier, and the fuse. */
+/** Wires up a node with PostgreSQL: its adapter, the adoption adapter in front of it, and the fencing watchdog. */
 
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { fuseWord } from "../core/sidecar_restart/restart_record.js";
@@ -42,7 +42,7 @@ export async function dataNode(parts: Parts): Promise<LocalNode> {
       void postgres.room.start();
       postgres.reach.start();
       if (!hasAdopted(loop)) await postgres.endUnadopted();
-      // A Postgres that is not adopted goes on whatever becomes of this sidecar.
+      // An unmanaged server must keep running whatever happens to this sidecar.
       if (!adopted.untouched) await lightFuse();
       adopted.start();
     },
@@ -61,12 +61,12 @@ export async function dataNode(parts: Parts): Promise<LocalNode> {
   };
 }
 
-/** Whether the first step went on with the Postgres that was found. */
+/** Whether the first step took over the server that was already running. */
 function hasAdopted({ state: { volatile } }: Loop): boolean {
   return volatile.leading !== null || volatile.following !== null;
 }
 
-/** Steps of the loop renew the fuse, not a timer: a leader whose loop hangs must not go on. */
+/** The watchdog is renewed by loop steps, not by a timer, so that a leader with a hung loop is fenced. */
 async function startFuse(ground: DataGround, link: Link, loop: Loop, log: Log): Promise<Fuse> {
   const { dataDir, stateDir, user } = ground;
   const nowMs = () => link.clock.nowMs();

@@ -1,4 +1,4 @@
-/** What a sidecar shows to monitoring, load balancers and systemd. The core does not depend on any of it. */
+/** The sidecar's interfaces to monitoring, load balancers and systemd. The core does not depend on them. */
 
 import { performance } from "node:perf_hooks";
 import { snapshot } from "../api/status_snapshot.js";
@@ -24,9 +24,9 @@ import type { Lately } from "./lately.js";
 import type { OpenPorts } from "./privileges/open_ports.js";
 import { LoopSource, snapshotOptions } from "./status_source.js";
 
-/** Each rejects if Postgres cannot be asked now, and may take as long as Postgres hangs. */
+/** Queries reject if PostgreSQL is unavailable, and block for as long as it hangs. */
 interface AskedPostgres {
-  /** The leaders that this node's log names. */
+  /** Reads the leadership history stored on this node. */
   leadershipLog(): Promise<LeadershipLog>;
   readonly times: { ask(): Promise<PostgresTimes>; startedUnixSeconds(): number | null };
 }
@@ -38,16 +38,16 @@ export interface EndpointsOptions {
   readonly loop: Loop;
   readonly clock: ClockPort;
   readonly metrics: EventMetrics;
-  /** When Postgres was last seen to answer, by `clock`. */
+  /** When PostgreSQL last responded, according to `clock`. */
   readonly observedMs: () => number;
   readonly postgres: AskedPostgres;
   readonly logger: Logger;
-  /** Servers that root has opened, by port. */
+  /** Listening sockets opened as root, by port. */
   readonly openPorts: OpenPorts;
   readonly lately: Lately;
 }
 
-/** Metrics do without what Postgres itself would have to tell, rather than wait for it longer than this. */
+/** After this timeout, the metrics that require a PostgreSQL query are omitted. */
 const TIMES_WAIT_MS = 500;
 
 export function httpHost({ host, http }: NodeConfig): string {
@@ -60,7 +60,7 @@ export class Endpoints {
   private readonly kept: KeptAnswers;
   private readonly manager: ServiceManager;
   private readonly watchdog: Watchdog;
-  /** Null if several nodes share this host and the default port, and this one has no port of its own. */
+  /** Null if several nodes share this host and the default port, and no port is configured for this one. */
   private readonly http: HttpServer | null;
   private readonly callbacks: readonly Callback[];
 
@@ -92,23 +92,26 @@ export class Endpoints {
           });
   }
 
-  /** Called once the sidecar serves its peers. */
+  /** Called once the sidecar accepts connections from its peers. */
   async start(): Promise<void> {
     await this.http?.start();
-    await this.manager.send({ READY: "1", STATUS: "serves its peers" });
+    await this.manager.send({ READY: "1", STATUS: "accepting connections from peers" });
     this.watchdog.start();
     this.options.lately.start();
     for (const callback of this.callbacks) callback.start();
   }
 
-  /** Called before it is known whether Postgres goes on alone: a leader that prepares for it says that it leads no more. */
+  /**
+   * Call before deciding whether PostgreSQL keeps running: a leader that prepares for a sidecar restart reports that it
+   * is not leading, which must not trigger callbacks.
+   */
   mayLeave(): void {
     for (const callback of this.callbacks) callback.pause();
   }
 
   /**
-   * Called before Postgres is fenced, which may take longer than systemd's watchdog waits, or is left running.
-   * @param again this process goes on with the next sidecar. systemd would end one that it is told to be stopping.
+   * Call before PostgreSQL is left running or fenced. Fencing can take longer than the systemd watchdog timeout.
+   * @param again true if this process continues with a new sidecar. systemd would kill a process that reports STOPPING.
    */
   async stopping(how: "fence" | "leave", again = false): Promise<void> {
     this.watchdog.stop();
@@ -116,8 +119,8 @@ export class Endpoints {
       if (how === "leave") callback.leave();
       else callback.start();
     }
-    if (again) return this.manager.send({ STATUS: "reads its configuration again" });
-    const doing = how === "fence" ? "fences its Postgres and stops" : "stops; its Postgres goes on";
+    if (again) return this.manager.send({ STATUS: "reloading configuration" });
+    const doing = how === "fence" ? "stopping PostgreSQL and shutting down" : "shutting down; PostgreSQL keeps running";
     await this.manager.send({ STOPPING: "1", STATUS: doing });
   }
 
@@ -143,7 +146,7 @@ export class Endpoints {
         postgres.leadershipLog().then(
           (log) => leaderships(log, null),
           (error: unknown) => {
-            logger.debug({ err: error }, "the history was asked for and its table could not be read");
+            logger.debug({ err: error }, "could not read the leadership history table for a history request");
             return [];
           },
         ),
@@ -173,7 +176,7 @@ export class Endpoints {
     const { config, postgres, logger } = this.options;
     const answer = withTimeout(postgres.times.ask(), TIMES_WAIT_MS, () => null, { ref: false });
     const times = await answer.catch((error: unknown) => {
-      logger.debug({ err: error }, "metrics were asked for, and Postgres could not be asked");
+      logger.debug({ err: error }, "could not query PostgreSQL for a metrics request");
       return null;
     });
     return patroniText(view, { scope: config.cluster, nowUnixMs: Date.now(), times });
@@ -185,16 +188,16 @@ export class Endpoints {
   }
 }
 
-/** For `systemctl status`. */
+/** Formats the status line for `systemctl status`. */
 function describe({ own: { status, leads, alive } }: View): string {
-  const postgres = alive ? "Postgres runs" : `Postgres is ${status.postgres}`;
-  if (leads) return `leads term ${status.term}, ${postgres}`;
-  if (status.role === "leader") return `is becoming the leader of term ${status.term}, ${postgres}`;
-  if (status.leader !== null) return `follows ${status.leader} under term ${status.term}, ${postgres}`;
-  return `knows no leader, ${postgres}`;
+  const postgres = alive ? "PostgreSQL is running" : `PostgreSQL is ${status.postgres}`;
+  if (leads) return `leader in term ${status.term}, ${postgres}`;
+  if (status.role === "leader") return `becoming leader in term ${status.term}, ${postgres}`;
+  if (status.leader !== null) return `following ${status.leader} in term ${status.term}, ${postgres}`;
+  return `no known leader, ${postgres}`;
 }
 
-/** The URL that other hosts use; null if they cannot reach the port. */
+/** Returns the URL for other hosts, or null if they cannot reach the port. */
 function apiUrl(node: NodeConfig | undefined): string | null {
   if (node === undefined || node.http.port === null) return null;
   const bound = node.http.host;
@@ -203,7 +206,7 @@ function apiUrl(node: NodeConfig | undefined): string | null {
   return `http://${address.includes(":") ? `[${address}]` : address}:${node.http.port}/patroni`;
 }
 
-/** The same store, with a measurement of each write. */
+/** Wraps a store to measure the duration of each write. */
 export function timedStore(store: StorePort, metrics: EventMetrics): StorePort {
   return {
     persist: (durable, done) => {

@@ -18,12 +18,10 @@ import type { Log } from "../telemetry/log.js";
 import { stateReserve } from "./reserves.js";
 import { findDataDir, newIdentity, openState, StartRefused } from "./state.js";
 
-/**
- * What a sidecar needs before anything else: directories, lock, state file, passwords, and the programs of Postgres.
- */
+/** The resources that a sidecar needs first: directories, lock, state file, passwords and PostgreSQL binaries. */
 export type Ground = Awaited<ReturnType<typeof takeGround>>;
 
-/** Of a node with a Postgres. */
+/** The environment of a node with PostgreSQL. */
 export interface DataGround extends Ground {
   readonly programs: Programs;
 }
@@ -50,7 +48,7 @@ export async function takeGround(
   };
   const user = await chooseOsUser({ dataDir });
   const options = { configured: node.postgres.bin_dir, user, dataDir };
-  // A witness has no Postgres.
+  // A witness has no PostgreSQL binaries.
   const programs = node.witness
     ? null
     : new Programs(options, found ?? (await findFitting(options, majorOfData(dataDir))), troubles);
@@ -64,7 +62,7 @@ export async function takeGround(
   return { reserve, stateDir, dataDir, lock, user, programs, ...known };
 }
 
-/** The locale that a new cluster would have, if this host has it. */
+/** Returns the locale for a new cluster if it is available on this host. */
 async function localeHere({ postgres }: NodeConfig, user: OsUser, { binaries }: Programs) {
   const locale = postgres.locale ?? USUAL_LOCALE;
   return (await hasLocale(binaries, user, locale)) ? { locale } : {};
@@ -80,27 +78,32 @@ function configuredPasswords(node: NodeConfig): Partial<Credentials> {
 
 export function logStart(node: NodeConfig, { programs, user }: Ground, log: Log): void {
   if (programs === null) {
-    log.logger.info({ mark: "started", os_user: user.name, pid: process.pid }, `sidecar of ${node.id}, a witness`);
+    log.logger.info(
+      { mark: "started", os_user: user.name, pid: process.pid },
+      `sidecar started for witness ${node.id}`,
+    );
     tellSignalBy((text) => log.logger.info({ mark: "signal_ignored" }, text));
     return;
   }
   const { binaries } = programs;
   log.logger.info(
     { mark: "started", postgres: binaries.version, source: binaries.source, os_user: user.name, pid: process.pid },
-    `sidecar of ${node.id} with Postgres ${binaries.version} (${binaries.source})`,
+    `sidecar started for node ${node.id} with PostgreSQL ${binaries.version} (${binaries.source})`,
   );
   tellSignalBy((text) => log.logger.info({ mark: "signal_ignored" }, text));
   if (binaries.source === "npm" && process.env.QUORATE_DEMO_HOME === undefined)
     log.logger.warn(
       { mark: "postgres_from_npm" },
-      "Postgres comes from npm: a build for trying things out, without security updates; for data that matters install your distribution's, or set postgres.bin_dir",
+      "using PostgreSQL binaries from npm, which are meant for evaluation and receive no security updates. Hint: " +
+        "for production, install your distribution's PostgreSQL packages or set postgres.bin_dir.",
     );
 }
 
 /**
- * The names under which this node has its data, if it has none under the present ones. The folder of a node has the names of the
- * cluster and of the node, so if one of them is changed in the file, the node begins in an empty folder, and a cluster would be
- * founded anew beside its data. Null if a sidecar of those names runs here, or if the file says that this cluster is new.
+ * Finds this node's data under another cluster or node name, if it has none under the configured names. The default
+ * data_dir contains both names, so after either is changed the node would start in an empty directory and bootstrap a
+ * new cluster next to its data. Returns null if a sidecar is running under the other names, or if the configuration
+ * declares the cluster as new.
  */
 export async function otherNameOf(
   {
@@ -119,11 +122,11 @@ export async function otherNameOf(
   const ids: string[] = [];
   for (const name of await namesIn(folder))
     if (!nodes.some((node) => node.id === name) && (await holdsData(join(folder, name), name))) ids.push(name);
-  // Several nodes had their data on this host: only a person knows which of them this one is.
+  // If several nodes had data on this host, only the operator can determine which one this is.
   return ids.length === 0 ? null : { cluster, node: ids.join(" or ") };
 }
 
-/** Whether this folder is that of a node with data, whose sidecar does not run. */
+/** Whether the directory belongs to a node that has data and no running sidecar. */
 async function holdsData(folder: string, node: string): Promise<boolean> {
   const stateDir = join(folder, "state");
   const bytes = await readFile(join(stateDir, STATE_FILE_NAME)).catch(() => null);

@@ -1,4 +1,4 @@
-/** Remembers for people what this node saw of the cluster within the last hour, and who led within the last day. */
+/** Keeps the last hour of cluster status samples and the last day of terms, for display. */
 
 import type { Snapshot } from "../api/status_snapshot.js";
 import { type Sight, sightOf, withSight } from "../core/status/lately.js";
@@ -7,25 +7,28 @@ import type { historyAnswer } from "../runtime/history_answer.js";
 type Term = ReturnType<typeof historyAnswer>["terms"][number];
 
 export interface LatelyOptions {
-  /** Changes with the leader, or with whether commits wait; null while the sidecar's loop hangs, or waits for the disk. */
+  /**
+   * Returns a key that changes when the leader changes or commits block or unblock. Null while the loop is hung or
+   * waiting for the disk.
+   */
   readonly standing: () => string | null;
   readonly look: () => Snapshot | null;
-  /** Out of the database; rejects if that cannot be asked. */
+  /** Reads the terms from the database. Rejects if it is unavailable. */
   readonly terms: () => Promise<readonly Term[]>;
-  /** In ms since 1970. */
+  /** Unix time in ms. */
   readonly nowMs: () => number;
 }
 
-/** A change of leader is seen within this time. */
+/** A leader change is detected within this interval. */
 const LOOK_MS = 1000;
-/** The lag is kept this often. */
+/** The interval between replication lag samples. */
 const SIGHT_MS = 10_000;
-/** The leader writes down how it was elected a few seconds after it was established. */
+/** The leader records the details of its election a few seconds after it is established. */
 const TOLD_WITHIN_MS = 30_000;
-/** Changes of the rules show then, at the latest. */
+/** The maximum delay before a ruleset change is displayed. */
 const TERMS_AGAIN_MS = 300_000;
 const TERMS_KEPT_MS = 86_400_000;
-/** A cluster that elects all the time. */
+/** Bounds memory use in a cluster with constant elections. */
 const TERMS_MAX = 300;
 
 export class Lately {
@@ -67,18 +70,18 @@ export class Lately {
     if (isRecent || Math.abs(nowMs - this.askedMs) >= TERMS_AGAIN_MS) void this.askTerms(nowMs);
   }
 
-  /** A Postgres that hangs is asked once, and not again and again. */
+  /** Runs at most one query at a time, so that queries do not pile up on a hung server. */
   private async askTerms(nowMs: number): Promise<void> {
     if (this.isAsking) return;
     this.isAsking = true;
     try {
       const terms = await this.options.terms();
       this.askedMs = nowMs;
-      // The one before the day led when it began.
+      // Keep the term that was current at the start of the retention period.
       const first = terms.findIndex(({ ended_at: end }) => end === null || Date.parse(end) > nowMs - TERMS_KEPT_MS);
       this.terms = first < 0 ? [] : terms.slice(first).slice(-TERMS_MAX);
     } catch {
-      // It is asked again with the next sight; until then the page shows what it knew.
+      // The query is retried with the next sample. Until then the web page shows the previous result.
     } finally {
       this.isAsking = false;
     }

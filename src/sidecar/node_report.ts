@@ -1,4 +1,4 @@
-/** What a sidecar tells `quorate report` of itself: its machine, its versions, what it saw lately, and the last hour of its log. */
+/** Builds this node's part of `quorate report`: host, versions, recent status samples and the last hour of the log. */
 import { type ClusterConfig, foldersOf, type NodeConfig } from "../config/cluster_config.js";
 import { shownConfiguration, textsIn } from "../config/shown.js";
 import { machineOf } from "../telemetry/machine.js";

@@ -1,6 +1,6 @@
 /**
- * Refuses directories of another program, and those that only look empty. All of it happens before the sidecar makes,
- * changes or ends anything: a Postgres that runs there may serve clients.
+ * Refuses directories that belong to other software or only appear to be empty. These checks run before the sidecar
+ * creates, changes or stops anything, because a server running there may be serving clients.
  */
 import { existsSync, realpathSync } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
@@ -15,11 +15,11 @@ import { holdsDataOrNothing } from "../postgres/data_directory/data_dir.js";
 import { STATE_FILE_NAME } from "../store/state_file.js";
 import { StartRefused } from "./state.js";
 
-const UNTOUCHED = "nothing was touched";
+const UNTOUCHED = "Nothing was changed";
 
 /**
- * Whether a new node may begin in this `data_dir`. A node that has a state file there has lived there before, and goes
- * on wherever that is.
+ * Checks that a new node may be created in this `data_dir`. A node that already has a state file there is always
+ * accepted.
  * @throws {StartRefused}
  */
 export async function refuseOthersPlace(node: Folders & Pick<NodeConfig, "id">): Promise<void> {
@@ -28,8 +28,10 @@ export async function refuseOthersPlace(node: Folders & Pick<NodeConfig, "id">):
   const postgres = [data_dir, ...above(data_dir)].find((folder) => existsSync(join(folder, "PG_VERSION")));
   if (postgres !== undefined)
     throw new StartRefused(
-      `data_dir: ${data_dir} of ${id} ${postgres === data_dir ? "is" : `lies in ${postgres}, which is`} the data directory of a Postgres, and ${UNTOUCHED}; ` +
-        `Quorate makes folders of its own in data_dir, so write ${ownPlace(postgres) ?? "an empty folder, such as /var/lib/quorate/CLUSTER/NODE"}; to adopt that Postgres, name its folder in postgres.data_dir instead`,
+      `data_dir: ${data_dir} of ${id} ${postgres === data_dir ? "is" : `is inside ${postgres}, which is`} a ` +
+        `PostgreSQL data directory. ${UNTOUCHED}. Hint: Quorate creates its own subdirectories in data_dir, so set ` +
+        `it to ${ownPlace(postgres) ?? "an empty directory, such as /var/lib/quorate/CLUSTER/NODE"}. To adopt the ` +
+        "existing server, specify its directory in postgres.data_dir instead.",
       "data_dir_in_pgdata",
     );
   const fstab = await readFile("/etc/fstab", "utf8").catch(() => "");
@@ -38,25 +40,26 @@ export async function refuseOthersPlace(node: Folders & Pick<NodeConfig, "id">):
     const unmounted = missingMount(realPath(folder), fstab, mountinfo);
     if (unmounted === null) continue;
     throw new StartRefused(
-      `data_dir: ${folder} of ${id} lies on ${unmounted}, which /etc/fstab names and which is not mounted, so the data of ${id} may be there; ` +
-        `${UNTOUCHED}; mount it (mount ${unmounted}), and look at why it was not`,
+      `data_dir: ${folder} of ${id} is on ${unmounted}, which is listed in /etc/fstab but not mounted and may ` +
+        `contain the data of ${id}. ${UNTOUCHED}. Hint: run "mount ${unmounted}", and find out why it was not ` +
+        "mounted.",
     );
   }
 }
 
-/** The folders above, the nearest first. */
+/** Returns the ancestor directories, nearest first. */
 function above(path: string): string[] {
   const parent = dirname(path);
   return parent === path ? [] : [parent, ...above(parent)];
 }
 
-/** What to write in the place of the `pgdata` that a node of Quorate has made; null: it is none. */
+/** If `postgres` is the `pgdata` of a Quorate node, returns that node's data_dir; otherwise null. */
 function ownPlace(postgres: string): string | null {
   const folder = dirname(postgres);
   return basename(postgres) === "pgdata" && existsSync(join(folder, "state", STATE_FILE_NAME)) ? folder : null;
 }
 
-/** The path without links, as far as it exists. */
+/** Resolves symbolic links in the existing part of the path. */
 function realPath(path: string): string {
   try {
     return realpathSync(path);
@@ -67,8 +70,8 @@ function realPath(path: string): string {
 }
 
 /**
- * The nearest mount point above `path` in fstab(5), if nothing is mounted there. Null: it is mounted, or there is none.
- * The empty folder below a lost mount looks like the disk of a new node.
+ * Returns the nearest fstab(5) mount point above `path` if nothing is mounted there, otherwise null. The empty
+ * directory under a missing mount would be mistaken for the disk of a new node.
  */
 export function missingMount(path: string, fstab: string, mountinfo: string | null): string | null {
   if (mountinfo === null) return null;
@@ -82,7 +85,7 @@ export function missingMount(path: string, fstab: string, mountinfo: string | nu
   return nearest === undefined || mounted.has(nearest) ? null : nearest;
 }
 
-/** Both files write a blank as \040. */
+/** Both files escape a space as \040. */
 function unescaped(field: string): string {
   return field.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
 }
@@ -94,16 +97,18 @@ export interface Ground {
 }
 
 /**
- * Whether the data directory holds a Postgres that the state file does not show to be this node's. It may be the
- * only copy: until an operator adopts it, the sidecar looks at it, and never ends, starts or replaces it.
- * @throws {StartRefused} if it could not be adopted either
+ * Whether the data directory contains a PostgreSQL instance that the state file does not attribute to this node. It may
+ * be the only copy of the data, so until an operator adopts it, the sidecar only inspects it and never stops, starts or
+ * replaces it.
+ * @throws {StartRefused} if the instance cannot be adopted either
  */
 export async function holdsOthersData({ durable, dataDir, user }: Ground): Promise<boolean> {
   const owner = await ownerOf(dataDir);
   if (owner !== null && owner !== user.uid)
     throw new StartRefused(
-      `${dataDir} belongs to user id ${owner}, and the sidecar runs as ${user.name}; ${UNTOUCHED}. Postgres takes no data of another user: ` +
-        "start the sidecar as its owner (User= in the unit, or QUORATE_OS_USER), or give it the whole directory by chown -R",
+      `data directory ${dataDir} is owned by user ID ${owner}, but the sidecar runs as ${user.name}, and ` +
+        `PostgreSQL must run as the owner. ${UNTOUCHED}. Hint: start the sidecar as the owner (User= in the unit, ` +
+        "or QUORATE_OS_USER), or change the owner with chown -R.",
       "wrong_data_owner",
     );
   const present = (await holdsDataOrNothing(dataDir)) || existsSync(swapMarkerPath(dataDir));
@@ -116,22 +121,24 @@ export async function holdsOthersData({ durable, dataDir, user }: Ground): Promi
     );
     if (fault === null) return true;
     throw new StartRefused(
-      `${dataDir} holds a Postgres that this node knows nothing of (its state file is new), and that cannot be adopted as it is: ${fault}; ${UNTOUCHED}. Bring back the state directory that belongs to it, or move the data aside`,
+      `${dataDir} contains a PostgreSQL instance that is unknown to this node (its state file is new) and cannot ` +
+        `be adopted: ${fault}. ${UNTOUCHED}. Hint: restore the matching state directory, or move the data ` +
+        "directory aside.",
       "unknown_data",
     );
   }
   if (!hadData || systemIdentifier === null) return false;
-  // Damaged control data is no proof of another system: Postgres, or a rewind, has the word on it.
+  // Damaged control data does not prove a different system identifier. Leave that case to PostgreSQL or pg_rewind.
   const found = await readControlData(dataDir).catch(() => null);
   if (found !== null && String(found.systemIdentifier) !== systemIdentifier)
     throw new StartRefused(
-      `${dataDir} holds the Postgres with the system identifier ${found.systemIdentifier}, and the data of this node has ${systemIdentifier}; ${UNTOUCHED}. ` +
-        "Bring the right data back, or move this aside",
+      `system identifier mismatch: ${dataDir} has ${found.systemIdentifier}, but the state file of this node has ` +
+        `${systemIdentifier}. ${UNTOUCHED}. Hint: restore the correct data directory, or move this one aside.`,
     );
   return false;
 }
 
-/** Null: there is no such directory. */
+/** Returns null if the directory does not exist. */
 async function ownerOf(path: string): Promise<number | null> {
   try {
     return (await stat(path)).uid;

@@ -1,5 +1,5 @@
 /**
- * Sets up the Postgres adapter of one node, and passes its reports to the loop. Part of the composition root
+ * Wires up the PostgreSQL adapter of a node and forwards its reports to the loop. Part of the composition root
  * (sidecar.ts).
  */
 
@@ -30,7 +30,7 @@ import { postgresReserve } from "./reserves.js";
 import { startOptionsOf } from "./start_options.js";
 import { StartRefused } from "./state.js";
 
-/** Parts of the sidecar that exist only after the Postgres adapter, which refers to them. */
+/** Late-bound references to components that the PostgreSQL adapter uses but that are created after it. */
 export interface Link {
   loop: Loop | null;
   transport: Transport | null;
@@ -38,7 +38,7 @@ export interface Link {
   readonly clock: SystemClock;
   readonly troubles: TroubleBoard;
   readonly clients: ClientsRoute;
-  /** When Postgres was last seen to answer. */
+  /** When PostgreSQL last responded. */
   observedMs: number;
 }
 
@@ -119,13 +119,13 @@ function acceptingConnections(state: State): readonly string[] {
   return runningMembers(state).filter((id) => lookUp(state.volatile.peers, id)?.status?.cannotConnect !== true);
 }
 
-/** Where the Postgres of another node is. */
+/** Returns a function that resolves the PostgreSQL address of a peer. */
 export function placeOf(config: ClusterConfig, link: Link): (id: string) => Place | null {
   return (id) => {
     const peer = config.nodes.find((n) => n.id === id);
     const facts = lookUp(link.loop?.state.volatile.peers, id)?.status?.facts;
-    // A node that joined after this configuration was written, or has moved, tells its own address. For all others
-    // the configuration names the way from here.
+    // A node that joined after this configuration was written, or was relocated, advertises its own address. For all
+    // others, the configuration has the address that is reachable from this host.
     const at = (host: string, port: number) => ({ host, port, known: link.transport?.addressOf(id, host) ?? null });
     if (facts !== undefined && (peer === undefined || link.transport?.isElsewhere(id) === true))
       return at(facts.host, facts.postgresPort);
@@ -133,7 +133,10 @@ export function placeOf(config: ClusterConfig, link: Link): (id: string) => Plac
   };
 }
 
-/** A node that says nothing lacks it: it is silent, or its sidecar is of an earlier version. A witness sorts no text. */
+/**
+ * A node that reports no locale (unreachable, or an older version) counts as not having it. Witnesses need no
+ * collation.
+ */
 function localeWanted({ nodes }: ClusterConfig, self: NodeConfig, loop: Loop | null): LocaleWanted {
   const configured = self.postgres.locale;
   const localeOf = (id: string) =>
@@ -143,10 +146,11 @@ function localeWanted({ nodes }: ClusterConfig, self: NodeConfig, loop: Loop | n
   return { configured, lacking };
 }
 
-/** QUORATE_REWIND_FROM_MB: a diverged node with this much data or more is rewound, one with less clones. */
+/** QUORATE_REWIND_FROM_MB: a diverged node with at least this much data is rewound; a smaller one is cloned. */
 export function rewindFromBytes(): number {
   const text = process.env.QUORATE_REWIND_FROM_MB;
   if (text === undefined || text === "") return REWIND_FROM_BYTES;
-  if (!/^\d{1,9}$/.test(text)) throw new StartRefused(`QUORATE_REWIND_FROM_MB is no number of megabytes: ${text}`);
+  if (!/^\d{1,9}$/.test(text))
+    throw new StartRefused(`invalid value for QUORATE_REWIND_FROM_MB: "${text}" is not a whole number of megabytes`);
   return Number(text) * 2 ** 20;
 }

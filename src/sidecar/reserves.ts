@@ -1,4 +1,4 @@
-/** The room that a node holds for the time when its disks are full. */
+/** Disk space that a node reserves for use when its disks are full. */
 
 import { rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -9,17 +9,17 @@ import { Reserve, SLICE_BYTES } from "../store/reserve.js";
 const OF_STATE = "quorate.reserve";
 const OF_POSTGRES = "postgres.reserve";
 
-/** Sixteen writes of the state file that find no room at all: elections that fail are rare by then. */
+/** Enough for 16 writes of the state file on a full disk. Few elections need more attempts. */
 const STATE_BYTES = 4 * MB;
-/** Beside the segment with which a new timeline begins: the files that a start and a promotion write. */
+/** For the files written by a start and a promotion, in addition to the first segment of the new timeline. */
 const SMALL_FILES_BYTES = 4 * MB;
 
-/** For the state file and the lock. Of its own, since Postgres uses up whatever else becomes free. */
+/** For the state file and the lock. Kept separate, because PostgreSQL consumes any other space that is freed. */
 export function stateReserve(stateDir: string): Reserve {
   return new Reserve(join(stateDir, OF_STATE), STATE_BYTES);
 }
 
-/** For one start that stands still. */
+/** For one start with replication stopped. */
 const START_BYTES = MB;
 
 interface Places {
@@ -30,7 +30,7 @@ interface Places {
   readonly warn: (text: string, cause: unknown) => void;
 }
 
-/** For the next start and promotion of Postgres, on the disk of its data. */
+/** For the next start and promotion of PostgreSQL, on the disk of the data directory. */
 export function postgresReserve(places: Places): NonNullable<LocalPostgresOptions["reserve"]> {
   let made: ReturnType<typeof reserveAt> | null = null;
   let warned = false;
@@ -45,25 +45,25 @@ export function postgresReserve(places: Places): NonNullable<LocalPostgresOption
   return {
     hold: () =>
       void hold().catch((error: unknown) => {
-        if (!warned) places.warn("no room could be held for the time when the disk is full", error);
+        if (!warned) places.warn("could not reserve emergency disk space", error);
         warned = true;
       }),
     free: async (all) => {
       const { reserve, apart } = await ours();
-      // A start also writes beside the state file.
+      // A start also writes to the state directory.
       if (apart && !all) await places.state.free(SLICE_BYTES);
       return reserve.free(all ? undefined : START_BYTES);
     },
   };
 }
 
-/** A node that leaves the cluster needs none. */
+/** Removes the reserve files of a node that leaves the cluster. */
 export async function dropReserves(stateDir: string, dataDir: string): Promise<void> {
   for (const path of [join(stateDir, OF_STATE), join(stateDir, OF_POSTGRES), besideData(dataDir)])
     await rm(path, { force: true });
 }
 
-/** Where the data has a disk of its own. */
+/** The path of the reserve file if the data directory is on a separate disk. */
 function besideData(dataDir: string): string {
   return `${dataDir}.quorate.reserve`;
 }

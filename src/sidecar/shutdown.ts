@@ -1,5 +1,5 @@
 /**
- * Before a restart of the sidecar: whether Postgres may go on alone, and until when
+ * Decides, before a sidecar restart, whether and for how long PostgreSQL may keep running
  * (docs/development/protocol.md#sidecar-restarts).
  */
 
@@ -16,7 +16,7 @@ import { writeRestartRecord } from "../postgres/fuse/restart_record.js";
 import type { SystemClock } from "../runtime/clock.js";
 import type { Loop } from "../runtime/loop.js";
 
-/** How often this looks whether the core lets the sidecar leave. */
+/** How often to check whether the core permits the sidecar to exit. */
 const LEAVE_LOOK_MS = 5;
 
 interface Leaving {
@@ -28,9 +28,10 @@ interface Leaving {
 }
 
 /**
- * Tells the other nodes how long to wait for this sidecar. A leader also waits until they have granted it a longer
- * lease. Then the loop ends, so that no promise and no granted lease changes any more, and the fuse alone watches the
- * time.
+ * Announces to the peers how long to wait for this sidecar. A leader also waits until they have extended its lease. The
+ * loop then ends, so that promises and granted leases no longer change, and only the fencing watchdog enforces the
+ * deadline.
+ * @returns whether PostgreSQL may keep running.
  */
 export async function mayLeave({ loop, clock, fuse, ground, warn }: Leaving): Promise<boolean> {
   const { backWithinMs, detectMs, leaseFenceMs } = loop.state.config.timings;
@@ -49,18 +50,21 @@ export async function mayLeave({ loop, clock, fuse, ground, warn }: Leaving): Pr
   loop.end();
   if (left !== null)
     await writeRestartRecord(ground, left).catch((err: unknown) =>
-      warn("the restart record could not be written: the next sidecar will restart Postgres", err),
+      warn("could not write the restart record; the next sidecar will restart PostgreSQL", err),
     );
   fuse.leave(untilMs - leaseFenceMs);
   return true;
 }
 
-/* A leader that is stopped for good, with its Postgres, hands over first: so no commit has an unknown outcome. */
+/** A leader that shuts down together with PostgreSQL switches over first, so that no commit has an unknown outcome. */
 
-/** How long the target may take to get the whole log. After that Postgres is fenced, and the others elect. */
+/**
+ * How long the target may take to receive all WAL. After that, PostgreSQL is fenced and the other nodes hold an
+ * election.
+ */
 const CAUGHT_UP_WITHIN_MS = 5_000;
 const LOOK_MS = 5;
-/** How long the fenced Postgres of the former leader may take to stand as a standby: a killed one has WAL to replay. */
+/** How long the former primary may take to restart as a standby. After being killed, it has WAL to replay. */
 const STANDS_WITHIN_MS = 5_000;
 /**
  * After this many consecutive polls without a possible successor (about 300 ms), the sidecar stops waiting: all nodes are being
@@ -69,8 +73,8 @@ const STANDS_WITHIN_MS = 5_000;
 const ALONE_POLLS = 60;
 
 /**
- * Gives the core the same order as `quorate switchover`. If no other node can lead, or the order is not carried out in
- * time, the sidecar ends without a handover, and the core logs the reason.
+ * Sends the core the same request as `quorate switchover`. If no other node can become leader, or the request times
+ * out, the sidecar exits without a switchover and the core logs the reason.
  */
 export async function handOverFirst({
   loop,
@@ -82,7 +86,7 @@ export async function handOverFirst({
   const { timings, self } = loop.state.config;
   const { leading, leaderTransfer } = loop.state.volatile;
   if (leading?.stage !== "established") return;
-  // An operator's order may wait for minutes, as for a transaction behind a pooler. This host does not.
+  // An operator's switchover can wait for minutes, for example for a transaction behind a pooler. A shutdown cannot.
   if (leaderTransfer?.stage === "waiting")
     loop.deliver({ kind: "cancel_order", call: randomUUID(), request: { cause: leaderTransfer.cause } });
   const call = randomUUID();
@@ -94,7 +98,7 @@ export async function handOverFirst({
   };
   loop.deliver({ kind: "switchover", call, request });
   const giveUpMs = clock.nowMs() + CAUGHT_UP_WITHIN_MS + timings.establishMs;
-  // An order that was already under way is waited for as well. It ends when the next leader is established.
+  // This also waits for a switchover that was already in progress. It ends when the next leader is established.
   const isUnderWay = () => !loop.settled || loop.state.volatile.leaderTransfer !== null;
   for (let alone = 0; isUnderWay() && clock.nowMs() < giveUpMs && alone < ALONE_POLLS; ) {
     alone = hasSuccessor(loop.state) ? 0 : alone + 1;
@@ -103,7 +107,7 @@ export async function handOverFirst({
   if (loop.state.volatile.leading === null) await standsAgain(loop, clock);
 }
 
-/** A handover fences Postgres. Only one that has started again since, as a standby, can be stopped cleanly. */
+/** A switchover fences PostgreSQL, which can be shut down cleanly only after it has restarted as a standby. */
 async function standsAgain(loop: Loop, clock: SystemClock): Promise<void> {
   const giveUpMs = clock.nowMs() + STANDS_WITHIN_MS;
   const stands = () => {
@@ -115,5 +119,5 @@ async function standsAgain(loop: Loop, clock: SystemClock): Promise<void> {
 
 /** The cause of the next term, as `quorate history` reports it. */
 export function shutdownCause(node: string): string {
-  return `the sidecar and the Postgres of ${node} are being stopped`;
+  return `shutdown of the sidecar and PostgreSQL on ${node}`;
 }

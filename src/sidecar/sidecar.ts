@@ -1,5 +1,5 @@
 /**
- * One sidecar: configuration → adapters → loop. With main.ts, the only place that names all adapters.
+ * The composition root of a sidecar: configuration → adapters → loop. Only this file and main.ts refer to all adapters.
  */
 import type { FileHandle } from "node:fs/promises";
 import { snapshot } from "../api/status_snapshot.js";
@@ -46,13 +46,13 @@ import { witnessNode } from "./witness_node.js";
 const STDERR = 2;
 
 export interface SidecarOptions {
-  /** The file that records what the core saw and did; null: no record. */
+  /** The file that records the core's events and effects, or null for no recording. */
   readonly record: string | null;
-  /** The version of Quorate. */
+  /** The Quorate version. */
   readonly version: string;
 }
 
-/** Leaves root for good, if the process is root. Returns how to start the sidecar. */
+/** Permanently drops root privileges, if any. Returns a function that starts the sidecar. */
 export async function prepareSidecar(
   config: ClusterConfig,
   node: NodeConfig,
@@ -117,28 +117,33 @@ async function startSidecar(
     beforeAdoption: () => local.lookForOrder(),
   });
   link.transport = transport;
-  const state = initialState(coreConfig(config, node, ground, clock, options.version), ground.durable, found, clock.nowMs());
+  const state = initialState(
+    coreConfig(config, node, ground, clock, options.version),
+    ground.durable,
+    found,
+    clock.nowMs(),
+  );
   const record = await openRecord(options.record, fromRoot?.record ?? null, state, log);
   const metrics = new EventMetrics({ cluster: config.cluster, node: node.id });
   const ports: Ports = {
     transport,
     postgres: local.port,
-    // Does nothing until the fuse is started: it starts with the state of that moment.
+    // Has no effect until the fencing watchdog starts, which reads the state at that time.
     fuse: { update: (after) => tellOfStep(link, after) },
     ...timedPorts(clock, timedStore({ persist: ground.persist }, metrics), slownessTo(troubles, config)),
     notes: { note: (note) => tellNote(note, metrics, log) },
-    // A witness does not know all of them, and others may.
+    // A witness does not have all passwords, so it must not overwrite those of other nodes.
     credentials: () => (node.witness ? null : ground.credentials.current()),
     fatal: fail,
   };
   const loop = new Loop(state, ports, record);
   logStart(node, ground, log);
   await transport.start();
-  // The core hears and tells nothing before its first step, which decides whether to adopt the Postgres that runs. To
-  // the other nodes a silent leader still leads; one that tells of no leadership does not.
+  // The core must not send or receive anything before its first step, which decides whether to take over the running
+  // server. Peers keep following an unresponsive leader, but not one that reports that it is no longer leading.
   link.loop = loop;
   loop.start(found.running);
-  // What the parts of the sidecar find by themselves reaches the core from now on.
+  // From here on, problems detected by the sidecar's components reach the core.
   troubles.connect((report) => loop.deliver({ kind: "postgres", report }));
   await local.begin(loop);
   const endpoints = new Endpoints({
@@ -160,7 +165,7 @@ async function startSidecar(
   };
 }
 
-/** Only the first call counts. */
+/** Only the first call has an effect. */
 function once(stop: Sidecar["stop"]): Sidecar["stop"] {
   let stopping: Promise<void> | null = null;
   return (how) => {
@@ -179,7 +184,7 @@ function seenBy({ loop }: Link, config: ClusterConfig) {
   return loop === null ? null : snapshot(loop.state, snapshotOptions(config), loop.replay);
 }
 
-/** Whoever finds that the sidecar cannot go on says why, once. */
+/** Returns a promise that resolves with the first fatal error that any component reports. */
 function failure(): { readonly failed: Promise<string>; readonly fail: (reason: string) => void } {
   let fail: (reason: string) => void = () => undefined;
   const failed = new Promise<string>((resolve) => {
@@ -193,7 +198,7 @@ function tellNote(note: Note, metrics: EventMetrics, log: Log): void {
   log.logger[note.level]({ mark: note.mark, ...note.data }, note.text);
 }
 
-/** What stands beside the core hears of each step: the fuse, and the poolers that listen. */
+/** Updates the fencing watchdog and the connected poolers after each step. */
 function tellOfStep(link: Link, after: State): void {
   renewFuse(link, after);
   link.transport?.route(link.clients.route(after));
@@ -206,7 +211,7 @@ function openRecord(
   log: Log,
 ): Promise<RecordFile | null> {
   if (path === null) return Promise.resolve(null);
-  // The one before may have closed it, when the file was full and this user could begin another.
+  // The previous sidecar of this process may have closed the handle when it rotated the file.
   const open = file === null || file.fd < 0 ? null : file;
   return RecordFile.open({ path, file: open, initial, warn: (text, err) => log.logger.warn({ err }, text) });
 }
@@ -228,7 +233,8 @@ async function stopAll(parts: Parts, asked: Ending): Promise<void> {
   if (asked === "hand_over") await handOverFirst({ loop, clock });
   else if (isLeaving(asked)) endpoints.mayLeave();
   const how = (await local.mayStay(asked)) ? "leave" : "fence";
-  // The others hear first-hand that this node leads no more, and elect while its Postgres is being fenced.
+  // Notify the peers that this node is no longer leader, so that they hold an election while PostgreSQL is being
+  // fenced.
   if (how === "fence") loop.deliver({ kind: "shutdown" });
   const told = endpoints.stopping(how, asked === "reload");
   try {
@@ -240,7 +246,7 @@ async function stopAll(parts: Parts, asked: Ending): Promise<void> {
     await endpoints.close();
     await transport.close();
     certificates?.close();
-    // The next sidecar recognizes a lock that is left behind as dead.
+    // The next sidecar recognizes a leftover lock as stale.
     await ground.lock.release().catch((err: unknown) => log.logger.warn({ err }, "could not remove the lock file"));
     log.flush();
   }
@@ -266,9 +272,9 @@ function isLeaving(asked: Ending): boolean {
   return asked === "leave" || asked === "reload";
 }
 
-/** @throws before the loop exists. */
+/** @throws if the loop does not exist yet. */
 function historyText(log: LeadershipLog, { loop }: Link, { cluster }: ClusterConfig): string {
-  if (loop === null) throw new Error("it has only just started");
+  if (loop === null) throw new Error("the sidecar is still starting");
   return JSON.stringify(historyAnswer(loop.state, log, cluster));
 }
 

@@ -1,14 +1,17 @@
 import type { Trouble } from "../core/messages/postgres_facts.js";
 import type { ClockPort, Ports, StorePort } from "../runtime/ports.js";
 
-/** What happened longer ago no longer counts. */
+/** Older delays no longer count. */
 const FORGET_MS = 600_000;
-/** One hiccup is no slow machine. */
+/** A single delay does not indicate a slow host. */
 const TIMES_MIN = 3;
-/** Of `detect`: a leader whose state file takes longer is fenced, and one that is held up longer may lose its lease. */
+/**
+ * A delay counts from this fraction of `detect`: a slower state file write fences a leader, and a longer stall can cost
+ * its lease.
+ */
 const PART_OF_DETECT = 4;
 
-type What = "writing the state file" | "the next turn of the sidecar";
+type What = "writing the state file" | "an event loop stall";
 
 interface Late {
   readonly what: What;
@@ -16,7 +19,10 @@ interface Late {
   readonly atMs: number;
 }
 
-/** Says so when this machine is too slow for `detect`: leaders are then replaced that are only slow. */
+/**
+ * Reports a problem when this host is too slow for `detect`, in which case a leader can be replaced merely for being
+ * slow.
+ */
 export class Slowness {
   private late: readonly Late[] = [];
 
@@ -34,19 +40,23 @@ export class Slowness {
   }
 }
 
-/** Rounded, so that the text does not change with each measurement. */
+/** Values are rounded so that the text does not change with every measurement. */
 function slowFor(detectMs: number, late: readonly Late[]): Trouble {
   const worst = late.reduce((a, b) => (b.ms > a.ms ? b : a));
   const seconds = (ms: number) => `${Math.max(0.1, Math.ceil(ms / 100) / 10)} s`;
   const better = Math.ceil((worst.ms * PART_OF_DETECT) / 1000);
   return {
     code: "slow_for_detect",
-    text: `this machine is too slow for detect: ${seconds(detectMs)}: ${worst.what} took ${seconds(worst.ms)}`,
-    next: `give it a quicker disk or more processor time, or set timings.detect to ${better}s on all nodes, so that no leader is replaced for being slow`,
+    text:
+      `host is too slow for a failure detection timeout of ${seconds(detectMs)}: ${worst.what} took ` +
+      `${seconds(worst.ms)}`,
+    next:
+      `provide a faster disk or more CPU time, or set timings.detect to ${better}s on all nodes, to avoid ` +
+      "unnecessary failovers",
   };
 }
 
-/** The same store and clock, whose delays are noticed. */
+/** Wraps the store and the clock so that their delays are measured. */
 export function timedPorts(clock: ClockPort, store: StorePort, slowness: Slowness): Pick<Ports, "clock" | "store"> {
   const timedClock: ClockPort = {
     nowMs: () => clock.nowMs(),
@@ -55,7 +65,7 @@ export function timedPorts(clock: ClockPort, store: StorePort, slowness: Slownes
       const dueMs = clock.nowMs() + ms;
       return clock.after(ms, () => {
         const nowMs = clock.nowMs();
-        slowness.took("the next turn of the sidecar", nowMs - dueMs, nowMs);
+        slowness.took("an event loop stall", nowMs - dueMs, nowMs);
         callback();
       });
     },

@@ -2,18 +2,18 @@ import type { NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
 import type { SafeStartOptions } from "../postgres/server/start_options.js";
 
-/** Replay after a crash may take long, and a fence would only make it begin again. */
+/** Crash recovery can take a long time, and fencing would only restart it. */
 const REDO_DEADLINE_MS = 24 * 3_600_000;
 
 interface Ground extends Pick<SafeStartOptions, "user" | "dataDir" | "stateDir"> {
   readonly binaries: () => SafeStartOptions["binaries"];
 }
 
-/** How the Postgres of this node is started, by its configuration. */
+/** Derives the PostgreSQL start options from the node's configuration. */
 export function startOptionsOf(node: NodeConfig, { binaries, user, dataDir, stateDir }: Ground): SafeStartOptions {
   const { superuser, replication, hba, settings, port } = node.postgres;
   return {
-    // Data of another version may come with a clone.
+    // A getter, because a clone can bring data of another major version.
     get binaries() {
       return binaries();
     },

@@ -14,7 +14,7 @@ import { RENAMED, StateFile, syncDirectory } from "../store/state_file.js";
 
 const IDENTITY_BYTES = 8;
 
-/** A start that was refused: what is wrong and what to do, for the operator. */
+/** The sidecar refuses to start. The message gives the operator the reason and a hint. */
 export class StartRefused extends Error {
   override readonly name = "StartRefused";
 
@@ -27,12 +27,12 @@ export class StartRefused extends Error {
   }
 }
 
-/** An incarnation, or the name of one start. */
+/** Generates a random ID for an incarnation or a sidecar start. */
 export function newIdentity(): string {
   return randomBytes(IDENTITY_BYTES).toString("hex");
 }
 
-/** Reads the state file. Without one, the node is new: it draws its incarnation and writes its first state file. */
+/** Reads the state file. Without one, the node is new: it generates its incarnation and writes its first state file. */
 export async function openState(config: ClusterConfig, node: NodeConfig, directory: string, reserve: Reserve) {
   const onlyCopy = join(directory, ONLY_COPY);
   const { cluster } = config;
@@ -56,7 +56,7 @@ export async function openState(config: ClusterConfig, node: NodeConfig, directo
   const isHome = existsSync(onlyCopy) || kept.place === undefined || !kept.hadData;
   const durable = { ...kept, cluster, ...(isHome && place !== undefined ? { place } : {}) };
   if (read.kind !== "ok" || durable.place !== kept.place || kept.cluster !== cluster) await write(durable);
-  // What an operator says counts once.
+  // An operator's marker file applies only once.
   for (const marker of [onlyCopy, join(directory, RENAMED)].filter((path) => existsSync(path))) {
     await rm(marker, { force: true });
     await syncDirectory(directory);
@@ -70,7 +70,7 @@ export async function openState(config: ClusterConfig, node: NodeConfig, directo
   return { durable, persist, place };
 }
 
-/** Where this node's Postgres keeps its data. */
+/** Resolves the PostgreSQL data directory of this node. */
 export async function findDataDir(node: NodeConfig): Promise<string> {
   return realDataDir(postgresDirOf(node)).catch((error: Error) => {
     throw new StartRefused(error.message);

@@ -6,9 +6,9 @@ import { type Look, type StatusSource, viewOf } from "../http/view.js";
 import type { Loop } from "../runtime/loop.js";
 import type { ClockPort } from "../runtime/ports.js";
 
-/** A state that is younger than this is not refreshed by another step: many probes at once cost one. */
+/** A state younger than this is not refreshed by another step, so that concurrent probes share one. */
 const FRESH_MS = 50;
-/** How long a probe waits for a write of the state file, before it says that the loop is stuck. */
+/** How long a probe waits for a state file write before it reports that the loop is stuck. */
 const WAIT_MS = 250;
 const LOOK_AGAIN_MS = 5;
 
@@ -17,14 +17,17 @@ export interface LoopSourceOptions {
   readonly clock: Pick<ClockPort, "nowMs" | "after">;
   readonly turns: Turns;
   readonly snapshot: (state: State) => Snapshot;
-  /** When Postgres was last seen to answer, by the same clock. */
+  /** When PostgreSQL last responded, according to `clock`. */
   readonly observedMs: () => number;
 }
 
-/** Looks at a node through its loop: an answer proves that the loop has turned since the question, or just before. */
+/**
+ * Reads the node's status through its loop. A result proves that the loop ran a step after the request, or just before
+ * it.
+ */
 export class LoopSource implements StatusSource {
   private readonly options: LoopSourceOptions;
-  /** The newest snapshot that was asked for, and its state. */
+  /** The most recent snapshot and the state that it was built from. */
   private seen: { readonly state: State; readonly cluster: Snapshot } | null = null;
 
   constructor(options: LoopSourceOptions) {
@@ -37,9 +40,9 @@ export class LoopSource implements StatusSource {
     while (!this.turned()) {
       const waitedMs = clock.nowMs() - askedMs;
       if (waitedMs >= WAIT_MS)
-        return { kind: "stuck", reason: "the sidecar's loop does not turn: the sidecar is ending, or its disk hangs" };
+        return { kind: "stuck", reason: "main loop is unresponsive: the sidecar is shutting down or its disk is hung" };
       await new Promise<void>((resolve) => clock.after(LOOK_AGAIN_MS, resolve));
-      // All probes that wait are woken by the same timer.
+      // Waiting probes all wake up at once, so yield between them.
       await turns.next();
     }
     const { state } = loop;
@@ -48,7 +51,7 @@ export class LoopSource implements StatusSource {
     return { kind: "seen", view };
   }
 
-  /** One snapshot of each state, however many probes ask. */
+  /** Builds at most one snapshot per state. */
   private clusterOf(state: State): Snapshot {
     if (this.seen?.state !== state) this.seen = { state, cluster: this.options.snapshot(state) };
     return this.seen.cluster;

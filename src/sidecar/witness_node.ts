@@ -1,4 +1,4 @@
-/** A witness: it keeps the end of the log, and has no Postgres. */
+/** Wires up a witness, which stores recent WAL and has no PostgreSQL server. */
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
@@ -43,30 +43,33 @@ export async function witnessNode({ config, node, ground, link, log }: Parts): P
   const found = await witness.inspect().catch((error: unknown) => {
     if (hasCode(error, "EADDRINUSE"))
       throw new StartRefused(
-        `postgres.port: another program listens on ${node.postgres.port}, where candidates connect to the witness; give ${node.id} another postgres.port`,
+        `postgres.port: the witness could not listen on port ${node.postgres.port} for connections from ` +
+          `candidates: the port is already in use. Hint: set another postgres.port for ${node.id}.`,
       );
     if (hasCode(error, "EACCES", "EADDRNOTAVAIL") && (error as NodeJS.ErrnoException).syscall === "listen")
       throw new StartRefused(
-        `postgres.port: the witness cannot listen on ${node.postgres.port}, where candidates connect to it: ${explain(error)}; give ${node.id} another postgres.port or host`,
+        `postgres.port: the witness could not listen on port ${node.postgres.port} for connections from ` +
+          `candidates: ${explain(error)}. Hint: set another postgres.port or host for ${node.id}.`,
       );
     const log = join(node.data_dir, "wal");
     throw new StartRefused(
-      `the log of the witness in ${log} cannot be used: ${explain(error)}; mend that. Only while all other nodes are healthy you may remove ${node.data_dir} instead: the witness then joins as a new node`,
+      `could not open the witness WAL in ${log}: ${explain(error)}. Hint: fix the error. Alternatively, and only ` +
+        `if all other nodes are healthy, remove ${node.data_dir}; the witness then joins as a new node.`,
     );
   });
   return {
     port: witness,
     found: { ...found, running: null },
     times: {
-      ask: () => Promise.reject(new Error("a witness has no Postgres")),
+      ask: () => Promise.reject(new Error("a witness has no PostgreSQL server")),
       startedUnixSeconds: () => null,
     },
     leadershipLog: () =>
-      Promise.reject(new Error("a witness has no table of its leaders, and any node with a Postgres tells them")),
+      Promise.reject(new Error("a witness does not store the leadership history; query a data node instead")),
     moved: () => undefined,
     lookForOrder: () => Promise.resolve(),
     begin: () => Promise.resolve(),
-    // Its log stays, and no process of it could go on.
+    // A witness has no process that could outlive the sidecar. Its WAL stays on disk.
     mayStay: () => Promise.resolve(false),
     end: () => witness.close(),
   };

@@ -4,17 +4,20 @@ import { NEVER_PAUSED } from "../core/messages/nodes.js";
 import type { Durable } from "../core/state/durable.js";
 import type { StateCodec } from "./state_format.js";
 
-/** The durable state of a node as text. `decode` refuses what `encode` cannot have written, and never guesses. */
+/** Serializes a node's durable state. `decode` rejects anything that `encode` cannot have produced. */
 export const durableCodec: StateCodec<Durable> = {
   encode: (durable) => encodeBigintJson(toFile(durable)),
   decode: (text, format) => {
     const value = upgraded(decodeBigintJson(text), format);
-    if (!isFileState(value)) throw new SyntaxError("the payload is not a node's durable state");
+    if (!isFileState(value)) throw new SyntaxError("payload is not a valid node state");
     return fromFile(value);
   },
 };
 
-/** The durable state under the keys of the file. They never change, since older and newer sidecars read them. */
+/**
+ * The durable state with the keys used in the file. These keys never change, because older and newer sidecars read
+ * them.
+ */
 type FileState = Omit<Durable, "hadData" | "promises"> & {
   readonly held: boolean;
   readonly promises: readonly { readonly term: Term; readonly boot: string }[];
@@ -34,10 +37,10 @@ function upgraded(value: unknown, format: number): unknown {
   return format < 3 ? { ...since2, ...KEPT_SINCE_3 } : since2;
 }
 
-/** Format 1 kept no earlier promises, so none are known. */
+/** Format 1 did not store earlier promises. */
 const KEPT_SINCE_2 = Object.freeze({ promises: [], nonVoter: false });
 
-/** Formats 1 and 2 knew no pause of elections. */
+/** Formats 1 and 2 did not store whether elections are paused. */
 const KEPT_SINCE_3 = Object.freeze({ pause: NEVER_PAUSED });
 
 function isFileState(value: unknown): value is FileState {

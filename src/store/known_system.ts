@@ -4,7 +4,7 @@ import { durableCodec } from "./durable_codec.js";
 import { STATE_FILE_NAME } from "./state_file.js";
 import { parseState } from "./state_format.js";
 
-/** The system that the state file names as this node's own; null: it names none, or does not tell. */
+/** Returns the system identifier in the state file, or null if there is none or the file cannot be read. */
 export async function knownSystem(stateDir: string): Promise<bigint | null> {
   const path = join(stateDir, STATE_FILE_NAME);
   const bytes = await readFile(path).catch(() => null);

@@ -3,60 +3,60 @@ import { access, constants, link, mkdir, readFile, rename, rm, stat, unlink, wri
 import { basename, dirname, join } from "node:path";
 
 const LOCK_FILE_NAME = "quorate.lock";
-/**
- * How many tries other processes may spoil by taking or releasing the lock, and how many dead heirs may follow one
- * another.
- */
+/** Limits both the retries caused by concurrent lockers and the length of a chain of dead heirs. */
 const ROUNDS_MAX = 20;
 
 export interface Lock {
   readonly path: string;
-  /** Releases the lock. A killed process need not: its lock is recognised as dead. */
+  /** Releases the lock. The lock of a killed process is recognized as stale. */
   release(): Promise<void>;
 }
 
 export type LockResult =
   | { readonly kind: "locked"; readonly lock: Lock }
-  /** What is wrong; what to do. */
+  /** `message` states the problem and a hint. */
   | { readonly kind: "refused"; readonly ownerPid: number | null; readonly message: string };
 
-/** Identifies a process, so that a later one with the same pid does not match. */
+/** Identifies a process, so that a later one with the same PID does not match. */
 interface Owner {
   readonly pid: number;
-  /** Clock ticks from boot to the start of the process; null where /proc does not exist. */
+  /** Process start time in clock ticks since boot. Null without /proc. */
   readonly startTicks: string | null;
-  /** Pids and ticks begin anew with each boot. */
+  /** PIDs and start times are unique only within one boot. */
   readonly bootId: string | null;
   readonly token: string;
 }
 
-/** A lock whose content was lost in a power failure. A running owner never shows one, so its owner is dead. */
+/**
+ * A lock file whose content was lost in a power failure. A running owner's file is always complete, so this owner is
+ * dead.
+ */
 interface TornOwner {
   readonly pid: null;
   readonly token: string;
 }
 
 /**
- * Takes the directory for this process alone, so that two sidecars never keep one node's promises. The lock file is
- * written under another name and linked into place: it is never seen half written, and of two processes that try at
- * once one wins. It outlives a `kill -9`, but then names a dead process. Limit: a sidecar in another container on the
- * same volume is not noticed, because its processes are invisible from here.
+ * Locks the directory, so that two sidecars never manage the promises of one node. The lock file is written under
+ * another name and hard-linked into place: it is never visible half written, and exactly one of two concurrent
+ * processes succeeds. After `kill -9` the file remains and identifies a dead process. Limitation: a sidecar in another
+ * container on the same volume is not detected, because its processes are not visible.
  */
 export async function lockDirectory(directory: string): Promise<LockResult> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   return lockAt(directory, join(directory, LOCK_FILE_NAME));
 }
 
-/** Whether a sidecar holds the directory now. */
+/** Whether a running sidecar holds the lock. */
 export async function isLocked(directory: string): Promise<boolean> {
   const owner = await readOwner(join(directory, LOCK_FILE_NAME));
   return typeof owner === "object" && owner.pid !== null && (await isAlive(owner));
 }
 
 /**
- * Takes a data directory that lies outside the node's own folder, where another node could name it too. The lock lies
- * beside it, since a clone replaces the whole directory. Where the sidecar may not write there, no clone can either, and
- * the lock lies inside.
+ * Locks a data directory outside the node's own directory, which another node could also be configured to use. The lock
+ * file is next to it, because a clone replaces the whole directory. If the parent is not writable, no clone is possible
+ * either, and the lock file is inside.
  */
 export async function lockData(dataDir: string): Promise<LockResult> {
   const beside = `${dataDir}.${LOCK_FILE_NAME}`;
@@ -70,7 +70,10 @@ export async function lockData(dataDir: string): Promise<LockResult> {
     () => false,
   );
   if (holdsData) return lockAt(dataDir, join(dataDir, LOCK_FILE_NAME));
-  const message = `${dirname(dataDir)} is missing, or the sidecar may not write there: Postgres' data is made beside ${dataDir} first; give the sidecar's user that folder`;
+  const message =
+    `could not create data directory ${dataDir}: its parent ${dirname(dataDir)} is missing or not writable. Hint: ` +
+    "create that directory and make the sidecar's user its owner; new data is first written next to the data " +
+    "directory.";
   return { kind: "refused", ownerPid: null, message };
 }
 
@@ -86,7 +89,9 @@ async function lockAt(directory: string, path: string): Promise<LockResult> {
       if (outcome === "taken") return { kind: "locked", lock: { path, release: () => release(path, token) } };
       return refusedBy(directory, path, outcome);
     }
-    const message = `${path} is taken and released by other sidecars all the time; stop them and try again`;
+    const message =
+      `could not acquire lock file ${path}: other sidecars keep acquiring and releasing it. Hint: stop them and ` +
+      "try again.";
     return { kind: "refused", ownerPid: null, message };
   } finally {
     await rm(draft, { force: true });
@@ -95,17 +100,21 @@ async function lockAt(directory: string, path: string): Promise<LockResult> {
 
 function refusedBy(directory: string, path: string, owner: Owner | "unreadable"): LockResult {
   if (owner === "unreadable") {
-    const message = `${path} is not a lock of Quorate's; make sure that no sidecar runs on ${directory}, then remove it`;
+    const message =
+      `lock file ${path} is not a valid Quorate lock file. Hint: make sure that no sidecar is running on ` +
+      `${directory}, then remove the file.`;
     return { kind: "refused", ownerPid: null, message };
   }
-  const message = `${directory} is in use by a sidecar with pid ${owner.pid}; stop that one first, or correct data_dir or --node`;
+  const message =
+    `directory ${directory} is in use by another sidecar (PID ${owner.pid}). Hint: stop that sidecar, or correct ` +
+    "data_dir or --node.";
   return { kind: "refused", ownerPid: owner.pid, message };
 }
 
 /**
- * One try. The lock of a dead owner is not removed but inherited: a process links its draft to the heir file of the
- * dead owner, which only one can, and then replaces the lock. So two processes that find the same dead owner never both
- * win. An heir that dies before it has replaced the lock is inherited from in the same way.
+ * Makes one attempt. A stale lock is inherited rather than removed: a process links its draft to the dead owner's heir
+ * file, which only one process can do, and then replaces the lock. Two processes that find the same dead owner
+ * therefore never both succeed. An heir that dies before replacing the lock is inherited from in the same way.
  */
 async function tryTake(path: string, draft: string): Promise<"taken" | "again" | "unreadable" | Owner> {
   if (await tryLink(draft, path)) return "taken";
@@ -118,7 +127,7 @@ async function tryTake(path: string, draft: string): Promise<"taken" | "again" |
     dead.push(owner);
     place = heirPath(path, owner);
     if (!(await tryLink(draft, place))) continue;
-    // Since this process looked, another one may have inherited the lock and removed the heir files.
+    // Since the lock was read, another process may have inherited it and removed the heir files.
     if (!(await isChain(path, dead))) {
       await rm(place, { force: true });
       return "again";
@@ -134,7 +143,7 @@ function heirPath(path: string, dead: Owner | TornOwner): string {
   return `${path}.${dead.token}.heir`;
 }
 
-/** Whether the lock still names the first dead owner, and the heir file of each the next one. */
+/** Whether the lock file still identifies the first dead owner, and each owner's heir file the next one. */
 async function isChain(path: string, dead: readonly (Owner | TornOwner)[]): Promise<boolean> {
   let place = path;
   for (const expected of dead) {
@@ -184,14 +193,14 @@ async function readOwner(path: string): Promise<Owner | TornOwner | "gone" | "un
   }
 }
 
-/** Whether the text is what remains of a lock that was not synced: nothing, zeros, or its beginning. */
+/** Whether the text is the remainder of an unsynced lock file: empty, zeros or a prefix. */
 function isTorn(text: string): boolean {
   const start = '{"pid":';
   const written = text.split("\0", 1)[0] ?? "";
   return start.startsWith(written) || written.startsWith(start);
 }
 
-/** Whether the very process that wrote the lock still lives; in doubt yes. */
+/** Whether the process that wrote the lock file is still running. True if in doubt. */
 async function isAlive(owner: Owner): Promise<boolean> {
   const boot = await bootId();
   if (owner.bootId !== null && boot !== null && owner.bootId !== boot) return false;
@@ -212,11 +221,11 @@ async function hasProc(): Promise<boolean> {
   );
 }
 
-/** Null without /proc, if there is no such process, or if it is a zombie, which holds no file any more. */
+/** Returns null without /proc, or if the process does not exist or is a zombie, which has no open files. */
 async function startTicksOf(pid: number): Promise<string | null> {
   const text = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => null);
   if (text === null) return null;
-  // The name in parentheses may contain anything: the fields are counted after its end.
+  // The command name in parentheses can contain any character, so count the fields after it.
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
   const state = fields[0];
   return state === "Z" || state === "X" ? null : (fields[19] ?? null);

@@ -1,17 +1,18 @@
 import { stat, utimes } from "node:fs/promises";
 import { setTimeout } from "node:timers/promises";
 
-/** Longer than the tick by which any file system counts. */
+/** Longer than the timestamp granularity of file systems that report a birth time. */
 const TICK_MS = 20;
 
 /**
- * Tells a directory from a copy of it. A directory that is renamed, or whose disk is attached to another machine, is the same.
- * Undefined where the file system does not say when a directory was made.
+ * Returns an ID that distinguishes a directory from a copy of it. The ID survives a rename and attaching the disk to
+ * another host. Undefined if the file system does not report a birth time.
  */
 export async function placeOf(directory: string): Promise<string | undefined> {
   let seen = await stat(directory, { bigint: true });
   if (seen.birthtimeNs === seen.ctimeNs) {
-    // It is new, or Node gives the time of the last change in place of the birth: then the two are equal after a change as well.
+    // Either the directory is new, or Node.js substitutes ctime for the birth time. In that case the two stay equal
+    // after a change.
     await setTimeout(TICK_MS);
     await utimes(directory, new Date(), new Date());
     seen = await stat(directory, { bigint: true });

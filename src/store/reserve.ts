@@ -1,14 +1,17 @@
-/** Room that is held on a disk, for what must be written there although it is full. */
+/** Reserves disk space for writes that must succeed even when the disk is full. */
 import { randomBytes } from "node:crypto";
 import { open, stat, truncate } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 
 const CHUNK_BYTES = 2 ** 20;
 const PAUSE_MS = 50;
-/** What a write of a few KB gets: others on a full disk take whatever becomes free, and shall not get all at once. */
+/**
+ * The amount released for a small write. Other writers on a full disk consume whatever is freed, so release it
+ * gradually.
+ */
 export const SLICE_BYTES = 2 ** 18;
 
-/** `ENOSPC`, or a quota. */
+/** Whether the error or its cause is `ENOSPC` or an exceeded quota. */
 function isFull(error: unknown): boolean {
   return (
     error instanceof Error && (/^(ENOSPC|EDQUOT)$/.test(String(Reflect.get(error, "code"))) || isFull(error.cause))
@@ -18,24 +21,24 @@ function isFull(error: unknown): boolean {
 export class Reserve {
   private holding = false;
 
-  /** @param path a file that nobody reads. */
+  /** @param path the filler file, which is never read. */
   constructor(
     private readonly path: string,
     private readonly bytes: number,
   ) {}
 
-  /** Takes the room again, as far as it is missing. Call it only while there is ample room. */
+  /** Refills the reserve. Call only while there is plenty of free space. */
   async hold(): Promise<void> {
     if (this.holding) return;
     this.holding = true;
     try {
       let size = await this.size();
       if (size >= this.bytes) return;
-      // Each chunk is on disk before the next: a write of the state file may have to wait for all that is not.
+      // Write each chunk synchronously: syncing the state file may have to wait for all unwritten data.
       const file = await open(this.path, "as", 0o600);
       try {
         for (; size < this.bytes && this.holding; size += CHUNK_BYTES) {
-          // Zeros may take no room on a file system that compresses.
+          // Zeros may take no space on a compressing file system.
           await file.appendFile(randomBytes(CHUNK_BYTES));
           await delay(PAUSE_MS, undefined, { ref: false });
         }
@@ -47,7 +50,7 @@ export class Reserve {
     }
   }
 
-  /** Gives room to whoever writes next. Returns whether there was any left. */
+  /** Releases space for the next writer. Returns false if the reserve was already empty. */
   async free(bytes: number = this.bytes): Promise<boolean> {
     this.holding = false;
     const size = await this.size();
@@ -56,7 +59,7 @@ export class Reserve {
     return true;
   }
 
-  /** Repeats a small write that finds the disk full, each time with a little more room, until nothing is left to give. */
+  /** Retries a small write that fails on a full disk, releasing more space each time until the reserve is empty. */
   async whileFull<T>(write: () => Promise<T>): Promise<T> {
     for (;;) {
       try {

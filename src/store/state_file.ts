@@ -11,20 +11,20 @@ const syncDescriptor = promisify(fsync);
 
 export const STATE_FILE_NAME = "quorate.state";
 
-/** An operator makes this file beside it to say that the cluster had another name before. */
+/** An operator creates this marker next to the state file to confirm that the cluster was renamed. */
 export const RENAMED = "renamed";
 
 const WRITE_THROUGH = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | constants.O_SYNC;
 
 export type StateRead<T> =
-  /** No file: a node that never promised anything. */
+  /** No file exists, so the node has never made a promise. */
   | { readonly kind: "absent" }
   | { readonly kind: "ok"; readonly identity: StateIdentity; readonly value: T }
-  /** The file cannot be used, and is never overwritten: it may hold a promise. */
+  /** The file is unusable. It is never overwritten, because it may contain a promise. */
   | { readonly kind: "refused"; readonly refusal: StateRefusal };
 
 export interface StateFileOptions<T> {
-  /** The state directory; created if it is absent, readable by this user alone. */
+  /** The state directory. Created if missing, accessible only to this user. */
   readonly directory: string;
   readonly cluster: string;
   readonly node: string;
@@ -32,8 +32,8 @@ export interface StateFileOptions<T> {
 }
 
 /**
- * The state file of a node. `read` comes first and must not have been refused. Then each `write` replaces the whole
- * file: temp file, fsync, rename, fsync of the directory. The new state is on disk only once `write` resolves.
+ * The state file of a node. A successful `read` must come first. Each `write` then replaces the whole file: temporary
+ * file, fsync, rename, fsync of the directory. The new state is durable only once `write` resolves.
  */
 export class StateFile<T> {
   readonly path: string;
@@ -41,9 +41,11 @@ export class StateFile<T> {
   readonly #temp: string;
   #mayWrite = false;
   #writing = false;
-  /** A descriptor kept open, for its fsync, as long as the process lives. */
+  /** Kept open for fsync for the lifetime of the process. */
   #directory: number | null = null;
-  /** A descriptor that is given up when the process has no other left: without this file the sidecar must end. */
+  /**
+   * A spare descriptor, closed when the process runs out of them: the sidecar must exit if it cannot write this file.
+   */
   #spare: FileHandle | null = null;
 
   constructor(options: StateFileOptions<T>) {
@@ -52,7 +54,7 @@ export class StateFile<T> {
     this.#temp = `${this.path}.tmp`;
   }
 
-  /** Reads the file. Removes a temp file that a crash has left: no other node ever heard of what it says. */
+  /** Reads the file. Removes a temporary file left by a crash, whose content was never reported to another node. */
   async read(): Promise<StateRead<T>> {
     this.#mayWrite = false;
     let bytes: Buffer;
@@ -60,8 +62,8 @@ export class StateFile<T> {
       bytes = await readFile(this.path);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") {
-        const todo = "make it readable for the user that Quorate runs as";
-        return refuse("unreadable", `${this.path} cannot be read (${explain(error)}); ${todo}`);
+        const todo = "Hint: make it readable by the user that Quorate runs as.";
+        return refuse("unreadable", `could not read state file ${this.path}: ${explain(error)}. ${todo}`);
       }
       await this.#prepareDirectory();
       await syncParents(this.#options.directory);
@@ -72,12 +74,17 @@ export class StateFile<T> {
     const { cluster, node } = parsed.identity;
     const isOther = cluster !== this.#options.cluster && !existsSync(join(this.#options.directory, RENAMED));
     if (isOther || node !== this.#options.node) {
-      const message = `${this.path} belongs to ${node} of ${cluster}, not to ${this.#options.node} of ${this.#options.cluster}`;
+      const message =
+        `state file ${this.path} belongs to node ${node} of cluster ${cluster}, not to node ${this.#options.node} ` +
+        `of cluster ${this.#options.cluster}`;
       const rename =
         node === this.#options.node
-          ? `; if the cluster has a new name, make the file ${join(this.#options.directory, RENAMED)}`
+          ? ` If the cluster was renamed, create the file ${join(this.#options.directory, RENAMED)}`
           : "";
-      return refuse("foreign", `${message}; correct data_dir, cluster or --node, or move that directory away${rename}`);
+      return refuse(
+        "foreign",
+        `${message}. Hint: correct data_dir, cluster or --node, or move that directory aside.${rename}`,
+      );
     }
     await this.#prepareDirectory();
     return parsed;
@@ -85,17 +92,18 @@ export class StateFile<T> {
 
   /**
    * Resolves once `value` is durable.
-   * @throws Error if another write is under way, or if the last `read` was refused or never happened: both are mistakes
-   * of the program. Errors of the disk come as they are. The file then holds either the old or the new state.
+   * @throws Error if another write is in progress, or if there was no successful `read`; both are bugs. I/O errors are
+   * passed through, and the file then contains either the old or the new state.
    */
   async write(identity: StateIdentity, value: T): Promise<void> {
-    if (!this.#mayWrite) throw misuse("not_read", `${this.path} must be read, and not refused, before it is written`);
-    if (this.#writing)
-      throw misuse("write_in_progress", `${this.path} is being written; wait for that write before the next`);
+    if (!this.#mayWrite)
+      throw misuse("not_read", `state file ${this.path} must be read successfully before it is written`);
+    if (this.#writing) throw misuse("write_in_progress", `another write of state file ${this.path} is in progress`);
     if (identity.cluster !== this.#options.cluster || identity.node !== this.#options.node) {
       throw misuse(
         "foreign",
-        `${this.path} is for ${this.#options.node} of ${this.#options.cluster}, not for ${identity.node}`,
+        `state file ${this.path} belongs to node ${this.#options.node} of cluster ${this.#options.cluster}, not ` +
+          `to node ${identity.node}`,
       );
     }
     const bytes = serializeState(identity, value, this.#options.codec);
@@ -113,12 +121,12 @@ export class StateFile<T> {
     this.#mayWrite = true;
   }
 
-  /** Takes as few turns of the event loop as possible: every election waits for this. */
+  /** Uses as few event loop iterations as possible, because every election waits for this write. */
   async #replace(bytes: Buffer): Promise<void> {
     this.#directory ??= await openDescriptor(this.#options.directory, "r");
     this.#spare ??= await open(this.#options.directory, "r").catch(() => null);
     const temp = await this.#openTemp();
-    // By O_SYNC the bytes are on disk when the write returns.
+    // With O_SYNC, the data is durable when the write returns.
     await temp.writeFile(bytes).catch(async (error: unknown) => {
       await temp.close();
       throw error;
@@ -151,7 +159,7 @@ async function syncParents(directory: string): Promise<void> {
     const parent = dirname(child);
     if ((await stat(parent)).dev !== dev) return;
     await syncDirectory(parent).catch((error: NodeJS.ErrnoException) => {
-      // This user may pass through the directory but not open it, or the file system cannot sync directories.
+      // The user can traverse the directory but not open it, or the file system cannot sync directories.
       if (error.code !== "EACCES" && error.code !== "EINVAL") throw error;
     });
   }

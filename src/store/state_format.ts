@@ -2,38 +2,39 @@ import { createHash } from "node:crypto";
 import { lookUp } from "../core/look_up.js";
 import { explain } from "../platform/errors.js";
 
-/** Whose state a file holds. The file of another cluster or node is left alone. */
+/** Identifies the node that a state file belongs to. A file of another cluster or node is never modified. */
 export interface StateIdentity {
   readonly cluster: string;
   readonly node: string;
-  /** Drawn when the file is created: a wiped node under its old name is a stranger. */
+  /** Generated when the file is created, so that a wiped node with its old name counts as a different node. */
   readonly incarnation: string;
-  /** Postgres' own number of the database cluster; null until this node has data. */
+  /** PostgreSQL's system identifier. Null until this node has data. */
   readonly system_identifier: bigint | null;
 }
 
-/*
- * A state file is a header line and a body:
+/**
+ * A state file consists of a header line and a body:
  *
  *   QUORATE-STATE <format> <bytes of the body> <sha256 of the format and the body>\n
  *   {"cluster":"shop","node":"n1","incarnation":"...","system_identifier":"7301..."}\n
  *   <payload>
  *
- * The header line alone says whether the rest is whole; text, so that a person can read it in an emergency.
+ * The header is sufficient to verify the body. The file is text so that it can be read in an emergency.
  */
 
 /**
- * An older program must refuse a newer format, since it would ignore what that adds. Format 2 adds the last promises
- * and the vote: without them a restored node would vote. Format 3 adds the pause: without it a node would elect. The
- * checksum covers the format from 3 on, since a flipped bit could turn it into an older one, of which less is read.
+ * An older version must reject a newer format, because it would ignore the additions. Format 2 adds the recent promises
+ * and the voter flag, without which a restored node would vote. Format 3 adds the pause, without which a node would
+ * start elections. From format 3, the checksum covers the format number, because a flipped bit could select an older
+ * format with fewer fields.
  */
 export const STATE_FORMAT = 3;
 const MAGIC = "QUORATE-STATE";
 const HEADER = /^QUORATE-STATE ([1-9]\d{0,8}) (0|[1-9]\d{0,8}) ([0-9a-f]{64})\n/;
-/** No header line is longer. Its checksum does not cover the line itself. */
+/** The maximum length of the header line, which the checksum does not cover. */
 const HEADER_BYTES_MAX = 120;
 
-/** Turns the state into text and back. `decode` throws on anything that `encode` of that format cannot have written. */
+/** Serializes the state. `decode` throws on anything that `encode` of that format cannot have produced. */
 export interface StateCodec<T> {
   encode(value: T): string;
   decode(text: string, format: number): T;
@@ -43,7 +44,7 @@ export type RefusalCode = "torn" | "foreign" | "newer_format" | "unreadable";
 
 export interface StateRefusal {
   readonly code: RefusalCode;
-  /** What is wrong; what to do. */
+  /** The problem and a hint. */
   readonly message: string;
 }
 
@@ -61,41 +62,45 @@ export function serializeState<T>(identity: StateIdentity, value: T, codec: Stat
   ]);
 }
 
-/** Reads a state file that is whole and of a known format. The caller checks whose it is. */
+/** Parses a state file and verifies its integrity and format. The caller checks its identity. */
 export function parseState<T>(file: string, bytes: Buffer, codec: StateCodec<T>): Parsed<T> {
   const header = HEADER.exec(bytes.subarray(0, HEADER_BYTES_MAX).toString("latin1"));
-  if (header === null) return refuse("torn", `${file} has no intact header; ${RESTORE}`);
+  if (header === null) return refuse("torn", `state file ${file} has an invalid header. ${RESTORE}`);
   const format = Number(header[1]);
   if (format > STATE_FORMAT) {
     return refuse(
       "newer_format",
-      `${file} was written by a newer Quorate (format ${format}, this one knows ${STATE_FORMAT}); install that version again`,
+      `state file ${file} was written by a newer version of Quorate: its format is ${format}, but this version ` +
+        `supports up to ${STATE_FORMAT}. Hint: reinstall the newer version.`,
     );
   }
   const body = bytes.subarray(header[0].length);
   if (body.length !== Number(header[2])) {
-    return refuse("torn", `${file} has ${body.length} bytes of ${header[2]}; ${RESTORE}`);
+    return refuse("torn", `state file ${file} has ${body.length} bytes of content, expected ${header[2]}. ${RESTORE}`);
   }
-  if (checksum(format, body) !== header[3]) return refuse("torn", `${file} does not match its checksum; ${RESTORE}`);
+  if (checksum(format, body) !== header[3])
+    return refuse("torn", `state file ${file} has an incorrect checksum. ${RESTORE}`);
   try {
     const end = body.indexOf("\n");
     const identity = decodeIdentity(body.subarray(0, end).toString("utf8"));
     return { kind: "ok", identity, value: codec.decode(body.subarray(end + 1).toString("utf8"), format) };
   } catch (error) {
-    // The checksum matches, so the disk is not at fault: a program wrote what this one does not understand.
+    // The checksum matches, so this is not disk corruption: the file was written by an incompatible version.
     const cause = explain(error);
     return refuse(
       "unreadable",
-      `${file} is whole but says nothing that this Quorate understands (${cause}); install the version that wrote it`,
+      `could not decode state file ${file}, although its checksum is correct: ${cause}. Hint: install the ` +
+        "version of Quorate that wrote it.",
     );
   }
 }
 
 /**
- * A promise may be lost with the file. So an operator decides: bring the file back, or give up the data of the node.
+ * A promise may be lost with the file, so the operator must choose between restoring it and discarding the node's data.
  */
 const RESTORE =
-  "the disk damaged it: restore the state directory as it was, or, if it is lost for good, remove the whole data_dir of this node and let it join anew";
+  "Hint: the file is corrupt. Restore the state directory exactly as it was. If that is impossible, remove this " +
+  "node's entire data_dir and let the node join again.";
 
 export function refuse(
   code: RefusalCode,
@@ -119,7 +124,7 @@ function decodeIdentity(line: string): StateIdentity {
   };
   const system = value.system_identifier;
   if (system !== null && !(typeof system === "string" && /^\d{1,20}$/.test(system))) {
-    throw new TypeError("system_identifier is no number");
+    throw new TypeError("system_identifier is not a number");
   }
   return {
     cluster: text("cluster"),

@@ -1,4 +1,4 @@
-// Must come before @peculiar/x509, which needs it while it loads.
+// Must be imported before @peculiar/x509, which needs it at load time.
 import "reflect-metadata";
 import { webcrypto } from "node:crypto";
 import { isIP } from "node:net";
@@ -6,7 +6,7 @@ import * as x509 from "@peculiar/x509";
 import type { Identity } from "./identity.js";
 import { uriOf } from "./identity.js";
 
-/** A certificate and its private key, PEM. */
+/** A certificate and its private key in PEM format. */
 export interface Pair {
   readonly cert: string;
   readonly key: string;
@@ -15,7 +15,7 @@ export interface Pair {
 export interface Wanted {
   readonly cluster: string;
   readonly identity: Identity;
-  /** Names and addresses of a node, for other programs: Quorate does not check them. */
+  /** The node's host names and addresses, for other software. Quorate does not verify them. */
   readonly hosts: readonly string[];
   readonly days: number;
   readonly nowMs: number;
@@ -24,13 +24,13 @@ export interface Wanted {
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const DAY_MS = 86_400_000;
 const AUTHORITY_DAYS = 3650;
-/** A certificate begins this long in the past: a host whose clock is behind accepts it at once. */
+/** Certificates are backdated so that a host with a slow clock accepts them immediately. */
 const BACKDATED_MS = 3_600_000;
 const SERIAL_BYTES = 16;
 
 x509.cryptoProvider.set(webcrypto);
 
-/** A new authority for one cluster. With its key anybody can pass for any node. */
+/** Creates a CA for one cluster. Anyone who has its key can impersonate any node. */
 export async function newAuthority(cluster: string, nowMs: number): Promise<Pair> {
   const keys = await newKeys();
   const cert = await x509.X509CertificateGenerator.createSelfSigned({
@@ -50,9 +50,9 @@ export async function newAuthority(cluster: string, nowMs: number): Promise<Pair
 }
 
 /**
- * Issues a certificate, valid no longer than the authority. A node's is for both ends of a connection, an administrator's for
- * the client alone.
- * @throws Error if the key of the authority was not made by `newAuthority`.
+ * Issues a certificate that expires no later than the CA. A node's certificate is valid for client and server
+ * authentication, any other only for client authentication.
+ * @throws Error if the CA key was not created by `newAuthority`.
  */
 export async function issue(authority: Pair, { cluster, identity, hosts, days, nowMs }: Wanted): Promise<Pair> {
   const issuer = new x509.X509Certificate(authority.cert);
@@ -89,7 +89,7 @@ function newKeys(): Promise<webcrypto.CryptoKeyPair> {
   return webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
 }
 
-/** The standard wants a positive number: the first bit is not set. */
+/** Serial numbers must be positive, so the top bit is cleared. */
 function newSerial(): string {
   const bytes = webcrypto.getRandomValues(Buffer.alloc(SERIAL_BYTES));
   bytes[0] = ((bytes[0] ?? 0) & 0x3f) | 0x40;
@@ -103,11 +103,12 @@ async function exported(key: webcrypto.CryptoKey): Promise<string> {
 async function imported(pem: string): Promise<webcrypto.CryptoKey> {
   try {
     const [der] = x509.PemConverter.decode(pem);
-    if (der === undefined) throw new Error("no PEM block");
+    if (der === undefined) throw new Error("no PEM block found");
     return await webcrypto.subtle.importKey("pkcs8", der, ALGORITHM, false, ["sign"]);
   } catch (cause) {
     throw new Error(
-      "the authority's key was not made by `quorate tls init` (ECDSA P-256, PKCS #8, PEM); use another --dir",
+      "could not import the CA key: it was not created by `quorate tls init` (ECDSA P-256, PKCS #8, PEM). Hint: " +
+        "use another --dir.",
       { cause },
     );
   }

@@ -1,25 +1,25 @@
 import { open, stat } from "node:fs/promises";
 
-/** The certificates of all public authorities take a fifth of it. */
+/** About five times the size of a bundle of all public CAs. */
 const BYTES_MAX = 1_000_000;
 
 export interface TlsFile {
   readonly text: string;
   readonly uid: number;
-  /** The last nine bits: who may read it. */
+  /** The nine permission bits. */
   readonly mode: number;
 }
 
-/** Where certificates and keys come from. */
+/** A source of certificate and key files. */
 export interface TlsFiles {
-  /** Rejects with the code ENOENT if there is no such file. */
+  /** Rejects with ENOENT if the file does not exist. */
   read(path: string): Promise<TlsFile>;
 }
 
 export const DISK: TlsFiles = {
   async read(path) {
     const bytes = await readAtMost(path, BYTES_MAX);
-    if (bytes === null) throw new Error("it is too large for a certificate or a key");
+    if (bytes === null) throw new Error("file is too large to be a certificate or key");
     const text = bytes.toString("utf8");
     const { uid, mode } = await stat(path);
     return { text, uid, mode: mode & 0o777 };
@@ -29,8 +29,8 @@ export const DISK: TlsFiles = {
 const CHUNK_BYTES = 65_536;
 
 /**
- * Reads a file, a pipe or a device from its beginning to its end. A device such as /dev/zero has none.
- * @returns null if there is more than this.
+ * Reads a file, pipe or device to its end, which a device such as /dev/zero never reaches.
+ * @returns null if there are more than `bytesMax` bytes.
  */
 export async function readAtMost(path: string, bytesMax: number): Promise<Buffer | null> {
   const file = await open(path);

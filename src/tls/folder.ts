@@ -5,9 +5,10 @@ import { explain } from "../platform/errors.js";
 import { issue, newAuthority, type Pair } from "./authority.js";
 import type { Identity } from "./identity.js";
 
-/*
- * The files of `quorate tls init`: DIR/ca.crt, DIR/ca.key, and a folder for each node, the administrator and the
- * agents of poolers: DIR/nodes/n1, DIR/admin and DIR/pooler. The operator copies such a folder as it is. It holds ca.crt, tls.crt and tls.key, the names of Kubernetes.
+/**
+ * Writes the files of `quorate tls init`: DIR/ca.crt, DIR/ca.key, and one directory each for the nodes (DIR/nodes/n1),
+ * the administrator (DIR/admin) and the pooler agents (DIR/pooler). The operator copies such a directory as a whole. It
+ * contains ca.crt, tls.crt and tls.key, the file names that Kubernetes uses.
  */
 
 const SECRET = 0o600;
@@ -17,9 +18,9 @@ const PRIVATE_FOLDER = 0o700;
 export interface FolderOptions {
   readonly dir: string;
   readonly cluster: string;
-  /** The nodes, and the administrator, that are to have certificates. */
+  /** The identities that need certificates. */
   readonly members: readonly { readonly identity: Identity; readonly hosts: readonly string[] }[];
-  /** Replace existing certificates. The authority always stays. */
+  /** Whether to replace existing certificates. The CA is never replaced. */
   readonly renew: boolean;
   readonly days: number;
   readonly nowMs: number;
@@ -43,14 +44,14 @@ export interface FolderResult {
   readonly members: readonly Written[];
 }
 
-/** Existing files are incomplete or cannot be read. Nothing was overwritten. */
+/** Existing files are incomplete or unreadable. Nothing was overwritten. */
 export class FolderRefused extends Error {
   override readonly name = "FolderRefused";
 }
 
 /**
- * Makes the authority if there is none, and the certificates that are missing.
- * @throws FolderRefused, or an error of the file system.
+ * Creates the CA if there is none, and any missing certificates.
+ * @throws FolderRefused, or a file system error.
  */
 export async function writeFolder(options: FolderOptions): Promise<FolderResult> {
   const { dir, cluster, nowMs } = options;
@@ -91,14 +92,21 @@ async function writeMember(
   return { identity, folder, written: true, notAfterMs: endOf(pair) };
 }
 
-/** Reads both files; null if there is neither. One alone is refused: the other may have been moved away on purpose. */
+/**
+ * Reads both files, or returns null if neither exists. Rejects a single file: the other may have been moved
+ * deliberately.
+ */
 async function readPair({ cert, key }: Pair): Promise<Pair | null> {
   const [certText, keyText] = [await textOf(cert), await textOf(key)];
   if (certText === null && keyText === null) return null;
   if (keyText === null)
-    throw new FolderRefused(`${cert} is there, ${key} is not; bring the key back, or use another folder`);
+    throw new FolderRefused(
+      `private key ${key} is missing for certificate ${cert}. Hint: restore the key, or use another directory.`,
+    );
   if (certText === null)
-    throw new FolderRefused(`${key} is there, ${cert} is not; bring the certificate back, or move the key away`);
+    throw new FolderRefused(
+      `certificate ${cert} is missing for private key ${key}. Hint: restore the certificate, or move the key aside.`,
+    );
   return { cert: certText, key: keyText };
 }
 
@@ -107,7 +115,7 @@ async function textOf(path: string): Promise<string | null> {
     return await readFile(path, "utf8");
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
-    throw new FolderRefused(`${path} cannot be read: ${explain(error)}`);
+    throw new FolderRefused(`could not read file ${path}: ${explain(error)}`);
   }
 }
 
@@ -115,7 +123,7 @@ function endOf({ cert }: Pair): number {
   return Date.parse(new X509Certificate(cert).validTo);
 }
 
-/** Writes the key first: then a certificate never lacks its key. */
+/** Writes the key first, so that a certificate never exists without its key. */
 async function writePair(paths: Pair, pair: Pair, flags: "wx"): Promise<void> {
   await writeNew(paths.key, pair.key, SECRET, flags);
   await writeNew(paths.cert, pair.cert, PUBLIC, flags);

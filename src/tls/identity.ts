@@ -1,8 +1,8 @@
 /**
- * The identity in a certificate: a URI among its subject alternative names. `quorate://shop/node/n1` is a node,
- * `quorate://shop/admin` a person at a command line, and `quorate://shop/pooler` the agent of a pooler, which lies on hosts of
- * applications. The URI names the cluster, so one authority may serve several. Host names do not matter: a node may move to
- * another address with its certificate.
+ * The identity in a certificate is a URI among its subject alternative names: `quorate://shop/node/n1` for a node,
+ * `quorate://shop/admin` for an administrator, and `quorate://shop/pooler` for a pooler agent, which runs on
+ * application hosts. The URI includes the cluster name, so one CA can serve several clusters. Host names are ignored,
+ * so a node can change its address and keep its certificate.
  */
 export type Identity =
   | { readonly kind: "node"; readonly node: string }
@@ -16,12 +16,12 @@ export function uriOf(cluster: string, identity: Identity): string {
 }
 
 /**
- * One name of the list as Node writes it: `URI:quorate://shop/node/n1, DNS:db1`. Node writes a value with a comma or a quote
- * as a JSON string, so that one name cannot look like two.
+ * Matches one entry of the list as Node.js formats it: `URI:quorate://shop/node/n1, DNS:db1`. A value that contains a
+ * comma or a quote is formatted as a JSON string, so one name cannot appear to be two.
  */
 const NAME = /([A-Za-z][A-Za-z ]*):("(?:[^"\\]|\\.)*"|[^",]*)(?:, |$)/y;
 
-/** The URIs of a `subjectAltName`; none if any part of it cannot be parsed. */
+/** Returns the URIs in a `subjectAltName`, or none if any part of it cannot be parsed. */
 export function urisOf(subjectAltName: string | undefined): readonly string[] {
   const text = subjectAltName ?? "";
   const uris: string[] = [];
@@ -34,7 +34,7 @@ export function urisOf(subjectAltName: string | undefined): readonly string[] {
   return uris;
 }
 
-/** Null unless the certificate has exactly one identity of this cluster. */
+/** Returns null unless the certificate has exactly one identity for this cluster. */
 export function identityOf(subjectAltName: string | undefined, cluster: string): Identity | null {
   const ours = urisOf(subjectAltName).filter((uri) => uri.startsWith(`quorate://${cluster}/`));
   const [uri, another] = ours;
@@ -44,18 +44,27 @@ export function identityOf(subjectAltName: string | undefined, cluster: string):
   return node === undefined ? null : { kind: "node", node };
 }
 
-/** Why a certificate is not one of this cluster, as the rest of a sentence; undefined if it is. */
+/**
+ * Describes why a certificate does not belong to this cluster, as a phrase that follows "the certificate". Undefined if
+ * it does.
+ */
 export function notOfCluster(subjectAltName: string | undefined, cluster: string): string | undefined {
   if (identityOf(subjectAltName, cluster) !== null) return undefined;
-  const says = subjectAltName === undefined || subjectAltName === "" ? "nothing" : subjectAltName;
-  return `names ${says}, and no member of cluster ${cluster} (it needs one URI like ${uriOf(cluster, { kind: "node", node: "NODE" })} among its alternative names)`;
+  const says = subjectAltName === undefined || subjectAltName === "" ? "none" : subjectAltName;
+  return (
+    `does not identify a member of cluster ${cluster} (expected exactly one subject alternative name such as ` +
+    `${uriOf(cluster, { kind: "node", node: "NODE" })}, found ${says})`
+  );
 }
 
-/** Why a certificate is not that of this node, as the rest of a sentence; undefined if it is. */
+/**
+ * Describes why a certificate does not belong to this node, as a phrase that follows "the certificate". Undefined if it
+ * does.
+ */
 export function notNode(subjectAltName: string | undefined, cluster: string, node: string): string | undefined {
   const identity = identityOf(subjectAltName, cluster);
   if (identity === null) return notOfCluster(subjectAltName, cluster);
-  if (identity.kind === "admin") return `is an administrator's, not that of ${node}`;
-  if (identity.kind === "pooler") return `is a pooler's, not that of ${node}`;
-  return identity.node === node ? undefined : `is that of ${identity.node}, not of ${node}`;
+  if (identity.kind === "admin") return `was issued to an administrator, not to node ${node}`;
+  if (identity.kind === "pooler") return `was issued to a pooler, not to node ${node}`;
+  return identity.node === node ? undefined : `was issued to node ${identity.node}, not to node ${node}`;
 }

@@ -4,22 +4,25 @@ import { explain } from "../platform/errors.js";
 import { DISK, type TlsFile, type TlsFiles } from "./files.js";
 import { type Identity, identityOf, notNode, notOfCluster } from "./identity.js";
 
-/** The three files, as absolute paths. */
+/** Absolute paths of the TLS files. */
 export interface TlsPaths {
-  /** Certificates of authorities, PEM: two while the operator replaces one by another. */
+  /** CA certificates in PEM format. There are two during a CA rotation. */
   readonly ca: string;
-  /** The own certificate, PEM, followed by intermediate ones. */
+  /** The leaf certificate in PEM format, followed by any intermediate certificates. */
   readonly cert: string;
   readonly key: string;
 }
 
-/** The certificates that one end of a connection shows and trusts. The key is not enumerable: no log or JSON contains it. */
+/**
+ * The certificates that one endpoint presents and trusts. The key is not enumerable, so it never appears in logs or
+ * JSON.
+ */
 export interface TlsMaterial {
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
   readonly identity: Identity;
-  /** End of validity of the own certificate, in ms since 1970. */
+  /** Expiry of the leaf certificate, as Unix time in ms. */
   readonly notAfterMs: number;
 }
 
@@ -41,7 +44,7 @@ export type TlsProblemCode =
 export interface TlsProblem {
   readonly code: TlsProblemCode;
   readonly file: keyof TlsPaths;
-  /** The problem, a semicolon, and what to do. */
+  /** The problem, a semicolon, and a hint. */
   readonly message: string;
 }
 
@@ -53,7 +56,7 @@ export type MaterialRead =
 
 export interface Expected {
   readonly cluster: string;
-  /** The node whose certificate it must be; null for a command line, which may use any of this cluster. */
+  /** The node that the certificate must identify. Null for the CLI, which may use any certificate of this cluster. */
   readonly node: string | null;
   readonly nowMs: number;
 }
@@ -63,7 +66,7 @@ const CHAIN_MAX = 5;
 const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
 const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
 
-/** Reads the three files, and refuses certificates that the other end of a connection would refuse. */
+/** Reads the TLS files and rejects certificates that a peer would reject. */
 export async function readMaterial(paths: TlsPaths, expected: Expected, files: TlsFiles = DISK): Promise<MaterialRead> {
   const problems: TlsProblem[] = [];
   const read = async (file: keyof TlsPaths) => {
@@ -97,13 +100,13 @@ function judge({ paths, ca, cert, key, expected, problems: found }: Texts): Mate
     problems.push({
       file: "ca",
       code: "no_authority",
-      message: `${paths.ca} holds no certificate of an authority; name the file with it (PEM)`,
+      message: `${paths.ca} is not a valid CA certificate file; specify a PEM file that contains only CA certificates`,
     });
   if (own === undefined) {
     problems.push({
       file: "cert",
       code: "no_certificate",
-      message: `${paths.cert} holds no certificate; name the file with it (PEM)`,
+      message: `${paths.cert} contains no valid certificate; specify a certificate file in PEM format`,
     });
     return { kind: "refused", problems };
   }
@@ -113,7 +116,7 @@ function judge({ paths, ca, cert, key, expected, problems: found }: Texts): Mate
     problems.push({
       file: "cert",
       code: "unknown_issuer",
-      message: `${paths.cert} is not signed by an authority in ${paths.ca}; take both from the same one`,
+      message: `${paths.cert} is not signed by a CA in ${paths.ca}; use a certificate and a CA file that belong together`,
     });
   for (const { code, message } of unfit(own, expected))
     problems.push({ file: "cert", code, message: `${paths.cert} ${message}` });
@@ -125,7 +128,7 @@ function judge({ paths, ca, cert, key, expected, problems: found }: Texts): Mate
   return { kind: "read", material: hidden({ ca, cert, identity, notAfterMs: Date.parse(own.validTo) }, key) };
 }
 
-/** OpenSSL has rules of its own, such as a minimum length of keys. Apply them now, not at the first connection. */
+/** Applies OpenSSL's own checks, such as the minimum key length, now instead of at the first connection. */
 function refusedByLibrary(pem: {
   readonly ca: string;
   readonly cert: string;
@@ -135,18 +138,20 @@ function refusedByLibrary(pem: {
     createSecureContext(pem);
     return undefined;
   } catch (error) {
-    return `is refused by OpenSSL (${explain(error)}); issue one with a stronger key`;
+    return `was rejected by OpenSSL (${explain(error)}); issue a certificate with a stronger key`;
   }
 }
 
-/** Why the other end would refuse this certificate although its signature is valid. */
+/** Lists the reasons, other than its signature, for which a peer would reject this certificate. */
 function unfit(own: X509Certificate, { cluster, node, nowMs }: Expected): readonly Fault[] {
   const wrong: Fault[] = [];
   const add = (code: TlsProblemCode, message: string) => wrong.push({ code, message });
   const stranger =
     node === null ? notOfCluster(own.subjectAltName, cluster) : notNode(own.subjectAltName, cluster, node);
-  if (stranger !== undefined) add("wrong_identity", `${stranger}; issue one for ${node ?? "you"}`);
-  if (Date.parse(own.validTo) <= nowMs) add("expired", `${expirySoon(Date.parse(own.validTo), nowMs)}; renew it`);
+  if (stranger !== undefined)
+    add("wrong_identity", `${stranger}; issue a certificate for ${node ?? "an administrator"}`);
+  if (Date.parse(own.validTo) <= nowMs)
+    add("expired", `${expirySoon(Date.parse(own.validTo), nowMs)}; renew the certificate`);
   if (Date.parse(own.validFrom) > nowMs)
     add("not_yet_valid", `is not valid before ${new Date(own.validFrom).toISOString()}; check the clock of this host`);
   const needed = node === null ? [CLIENT_AUTH] : [CLIENT_AUTH, SERVER_AUTH];
@@ -154,12 +159,12 @@ function unfit(own: X509Certificate, { cluster, node, nowMs }: Expected): readon
   if (uses !== undefined && needed.some((use) => !uses.includes(use)))
     add(
       "wrong_key_usage",
-      `may not be used on both ends; issue it with the extended key usages clientAuth and serverAuth`,
+      "lacks a required extended key usage; issue the certificate with both clientAuth and serverAuth",
     );
   return wrong;
 }
 
-/** All certificates of a PEM text; none if any of them cannot be read. */
+/** Parses all certificates in a PEM text. Returns none if any of them is invalid. */
 function certificates(pem: string): readonly X509Certificate[] {
   try {
     return (pem.match(CERTIFICATE) ?? []).map((text) => new X509Certificate(text));
@@ -192,28 +197,31 @@ function wrongKey(own: X509Certificate, pem: string): Fault | undefined {
   } catch {
     return {
       code: "key_invalid",
-      message: "holds no private key that can be read (PEM, without a passphrase); name the file with it",
+      message: "contains no readable private key; specify a key file in PEM format without a passphrase",
     };
   }
   if (own.checkPrivateKey(key)) return undefined;
-  return { code: "key_mismatch", message: "does not belong to the certificate; take both from the same folder" };
+  return {
+    code: "key_mismatch",
+    message: "does not match the certificate; use the key and the certificate from the same directory",
+  };
 }
 
 function unreadable(path: string, error: unknown): Fault {
   const { code, message } = error as NodeJS.ErrnoException;
   const wrong =
     code === "ENOENT"
-      ? "does not exist; `quorate tls init` makes certificates, copy the node's folder to its host"
-      : `cannot be read (${message}); run as the owner of the file, or name another`;
+      ? "does not exist; create certificates with `quorate tls init` and copy the node's directory to its host"
+      : `could not be read (${message}); run as the owner of the file, or specify another file`;
   return { code: code === "ENOENT" ? "file_missing" : "file_unreadable", message: `${path} ${wrong}` };
 }
 
-/** The same rule as Postgres has for its key: mode 0600, or 0640 if root owns the file. */
+/** Applies PostgreSQL's rule for its key file: mode 0600, or 0640 if root owns it. */
 function looseMode(path: string, { uid, mode }: TlsFile): string | undefined {
   const allowed = uid === 0 ? 0o640 : 0o600;
   return (mode & 0o077 & ~allowed) === 0
     ? undefined
-    : `${path} can be read by others (mode ${mode.toString(8)}); run \`chmod 600 ${path}\``;
+    : `${path} has group or world access (mode ${mode.toString(8)}); run \`chmod 600 ${path}\``;
 }
 
 function hidden(shown: Omit<TlsMaterial, "key">, key: string): TlsMaterial {
@@ -221,10 +229,13 @@ function hidden(shown: Omit<TlsMaterial, "key">, key: string): TlsMaterial {
 }
 
 const DAY_MS = 86_400_000;
-/** Time enough to renew in working hours. */
+/** Leaves enough time to renew during working hours. */
 const EXPIRY_WARNING_MS = 30 * DAY_MS;
 
-/** The rest of a sentence that begins with the certificate: "expires in 12 days (2027-01-31)". Null if it is valid longer. */
+/**
+ * Returns a phrase that follows "the certificate", such as "expires in 12 days (2027-01-31)". Null if expiry is not
+ * near.
+ */
 export function expirySoon(notAfterMs: number, nowMs: number): string | null {
   const leftMs = notAfterMs - nowMs;
   if (leftMs >= EXPIRY_WARNING_MS) return null;

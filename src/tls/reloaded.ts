@@ -3,14 +3,14 @@ import type { TlsFiles } from "./files.js";
 import type { Expected, TlsMaterial, TlsPaths, TlsProblem } from "./material.js";
 import { expirySoon, readMaterial } from "./material.js";
 
-/** The certificates of one end of a connection. They change when the operator renews them. */
+/** Provides the current certificates of an endpoint, which change when the operator renews them. */
 export interface TlsSource {
   current(): TlsMaterial;
   /** Registers a listener that is called after `current` has changed. */
   changed(listener: () => void): void;
 }
 
-/** The logger, in pino's shape: fields first, then a sentence. */
+/** A logger with pino's signature: fields first, then the message. */
 export interface TlsLog {
   info(fields: object, sentence: string): void;
   warn(fields: object, sentence: string): void;
@@ -22,9 +22,9 @@ export interface ReloadedOptions {
   readonly expected: Omit<Expected, "nowMs">;
   readonly nowMs: () => number;
   readonly log: TlsLog;
-  /** How to read the files; from disk by default. */
+  /** Defaults to reading from disk. */
   readonly files?: TlsFiles;
-  /** How often to read the files; 10 s by default. */
+  /** The polling interval. Defaults to 10 s. */
   readonly everyMs?: number;
 }
 
@@ -32,13 +32,13 @@ export type Opened =
   | { readonly kind: "opened"; readonly source: ReloadedMaterial }
   | { readonly kind: "refused"; readonly problems: readonly TlsProblem[] };
 
-/** Polling: three small files are in the page cache, and no file watcher notices every way to replace a file. */
+/** Polling is cheap for three small cached files, and no file watcher detects every way of replacing a file. */
 const LOOK_MS = 10_000;
 const REMIND_MS = 86_400_000;
 
 /**
- * Reads certificates again when their files change. Open connections stay; new ones use the new certificates. While the files
- * do not fit together, as in the middle of a renewal, the old certificates stay in use.
+ * Reloads certificates when their files change. Existing connections are kept and new ones use the new certificates.
+ * While the files are inconsistent, as during a renewal, the old certificates remain in use.
  */
 export class ReloadedMaterial implements TlsSource {
   private readonly listeners: (() => void)[] = [];
@@ -53,7 +53,7 @@ export class ReloadedMaterial implements TlsSource {
   ) {
     this.remind();
     const again = (): void => {
-      // An unexpected error is reported like any other: it must not end the sidecar.
+      // An unexpected error is logged like any other and must not stop the sidecar.
       this.look().catch((error: unknown) => this.complain(explain(error)));
     };
     this.timer = setInterval(again, options.everyMs ?? LOOK_MS).unref();
@@ -100,16 +100,19 @@ export class ReloadedMaterial implements TlsSource {
     const until = new Date(read.notAfterMs).toISOString();
     this.options.log.info(
       { mark: "tls_reloaded", until },
-      `new connections use the new certificate, valid until ${until}`,
+      `reloaded the TLS certificate for new connections, valid until ${until}`,
     );
     for (const listener of this.listeners) listener();
   }
 
-  /** Logs each problem once, not at every read. */
+  /** Logs each problem once, not on every poll. */
   private complain(trouble: string): void {
     if (trouble === this.trouble) return;
     this.trouble = trouble;
-    this.options.log.warn({ mark: "tls_not_reloaded" }, `the old certificate stays in use: ${trouble}`);
+    this.options.log.warn(
+      { mark: "tls_not_reloaded" },
+      `could not reload the TLS certificate, so the old one remains in use: ${trouble}`,
+    );
   }
 
   private remind(): void {
@@ -118,7 +121,9 @@ export class ReloadedMaterial implements TlsSource {
     if (soon === null || nowMs - this.remindedMs < REMIND_MS) return;
     this.remindedMs = nowMs;
     const fields = { mark: "tls_expires", until: new Date(this.material.notAfterMs).toISOString() };
-    const text = `the certificate ${this.options.paths.cert} ${soon}; renew it, it is read again without a restart`;
+    const text =
+      `TLS certificate ${this.options.paths.cert} ${soon}. Hint: renew the certificate; it is reloaded without a ` +
+      "restart.";
     if (this.material.notAfterMs <= nowMs) this.options.log.error(fields, text);
     else this.options.log.warn(fields, text);
   }

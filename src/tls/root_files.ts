@@ -1,12 +1,12 @@
 /**
- * Reads the three files through a small process that stays root, for a sidecar that is root no longer: a key that only
- * root may read can then be renewed without a restart. The process knows these paths and prints nothing else.
+ * Reads the TLS files through a helper process that stays root after the sidecar has dropped privileges, so that a key
+ * readable only by root can be renewed without a restart. The helper can read only these three paths.
  */
 import { RootShell } from "../platform/root_shell.js";
 import { DISK, type TlsFile, type TlsFiles } from "./files.js";
 import type { TlsPaths } from "./material.js";
 
-/** Each line names a file. The answer is its line of `ls`, its text, and a NUL. */
+/** Each input line selects a file. The response is its `ls` line, its content and a NUL. */
 const SCRIPT = `
 trap '' USR1
 while read -r which; do
@@ -14,7 +14,7 @@ while read -r which; do
   if [ -e "$file" ]; then ls -Lnd "$file" && cat "$file"; else echo missing; fi 2>&1
   printf '\\0'
 done`;
-/** `-rw-r----- 1 0 ...`: the mode, and the user that owns the file. */
+/** Matches `-rw-r----- 1 0 ...` and captures the mode and the owner. */
 const LISTED = /^-([r-][w-][xsS-][r-][w-][xsS-][r-][w-][xtT-])\S*\s+\d+\s+(\d+)\s.*\n/;
 const ENVIRONMENT = { PATH: "/usr/bin:/bin:/usr/sbin:/sbin", LC_ALL: "C" };
 const FILES = ["ca", "cert", "key"] as const;
@@ -26,7 +26,7 @@ export class RootFiles implements TlsFiles {
 
   /**
    * Must be called while this process is root.
-   * @param ofRoot those of the paths that only root can bend. The sidecar reads the others itself.
+   * @param ofRoot the paths that only root can redirect. The sidecar reads the others itself.
    */
   constructor(paths: TlsPaths, ofRoot: ReadonlySet<string>) {
     this.paths = paths;
@@ -36,18 +36,19 @@ export class RootFiles implements TlsFiles {
       script: SCRIPT,
       args: FILES.map((name) => (ofRoot.has(paths[name]) ? paths[name] : "")),
       env: ENVIRONMENT,
-      ended: "the process that reads it as root has ended; restart the sidecar",
+      ended: "the helper process that reads TLS files as root has exited, so the sidecar must be restarted",
     });
   }
 
   async read(path: string): Promise<TlsFile> {
     if (!this.ofRoot.has(path)) return DISK.read(path);
     const which = FILES.find((name) => this.paths[name] === path);
-    if (which === undefined) throw new Error("it is none of the three files that the sidecar began with");
+    if (which === undefined) throw new Error("the path is not one of the TLS files that the sidecar was started with");
     const answer = await this.shell.ask(which);
     if (answer === "missing\n") throw Object.assign(new Error(`${path} does not exist`), { code: "ENOENT" });
     const [line, bits, uid] = LISTED.exec(answer) ?? [];
-    if (line === undefined || bits === undefined) throw new Error(answer.split("\n")[0] ?? "no answer");
+    if (line === undefined || bits === undefined)
+      throw new Error(answer.split("\n")[0] ?? "no response from the helper process");
     const mode = [...bits].reduce((sum, bit) => sum * 2 + (bit === "-" ? 0 : 1), 0);
     return { text: answer.slice(line.length), uid: Number(uid), mode };
   }

@@ -1,7 +1,10 @@
-/** Messages of Postgres' protocol, as a server writes and reads them. https://www.postgresql.org/docs/current/protocol-message-formats.html */
+/**
+ * The server side of PostgreSQL's message framing.
+ * https://www.postgresql.org/docs/current/protocol-message-formats.html
+ */
 import type { Socket } from "node:net";
 
-/** No client that a witness serves sends more at once. */
+/** No client of a witness sends a larger message. */
 const MESSAGE_BYTES_MAX = 64 * 1024;
 const TEXT_OID = 25;
 
@@ -12,7 +15,9 @@ export function frame(letter: string, body: Buffer = Buffer.alloc(0)): Buffer {
   return Buffer.concat([head, body]);
 }
 
-/** Calls back for each whole message, in turn. The first one of a client, and all until `letters` is called, have no letter. */
+/**
+ * Calls back for each complete message, in order. Messages have no type byte until `letters` is called after startup.
+ */
 export class Frames {
   private rest = Buffer.alloc(0);
   private hasLetters = false;
@@ -47,7 +52,7 @@ export class Frames {
   }
 }
 
-/** One row of texts, with the end of its command. */
+/** Builds a complete result with one row of text columns. */
 export function table(names: readonly string[], row: readonly (string | null)[], command: string): Buffer {
   return Buffer.concat([description(names), dataRow(row), done(command)]);
 }

@@ -1,4 +1,7 @@
-/** Begins a log of a witness beside the one that it has, or the first one. It is complete once it reaches the leader's end. */
+/**
+ * Initializes the WAL of a witness from the leader, next to any existing WAL. It is complete when it reaches the
+ * leader's WAL end.
+ */
 
 import type { History } from "../core/log/history.js";
 import { formatLsn, type Lsn, maxLsn, parseLsn } from "../core/log/lsn.js";
@@ -12,7 +15,7 @@ import { stream, WAL_REMOVED } from "../postgres/wal_stream/stream.js";
 import type { WitnessOptions } from "./options.js";
 import { NotWritten, WalLog } from "./wal_log.js";
 
-/** An earlier version of the leader never tells the rules. */
+/** A leader of an older version never writes the ruleset message. */
 const RULES_WITHIN_MS = 30_000;
 
 export interface NewLogOptions {
@@ -24,7 +27,7 @@ export interface NewLogOptions {
   readonly progress: (percent: number) => void;
 }
 
-/** @throws if it did not get there, or was cancelled. */
+/** @throws if streaming fails or is cancelled before it reaches the leader's WAL end. */
 export async function newLog(options: NewLogOptions): Promise<WalLog> {
   const { witness, leader, term, signal } = options;
   const name = `${witness.self}-witness-clone@${term}`;
@@ -37,12 +40,13 @@ export async function newLog(options: NewLogOptions): Promise<WalLog> {
       return log;
     } catch (error) {
       await log.close();
-      // The leader keeps less than the data node that is furthest behind would need, or this disk has no room for so much.
+      // Try a later start LSN if the leader no longer has the WAL that the slowest data node needs, or it does not fit
+      // on this disk.
       const isTooLong = error instanceof NotWritten && from !== facts.beginnings.at(-1);
       if (!isTooLong && !hasCode(error, WAL_REMOVED)) throw error;
     }
   }
-  throw new Error(`${leader} has removed the WAL that a new log would begin with`);
+  throw new Error(`leader ${leader} has already removed the WAL that the witness would start from`);
 }
 
 async function fill({ witness, leader, signal, progress }: NewLogOptions, log: WalLog, name: string, end: Lsn) {
@@ -54,7 +58,8 @@ async function fill({ witness, leader, signal, progress }: NewLogOptions, log: W
     const [done, all] = [Number(log.flushedTo - log.from), Number(end - log.from)];
     progress(all <= 0 ? 100 : Math.min(100, Math.round((100 * done) / all)));
     if (isThere()) enough.abort();
-    // A long log takes its time. What must not take long are the rules, once everything else is there.
+    // A large backlog can take any time. The timeout applies only to the ruleset message, once all other WAL has
+    // arrived.
     else if (log.flushedTo < end) late.refresh();
   };
   try {
@@ -67,9 +72,10 @@ async function fill({ witness, leader, signal, progress }: NewLogOptions, log: W
   if (isThere()) return;
   if (log.flushedTo >= end)
     throw new Error(
-      `${leader} does not tell the rules by its WAL: it runs an earlier version of Quorate, so upgrade it`,
+      `no ruleset message received in the WAL of leader ${leader}, which runs an older version of Quorate. Hint: ` +
+        "upgrade that node.",
     );
-  throw new Error(`the connection to ${leader} ended at ${formatLsn(log.flushedTo)}`);
+  throw new Error(`replication connection to ${leader} closed at ${formatLsn(log.flushedTo)}`);
 }
 
 async function factsOf(
@@ -83,7 +89,7 @@ async function factsOf(
   const end = parseLsn(String(xlogpos));
   const lowest = lowestCopy();
   const held = typeof slot === "string" ? parseLsn(slot) : end;
-  // No node needs what lies before the lowest copy, and the slot of a witness that was away holds gigabytes.
+  // No node needs WAL before the lowest replica position, and the slot of a witness that was down can retain gigabytes.
   const known = lowest === null ? [held, end] : [lowest, maxLsn(held, lowest), end];
   const starts = known.filter((lsn) => lsn <= end).map((lsn) => lsn - (lsn % BigInt(segmentBytes)));
   return {
@@ -100,14 +106,14 @@ async function historyOf(client: Awaited<ReturnType<typeof clientOf>>, timeline:
   if (timeline === 1n) return { timeline, ancestors: [] };
   const { content } = await rowOf(client, `TIMELINE_HISTORY ${timeline}`);
   const read = parseHistoryFile(timeline, Buffer.from(content as Buffer | string));
-  if (read.kind !== "history") throw new Error(`the leader has no history of timeline ${timeline}`);
+  if (read.kind !== "history") throw new Error(`the leader returned no valid history for timeline ${timeline}`);
   return read.history;
 }
 
-/** `16MB`, as Postgres shows it. */
+/** Parses a size as PostgreSQL displays it, such as `16MB`. */
 function bytesOf(shown: string): number {
   const [, number = "", unit = ""] = /^(\d+)(MB|GB)$/.exec(shown) ?? [];
   const bytes = Number(number) * 2 ** (unit === "GB" ? 30 : 20);
-  if (bytes === 0) throw new Error(`the leader shows a wal_segment_size of ${shown}`);
+  if (bytes === 0) throw new Error(`the leader reported an invalid wal_segment_size: ${shown}`);
   return bytes;
 }

@@ -8,22 +8,22 @@ import type { Place } from "../postgres/session/place.js";
 export interface WitnessOptions {
   readonly self: NodeId;
   readonly incarnation: Incarnation;
-  /** Where it keeps its log. */
+  /** The directory for the WAL. */
   readonly dir: string;
   readonly user: OsUser;
-  /** Where candidates connect. */
+  /** The address that candidates connect to. */
   readonly listen: { readonly host: string; readonly port: number };
   readonly replicationUser: string;
-  /** Null: it is not known yet. */
+  /** Returns null while the password is unknown. */
   readonly password: () => string | null;
   readonly placeOf: (node: NodeId) => Place | null;
-  /** Where the data node stands that is furthest behind; null: not known. */
+  /** The position of the data node that is furthest behind, or null if unknown. */
   readonly lowestCopy: () => Lsn | null;
-  /** Where those stand that get WAL now. */
+  /** The positions of the data nodes that are currently streaming. */
   readonly streamingCopies: () => readonly Lsn[];
-  /** Beyond so much WAL nothing is kept for a node that is away, unless there is ample room. */
+  /** The most WAL to retain for a node that is down, unless there is plenty of free disk space. */
   readonly keepBytes: number;
-  /** Holds room for the state file while there is some. */
+  /** Reserves disk space for the state file. Called while space is available. */
   readonly holdRoom: () => Promise<void>;
   readonly report: (report: PostgresReport) => void;
   readonly troubles: (source: string, troubles: readonly Trouble[]) => void;

@@ -1,4 +1,4 @@
-/** Lets the log of a witness follow a leader, until it is to stand still. */
+/** Streams WAL from a leader to the witness until replication is stopped. */
 import { setTimeout as delay } from "node:timers/promises";
 import { type Lsn, maxLsn } from "../core/log/lsn.js";
 import type { Term } from "../core/log/position.js";
@@ -17,9 +17,12 @@ export class Receiver {
   private readonly ending = new AbortController();
   private readonly over: Promise<void>;
   private isServed = false;
-  /** A leader begins the stream, and only then finds that it has removed the WAL. So the next one counts once WAL has come. */
+  /**
+   * A leader starts the stream before it detects that the WAL was removed. After that error, a connection counts as
+   * streaming only once WAL arrives.
+   */
   private isRemoved = false;
-  /** Where the log stood when its disk took no more; null: the last connection did not end for that. */
+  /** The flush LSN at which a write failed, or null if the last connection did not end with a write failure. */
   private stuckAt: Lsn | null = null;
 
   constructor(
@@ -31,17 +34,17 @@ export class Receiver {
     this.over = this.receive();
   }
 
-  /** Whether WAL comes, or would come. */
+  /** Whether the leader is streaming and the WAL can be written. */
   get streaming(): boolean {
     return this.isServed && !this.cannotWrite;
   }
 
-  /** Whether the leader sends WAL that the disk does not take. */
+  /** Whether the leader is sending WAL that cannot be written to disk. */
   get cannotWrite(): boolean {
     return this.stuckAt !== null;
   }
 
-  /** Returns once all that has come is on disk, and no more comes. */
+  /** Stops streaming, and resolves once all received WAL is durable. */
   async end(): Promise<void> {
     this.ending.abort();
     await this.over;
@@ -52,8 +55,10 @@ export class Receiver {
     if (failed === null && this.stuckAt === null) return;
     const { flushedTo, dir } = this.log;
     this.stuckAt = failed === null ? null : maxLsn(flushedTo, this.stuckAt ?? flushedTo);
-    const text = `the witness cannot write WAL into ${dir}, so no commit counts it: ${failed?.message}`;
-    const next = "make room on that disk or mend it, but remove no file of the witness: it goes on by itself";
+    const text = `witness could not write WAL to ${dir} and does not count toward the quorum: ${failed?.message}`;
+    const next =
+      "free space on that disk or repair it, without deleting any of the witness's files; streaming resumes " +
+      "automatically";
     this.options.troubles("witness_disk", failed === null ? [] : [{ code: "witness_disk", text, next }]);
   }
 
@@ -71,7 +76,7 @@ export class Receiver {
       this.tell(failed instanceof NotWritten ? failed : null);
       const trouble = failed === null ? "" : explain(failed);
       if (trouble !== told && trouble !== "")
-        this.options.warn(`no WAL comes from ${this.leader}: ${trouble}`, trouble);
+        this.options.warn(`could not receive WAL from ${this.leader}: ${trouble}`, trouble);
       told = trouble;
       await delay(AGAIN_MS, undefined, { ref: false, signal }).catch(() => undefined);
     }
@@ -84,7 +89,10 @@ export class Receiver {
     try {
       const { systemid } = await rowOf(client, "IDENTIFY_SYSTEM");
       if (String(systemid) !== log.systemIdentifier)
-        throw new Error(`${leader} has system ${String(systemid)}, and the log here is of ${log.systemIdentifier}`);
+        throw new Error(
+          `system identifier mismatch: ${leader} has ${String(systemid)}, but the WAL of this witness has ` +
+            `${log.systemIdentifier}`,
+        );
       await stream({
         client,
         log,
@@ -99,7 +107,7 @@ export class Receiver {
         },
       });
     } finally {
-      // After a stream the connection is gone, or of no use.
+      // The connection cannot be reused after streaming.
       client.end().catch(() => undefined);
     }
   }

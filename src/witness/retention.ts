@@ -1,4 +1,4 @@
-/** How much of the log a witness keeps: what the data node that is furthest behind lacks. */
+/** WAL retention on a witness, which keeps what the data node that is furthest behind still needs. */
 
 import { statfs } from "node:fs/promises";
 import type { Lsn } from "../core/log/lsn.js";
@@ -8,17 +8,20 @@ import type { WitnessOptions } from "./options.js";
 import type { WalLog } from "./wal_log.js";
 
 const LOOK_EVERY_MS = 2_000;
-/** Below this, WAL that exceeds `rejoin.keep_wal` goes, even if a node lacks it. */
+/** With less free space than this, WAL beyond `rejoin.keep_wal` is removed even if a node still needs it. */
 const AMPLE_BYTES = 2 ** 30;
-/** Below so many segments the oldest WAL goes in any case: commits may need this witness while the node is away that lacks it. */
+/**
+ * With free space for fewer segments than this, the oldest WAL is removed regardless of nodes that are down: commits
+ * may depend on this witness in the meantime.
+ */
 const ROOM_SEGMENTS = 8n;
-/** A former leader may have to go back somewhat before it follows. And after a crash the end of the log is read again. */
+/** A former leader may have to rewind before it follows, and the last segments are read again after a crash. */
 const MARGIN_SEGMENTS = 4;
 
 type Given = "dir" | "lowestCopy" | "streamingCopies" | "keepBytes" | "holdRoom" | "report" | "troubles" | "warn";
 
 export interface RetentionOptions extends Pick<WitnessOptions, Given> {
-  /** The bytes that are free on the disk of the log. */
+  /** Returns the free bytes on the disk of the WAL. */
   readonly free?: () => Promise<number>;
 }
 
@@ -30,7 +33,8 @@ export class Retention {
 
   /**
    * Never rejects.
-   * @param grows whether a leader sends WAL. Else it may be lost, and this log the only place of acknowledged commits.
+   * @param grows whether a leader is sending WAL. If not, the leader may be lost, and this WAL may be the only copy of
+   * acknowledged commits.
    */
   async look(log: WalLog, grows: boolean): Promise<void> {
     const nowMs = performance.now();
@@ -42,7 +46,8 @@ export class Retention {
       const lowest = this.options.lowestCopy();
       const end = log.position?.lsn ?? log.from;
       if (lowest !== null) await log.forget(least(lowest, end) - margin);
-      // What a node lacks that gets WAL stays, even if this witness has to stop: commits wait for that node then.
+      // Keep the WAL that a streaming node needs even if this witness then has to stop: commits wait for that node
+      // instead.
       const helped = this.options.streamingCopies().filter((lsn) => lsn >= log.from);
       const last = helped.reduce(least, end) - margin;
       if (grows && (await free()) < AMPLE_BYTES) await log.forget(least(end - BigInt(this.options.keepBytes), last));
@@ -52,18 +57,20 @@ export class Retention {
       this.tell(await free());
       if (lacking <= 0n) await this.options.holdRoom();
     } catch (error) {
-      this.options.warn("the log of the witness cannot be shortened", error);
+      this.options.warn("could not remove old WAL on the witness", error);
     }
   }
 
   private tell(free: number): void {
     const freeBytes = inSteps(free);
-    // It never leads, so no election asks whether it has room.
+    // A witness is never a candidate, so elections ignore its disk space.
     if (freeBytes !== this.toldBytes) this.options.report({ kind: "room_seen", room: { freeBytes, lacking: false } });
     this.toldBytes = freeBytes;
     const isShort = free < AMPLE_BYTES;
-    const text = `the disk of ${this.options.dir} has ${formatMegabytes(free)} left: the witness gives up its oldest WAL, and a node that is away may be unable to take over`;
-    const next = "make room there, but remove no file of the witness";
+    const text =
+      `only ${formatMegabytes(free)} free on the disk of ${this.options.dir}: the witness is removing its oldest ` +
+      "WAL, so a node that is down may be unable to take over";
+    const next = "free space on that disk without deleting any of the witness's files";
     this.options.troubles("witness_room", isShort ? [{ code: "witness_room", text, next }] : []);
   }
 }

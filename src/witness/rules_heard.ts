@@ -1,24 +1,24 @@
-/** What a log says of the rules: `postgres/rulesets/wal_message.ts` writes it. */
+/** Extracts the rulesets from the WAL messages that `postgres/rulesets/wal_message.ts` writes. */
 import type { RulesetRecord } from "../core/ruleset/ruleset.js";
 import type { Told } from "../postgres/data_directory/wal_walk.js";
 import { MESSAGE_PREFIX, RESTORE_POINT, readRulesText } from "../postgres/rulesets/wal_message.js";
 
-/** As a witness keeps it beside its log. */
+/** The ruleset state that a witness stores next to its WAL. */
 export interface RulesKept {
-  /** The last message whose transaction has committed; empty: none has. */
+  /** The last message whose transaction committed, or empty. */
   readonly text: string;
-  /** Behind that commit. */
+  /** The end LSN of that commit record. */
   readonly at: string;
-  /** Transactions under way with the restore point of a superuser, and the message of each. */
+  /** Open transactions that created the superuser-only restore point, each with its message. */
   readonly begun: readonly { readonly xid: number; readonly text: string }[];
 }
 
 export const NO_RULES: RulesKept = Object.freeze({ text: "", at: "0", begun: [] });
 
-/** @returns the very same object if the record changes nothing. */
+/** @returns the same object if the record changes nothing. */
 export function hearing(kept: RulesKept, record: Told): RulesKept {
   if (kept.begun.length === 0 && record.kind !== "restore_point") return kept;
-  // A log is read again from somewhat before its end.
+  // Records near the end of the WAL can be read more than once.
   if (record.end <= BigInt(kept.at)) return kept;
   const begun = kept.begun.find(({ xid }) => xid === record.xid);
   const others = kept.begun.filter((other) => other !== begun);
@@ -28,11 +28,12 @@ export function hearing(kept: RulesKept, record: Told): RulesKept {
       return { ...kept, begun: [...others, { xid: record.xid, text: "" }] };
     case "message": {
       const text = textOf(record.body);
-      // Any role may write a message. Only a superuser may make the restore point before it.
+      // Any role can write a message, but only a superuser can create the restore point that precedes it.
       if (begun === undefined || text === null || begun.text === text) return kept;
       return { ...kept, begun: [...others, { xid: record.xid, text }] };
     }
-    // Transactions end with their timeline. Its history does not say so yet: another leader may go on with it, and commit them.
+    // Open transactions end with their timeline. The history file alone does not prove that: another leader could
+    // continue the old timeline and commit them.
     case "timeline_begins":
       return { ...kept, begun: [] };
     case "abort":
@@ -45,17 +46,17 @@ export function hearing(kept: RulesKept, record: Told): RulesKept {
   }
 }
 
-/** @throws if a later version wrote them, with something that this one does not know. */
+/** @throws if a newer version wrote the rulesets in a form that this version cannot parse. */
 export function recordsOf({ text }: RulesKept): readonly RulesetRecord[] {
   return text === "" ? [] : readRulesText(text);
 }
 
-/** access/xlog_internal.h: xl_restore_point has a time and 64 characters. */
+/** access/xlog_internal.h: xl_restore_point is a timestamp followed by a 64-byte name. */
 function nameOf(body: Buffer): string {
   return cString(body.subarray(8));
 }
 
-/** replication/message.h: xl_logical_message. Null: it is another program's, or outlives its transaction. */
+/** replication/message.h: xl_logical_message. Returns null for another prefix or a non-transactional message. */
 function textOf(body: Buffer): string | null {
   const HEADER_BYTES = 24;
   if (body.length < HEADER_BYTES || body.readUInt8(4) !== 1) return null;

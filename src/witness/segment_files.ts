@@ -1,4 +1,4 @@
-/** The files of a witness's log, named as in `pg_wal`. */
+/** The WAL segment files of a witness, named as in `pg_wal`. */
 import { constants, writevSync } from "node:fs";
 import { type FileHandle, open, readdir, rename, rm, statfs } from "node:fs/promises";
 import { join } from "node:path";
@@ -7,22 +7,22 @@ import type { Term } from "../core/log/position.js";
 import { syncDirectory } from "../platform/durable_files.js";
 import { type Segment, segmentName, segmentOf } from "../postgres/data_directory/segment_name.js";
 
-/*
- * The way through Node's threads takes as long as a write to a quick disk, and a commit waits for both. A write that blocks spares
- * that way, but a disk that stalls then silences the whole witness.
+/**
+ * A round trip through Node's thread pool takes as long as a write to a fast disk, and a commit waits for both. A
+ * blocking write avoids the round trip, but a stalled disk then makes the whole witness unresponsive.
  */
 
-/** On a slower disk the way through a thread does not matter. */
+/** On a slower disk, the thread pool overhead is negligible. */
 const QUICK_MS = 2;
-/** More than a few commits have. */
+/** Larger than the WAL of a few commits. */
 const SMALL_BYTES = 2 ** 16;
 
 export class QuickWrites {
-  /** Whether another node renews the leader's lease, so that a silent witness costs the leader nothing. */
+  /** Whether another node renews the leader's lease, so that an unresponsive witness does not affect the leader. */
   mayBlock = false;
   private lastMs = Number.POSITIVE_INFINITY;
 
-  /** @returns how many bytes were written. */
+  /** @returns the number of bytes written. */
   async write(handle: Pick<FileHandle, "fd" | "writev">, chunks: Buffer[], bytes: number, at: number): Promise<number> {
     const blocks = this.mayBlock && bytes <= SMALL_BYTES && this.lastMs < QUICK_MS;
     const beganMs = performance.now();
@@ -34,15 +34,15 @@ export class QuickWrites {
 
 const SPARE = "spare";
 const ZEROS = Buffer.alloc(2 ** 20);
-/** Not for WAL: beside it lies the state file, without which this node could neither vote nor run. */
+/** Space left free for the state file on the same disk, without which this node can neither vote nor run. */
 const LEFT_BYTES = 16 * 2 ** 20;
-/** What is written is on disk once the call returns: a commit waits for one call, and not for two. */
+/** O_DSYNC makes each write durable on return, so that a commit waits for one system call instead of two. */
 const WRITES = constants.O_RDWR | constants.O_DSYNC;
 
 export class SegmentFiles {
   readonly writes = new QuickWrites();
   private current: (Segment & { readonly handle: FileHandle }) | null = null;
-  /** Made ahead of need: commits would wait for megabytes of zeros. */
+  /** The next segment is preallocated, so that commits do not wait while it is zero-filled. */
   private spare: Promise<void> | null = null;
 
   constructor(
@@ -63,7 +63,7 @@ export class SegmentFiles {
     return number * BigInt(this.segmentBytes);
   }
 
-  /** Writes these bytes from here on, and returns once they are on disk. */
+  /** Writes the chunks starting at `lsn`, and resolves once they are durable. */
   async write(timeline: Term, lsn: Lsn, chunks: readonly Buffer[]): Promise<void> {
     let at = lsn;
     let left = chunks;
@@ -71,7 +71,7 @@ export class SegmentFiles {
       const offset = Number(at % BigInt(this.segmentBytes));
       const [now, later] = split(left, this.segmentBytes - offset);
       const segment = { timeline, number: this.numberOf(at) };
-      // With no wait before it, the disk is at work while the caller walks through the same bytes.
+      // Avoid an await here, so that the write overlaps with the caller's parsing of the same bytes.
       const handle = this.opened(segment) ?? (await this.forWriting(segment));
       const bytes = now.reduce((sum, { length }) => sum + length, 0);
       if ((await this.writes.write(handle, now, bytes, offset)) !== bytes) throw full();
@@ -80,21 +80,21 @@ export class SegmentFiles {
     }
   }
 
-  /** A new timeline begins within a segment, whose beginning is that of the old one. */
+  /** Starts a timeline. Its first segment begins with a copy of the old timeline's WAL up to the switch point. */
   async branch(from: Term, to: Term, begins: Lsn): Promise<void> {
     const number = this.numberOf(begins);
     const start = this.startOf({ number });
     await this.close();
-    // Of an earlier try, which got no whole record.
+    // Remove files left by an earlier attempt that received no complete record.
     await this.remove((await this.list()).filter(({ timeline }) => timeline === to).reverse());
-    // An empty file as well: a candidate asks for whole segments.
+    // Create the file even if it stays empty, because a candidate requests whole segments.
     await this.forWriting({ timeline: to, number });
     const part = Buffer.allocUnsafeSlow(ZEROS.length);
     for (let at = start; at < begins; at += BigInt(part.length))
       await this.write(to, at, [await this.read(from, at, part.subarray(0, Number(begins - at)))]);
   }
 
-  /** @returns the part of `into` that has what the file has from here on, up to its end. */
+  /** Reads from `lsn`, at most to the end of its segment. @returns the filled part of `into`. */
   async read(timeline: Term, lsn: Lsn, into: Buffer): Promise<Buffer> {
     const offset = Number(lsn % BigInt(this.segmentBytes));
     const wanted = into.subarray(0, this.segmentBytes - offset);
@@ -108,7 +108,7 @@ export class SegmentFiles {
     }
   }
 
-  /** In the order given, so that no gap is left whenever it ends. */
+  /** Removes in the given order, so that an interruption leaves no gap. */
   async remove(segments: readonly Segment[]): Promise<void> {
     for (const segment of segments) await rm(this.path(segment), { force: true });
   }
@@ -120,7 +120,10 @@ export class SegmentFiles {
     await this.spare?.catch(() => undefined);
   }
 
-  /** A crash may have left a part of the spare, which keeps the disk full, and names that a power cut would still take. */
+  /**
+   * A crash can leave a partial spare segment, which keeps the disk full, and directory entries that are not yet
+   * durable.
+   */
   async afterStart(): Promise<void> {
     await this.removeSpare();
     await syncDirectory(this.dir);
@@ -139,7 +142,7 @@ export class SegmentFiles {
     return current?.timeline === timeline && current.number === number ? current.handle : undefined;
   }
 
-  /** A segment gets its name when it is whole. */
+  /** A segment is renamed into place only once it is fully allocated. */
   private async forWriting(segment: Segment): Promise<FileHandle> {
     const { current } = this;
     this.current = null;
@@ -156,14 +159,14 @@ export class SegmentFiles {
       await rename(join(this.dir, SPARE), path);
     }
     const handle = there ?? (await open(path, WRITES));
-    // Also for one that was there: the try that gave it its name may have failed here.
+    // Also sync for an existing file: the attempt that renamed it may have failed at this point.
     await syncDirectory(this.dir).catch(async (error: unknown) => {
       await handle.close();
       throw error;
     });
     this.current = { ...segment, handle };
     this.spare ??= this.makeSpare();
-    // The write that needs it fails then.
+    // A failure is reported by the write that needs the spare segment.
     this.spare.catch(() => undefined);
     return handle;
   }

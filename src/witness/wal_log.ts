@@ -1,4 +1,4 @@
-/** The end of the cluster's log, as a witness keeps it: WAL, the history of its timelines, and what it says of the rules. */
+/** The storage of a witness: recent WAL, its timeline history, and the rulesets found in it. */
 import { mkdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod";
@@ -22,9 +22,9 @@ const KEPT = z.object({
   format: z.literal(1),
   system_identifier: NUMBER,
   segment_bytes: z.number().int().positive(),
-  /** Of the Postgres that wrote the log, as it says itself. */
+  /** As reported by the server that wrote the WAL. */
   server_version: z.string(),
-  /** The beginning of a segment. */
+  /** Always a segment boundary. */
   from: NUMBER,
   timeline: NUMBER,
   ancestors: z.array(z.object({ timeline: NUMBER, end: NUMBER })),
@@ -45,7 +45,7 @@ export interface Beginning {
   readonly history: History;
 }
 
-/** WAL has come, and the disk did not take it. */
+/** Received WAL could not be written to disk. */
 export class NotWritten extends Error {
   constructor(cause: unknown) {
     super(explain(cause), { cause });
@@ -56,13 +56,13 @@ export class WalLog {
   private readonly files: SegmentFiles;
   private walk: WalWalk;
   private rules: RulesKept;
-  /** Behind the last whole record; null: none has come yet. */
+  /** The end of the last complete record, or null if none has been received. */
   private end: Lsn | null = null;
-  /** Ahead of the file beside the WAL, if that could not be written. */
+  /** The start of the stored WAL. Ahead of the metadata file if that could not be written. */
   private begins: Lsn;
-  /** Behind the last byte on disk. */
+  /** The end of the durable WAL. */
   private flushed: Lsn;
-  /** Settles when the last change of the file beside the WAL is there, or has failed. */
+  /** Settles when the last update of the metadata file has completed or failed. */
   private keeping: Promise<unknown> = Promise.resolve();
   private isClosed = false;
 
@@ -78,7 +78,9 @@ export class WalLog {
     this.walk = this.walkFrom(this.flushed, false);
   }
 
-  /** It begins on the timeline on which its first segment ends: a leader may have no file of those before. */
+  /**
+   * Starts on the timeline on which the first segment ends, because the leader may have no files of earlier timelines.
+   */
   static async begin(dir: string, user: OsUser, of: Beginning): Promise<WalLog> {
     await rm(dir, { recursive: true, force: true });
     await mkdir(dir, { mode: 0o700 });
@@ -96,7 +98,7 @@ export class WalLog {
     return log;
   }
 
-  /** Null: there is none. @throws if it cannot be read, or has less than it once had. */
+  /** Returns null if there is no WAL store. @throws if it is unreadable or has lost WAL. */
   static async open(dir: string, user: OsUser): Promise<WalLog | null> {
     const text = await readFile(join(dir, FILE), "utf8").catch((error: NodeJS.ErrnoException) => {
       if (error.code === "ENOENT") return null;
@@ -136,11 +138,11 @@ export class WalLog {
     return { timeline: BigInt(this.kept.timeline), ancestors };
   }
 
-  /** Behind the last whole record; null: none has come yet. */
+  /** The end of the last complete record, or null if none has been received. */
   get position(): Position | null {
     const { end } = this;
     if (end === null) return null;
-    // A timeline without a record has not begun here.
+    // A timeline counts only once it has a record.
     const parent = this.history.ancestors.find((ancestor) => end <= ancestor.end);
     return { timeline: parent?.timeline ?? BigInt(this.kept.timeline), lsn: end };
   }
@@ -149,11 +151,11 @@ export class WalLog {
     return this.flushed;
   }
 
-  /** The next bytes follow the last whole record. @returns where they begin, and on which timeline. */
+  /** Prepares to append after the last complete record. @returns the timeline and LSN to stream from. */
   async resume(): Promise<Position> {
     const next = this.position ?? { timeline: BigInt(this.kept.timeline), lsn: this.from };
     const { timeline, ancestors } = this.history;
-    // The leader of a timeline without a record here may have left none: another one may go on with the timeline before.
+    // A timeline without a record here may have none at all, and another leader may continue from its parent.
     if (next.timeline !== timeline)
       await this.keep(
         written({ timeline: next.timeline, ancestors: ancestors.filter((before) => before.timeline < next.timeline) }),
@@ -168,8 +170,8 @@ export class WalLog {
   }
 
   /**
-   * Takes the bytes that follow. They are on disk when it returns, with what they say of the rules.
-   * @throws NotWritten if the disk does not take them.
+   * Appends WAL. On return it is durable, as is any ruleset change that it contains.
+   * @throws NotWritten if the write fails.
    */
   async append(timeline: Term, chunks: readonly Buffer[]): Promise<void> {
     const [from, before] = [this.flushed, this.rules];
@@ -177,27 +179,27 @@ export class WalLog {
     const isWal = chunks.every((chunk) => this.walk.push(chunk));
     try {
       await writing;
-      // Before the leader hears of these bytes: an election would miss rules that only the log has.
+      // Persist before acknowledging these bytes, or an election could miss a ruleset that exists only in the WAL.
       if (isWal && this.rules !== this.kept.rules) await this.keep({ rules: this.rules });
     } catch (cause) {
-      // The same bytes come again. Until then the rules are those of the position.
+      // The same bytes will be sent again. Until then, the rulesets must match the position.
       this.rules = before;
       throw new NotWritten(cause);
     }
     if (!isWal) {
       this.rules = before;
-      throw new Error("what came is no WAL that this version can read");
+      throw new Error("received WAL is invalid or has an unsupported format");
     }
     this.flushed = from + BigInt(chunks.reduce((sum, { length }) => sum + length, 0));
     this.end = this.walk.end ?? this.end;
   }
 
-  /** Whether small writes may block this process from now on: `QuickWrites` in segment_files.ts */
+  /** Sets whether small writes may block the process; see `QuickWrites` in segment_files.ts. */
   letWritesBlock(may: boolean): void {
     this.files.writes.mayBlock = may;
   }
 
-  /** The leader's history goes on with another timeline from here. */
+  /** Switches to the next timeline of the leader's history at this LSN. */
   async branch(history: History, begins: Lsn): Promise<void> {
     try {
       await this.files.branch(history.ancestors.at(-1)?.timeline ?? history.timeline, history.timeline, begins);
@@ -208,20 +210,24 @@ export class WalLog {
     this.beginAt(begins);
   }
 
-  /** Up to the end of a segment at most. */
+  /** Reads at most to the end of the segment. */
   async read(from: Lsn, bytes: number): Promise<Buffer> {
     return this.files.read(this.ownerOf(this.files.numberOf(from)), from, Buffer.allocUnsafe(bytes));
   }
 
-  /** Removes the segments before the record that has this byte. The last whole record stays in any case: it is the position. */
+  /**
+   * Removes the segments before the record that contains this LSN. Always keeps the last complete record, which defines
+   * the position.
+   */
   async forget(before: Lsn): Promise<void> {
-    // Another log may stand in the place of one that was closed.
+    // After a close, the directory may belong to another WAL store.
     if (this.isClosed || this.end === null) return;
     const last = this.end - BigInt(this.kept.segment_bytes);
     const from = await this.segmentOfRecord(before < last ? before : last);
     if (from <= this.from) return;
     this.begins = from;
-    // The files first: on a full disk nothing can be written before. Until then `chain` leaves out what is gone.
+    // Remove the files first, because the metadata cannot be written on a full disk. Until it is, `chain` skips missing
+    // segments.
     const all = await this.files.list();
     await this.files.remove(all.filter((segment) => this.files.startOf(segment) < from));
     await this.keep({ from: String(from) });
@@ -233,7 +239,7 @@ export class WalLog {
     await this.files.close();
   }
 
-  /** A record may fill many segments, and is of no use without its beginning. */
+  /** Returns the start of the segment in which the record at `lsn` begins. A record can span many segments. */
   private async segmentOfRecord(lsn: Lsn): Promise<Lsn> {
     const segment = BigInt(this.kept.segment_bytes);
     let start = lsn - (lsn % segment);
@@ -254,8 +260,8 @@ export class WalLog {
   }
 
   /**
-   * After a start: reads the last segments, with all checksums. What the leader has not heard of lies in the last two, since no
-   * more is written at once.
+   * Finds the WAL end at startup by reading the last segments and verifying their checksums. Unacknowledged WAL is
+   * confined to the last two, because no single write is larger.
    */
   private async findEnd(): Promise<void> {
     await this.files.afterStart();
@@ -267,29 +273,30 @@ export class WalLog {
       const read = chain.slice(-last);
       const [begin] = read;
       if (begin === undefined) break;
-      // What an earlier try has read may lie behind the end that this one finds.
+      // A previous iteration may have read rulesets beyond the end that this one finds.
       this.rules = this.kept.rules;
       this.walk = this.walkFrom(this.files.startOf(begin), true);
       for (const segment of read) {
-        // Each is complete before the next one is made.
+        // Each segment is complete before the next one is created.
         if (!(await this.readThrough(segment, part)) && segment !== read.at(-1))
           throw new CodedError(
             "wal_damaged",
-            `its WAL is damaged in the segment that begins at ${formatLsn(this.files.startOf(segment))}`,
+            `WAL is corrupt in the segment that starts at ${formatLsn(this.files.startOf(segment))}`,
           );
       }
       this.end = this.walk.end;
-      // One record may fill several segments. Its end counts only with its beginning, or if the leader has heard of both.
+      // A record can span several segments. Its end is valid only if its start was read too, or was already
+      // acknowledged.
       if (last >= chain.length || (this.end !== null && this.walk.unseenBytes < this.kept.segment_bytes)) break;
     }
-    // With less than it has acknowledged, its vote would let a node lead that lacks commits.
+    // A witness that has lost acknowledged WAL could vote for a node that is missing commits.
     if (this.end === null || this.end < BigInt(this.kept.rules.at))
-      throw new CodedError("wal_missing", "files with its WAL are gone");
-    // What they say now is written with the next WAL: a full disk must not keep this node from voting.
+      throw new CodedError("wal_missing", "WAL segment files are missing");
+    // The rulesets are persisted with the next append, so that a full disk does not prevent this node from voting.
     this.beginAt(this.end);
   }
 
-  /** @returns false if it holds no WAL from somewhere on. */
+  /** @returns false if the valid WAL ends within the segment. */
   private async readThrough(segment: Segment, part: Buffer): Promise<boolean> {
     const start = this.files.startOf(segment);
     for (let at = 0; at < this.kept.segment_bytes; at += READ_BYTES)
@@ -298,8 +305,8 @@ export class WalLog {
   }
 
   /**
-   * One file for each segment, without a gap: that of the timeline which the history has there. A power cut may bring back some
-   * that were removed. So the newest ones count, up to the first gap before them: each of these was there before the next.
+   * Returns a gapless sequence with one file per segment, from the timeline that owns it. A power failure can bring
+   * back removed files, so only those after the last gap count: each of them existed before its successor was created.
    */
   private chain(all: readonly Segment[]): readonly Segment[] {
     const begin = this.files.numberOf(this.from);
@@ -308,12 +315,18 @@ export class WalLog {
     return owned.slice(Math.max(gap, 0));
   }
 
-  /** The timeline on which a segment ends. Its file has the beginning too, on whichever timelines that was written. */
+  /**
+   * Returns the timeline on which a segment ends. That timeline's file contains the whole segment, including earlier
+   * timelines.
+   */
   private ownerOf(number: bigint): Term {
     return historyAt(this.history, this.files.startOf({ number: number + 1n }) - 1n).timeline;
   }
 
-  /** One after the other: WAL comes while old WAL goes, and neither must undo what the other has changed. */
+  /**
+   * Updates the metadata file. Updates are serialized so that appending and removing WAL do not overwrite each other's
+   * changes.
+   */
   private keep(change: Partial<Kept>): Promise<void> {
     const turn = this.keeping.then(async () => {
       const kept = { ...this.kept, ...change };

@@ -1,6 +1,7 @@
 /**
- * Gives the log of a witness to a candidate, whose own walreceiver takes it as from any standby (docs/development/protocol.md#candidate-selection).
- * Only while the witness stands still, as candidates alone need it.
+ * Serves the WAL of a witness to a candidate, whose walreceiver streams it as from any standby
+ * (docs/development/protocol.md#candidate-selection). Only candidates need it, so it is available only while the
+ * witness has stopped replication.
  */
 
 import { createHash, createHmac, randomBytes, timingSafeEqual } from "node:crypto";
@@ -13,7 +14,7 @@ import { passed } from "../postgres/wal_stream/stream.js";
 import { dataRow, description, done, Frames, failure, frame, table } from "./frames.js";
 import type { WalLog } from "./wal_log.js";
 
-/* The server's side of SCRAM-SHA-256, for one role whose password this node knows. RFC 5802, RFC 7677 */
+/** The server side of SCRAM-SHA-256 for a single role with a known password. RFC 5802, RFC 7677 */
 
 const ITERATIONS = 4096;
 const NONCE_BYTES = 18;
@@ -31,9 +32,9 @@ class ScramServer {
     this.serverKey = Buffer.from(server, "base64");
   }
 
-  /** @returns the answer to the client's first message; null: it is none. */
+  /** @returns the server-first-message, or null if the client's message is malformed. */
   first(message: string): string | null {
-    // `n,,` or `y,,`: this server offers no channel to bind to.
+    // Accept `n,,` or `y,,`: this server does not offer channel binding.
     const [, clientFirst = "", theirs] = /^[ny],[^,]*,(n=[^,]*,r=([^,]+).*)$/.exec(message) ?? [];
     if (theirs === undefined) return null;
     const nonce = theirs + randomBytes(NONCE_BYTES).toString("base64");
@@ -42,7 +43,7 @@ class ScramServer {
     return serverFirst;
   }
 
-  /** @returns the last answer; null: the client does not know the password. */
+  /** @returns the server-final-message, or null if authentication fails. */
   final(message: string): string | null {
     const [, withoutProof = "", nonce, proof = ""] = /^(c=[^,]*,r=([^,]*).*),p=([^,]+)$/.exec(message) ?? [];
     const { clientFirst, serverFirst, nonce: expected } = this.asked;
@@ -65,7 +66,7 @@ const SSL_REQUEST = 80877103;
 const GSS_REQUEST = 80877104;
 const CHUNK_BYTES = 128 * 1024;
 const KEEPALIVE_MS = 1_000;
-/** From the start of a connection, however much the client sends meanwhile. */
+/** The authentication timeout, measured from the start of the connection regardless of client activity. */
 export const LOGIN_MS = 10_000;
 /** Each candidate needs one. The limit keeps file descriptors free for WAL segments. */
 export const CONNECTIONS_MAX = 64;
@@ -74,9 +75,9 @@ export interface WalsenderOptions {
   readonly host: string;
   readonly port: number;
   readonly user: string;
-  /** Null: it is not known yet. */
+  /** Returns null while the password is unknown. */
   readonly password: () => string | null;
-  /** The log, while it stands still; else null. */
+  /** Returns the WAL store while replication is stopped, otherwise null. */
   readonly log: () => WalLog | null;
   readonly warn: (text: string, cause: unknown) => void;
 }
@@ -109,16 +110,16 @@ export class Walsender {
     const { host, port } = this.options;
     await new Promise<void>((go, fail) => {
       this.server.once("error", fail);
-      // Without a host it takes IPv4 where the machine has no IPv6.
+      // Without a host, Node.js falls back to IPv4 if IPv6 is unavailable.
       this.server.listen(host === "::" ? { port } : { host, port }, () => {
         this.server.off("error", fail);
         go();
       });
     });
-    this.server.on("error", (error) => this.options.warn("the witness accepts no connection", error));
+    this.server.on("error", (error) => this.options.warn("witness could not accept a connection", error));
   }
 
-  /** Ends the connections: the log goes on. */
+  /** Closes all connections, because the WAL is about to change. */
   end(): void {
     for (const socket of this.connections.keys()) socket.destroy();
   }
@@ -135,7 +136,7 @@ class Connection {
   private scram: ScramServer | null = null;
   /** Whether the client has authenticated. */
   isIn = false;
-  /** Called when the standby has ended a timeline, too. */
+  /** Handles the standby's CopyDone at the end of a timeline. */
   private onCopyDone: (() => void) | null = null;
 
   constructor(
@@ -151,7 +152,7 @@ class Connection {
   }
 
   private hear(letter: string, body: Buffer): void {
-    // A client that was refused gets no second attempt.
+    // A rejected client gets no second attempt.
     if (this.socket.writableEnded) return void this.socket.destroy();
     if (letter === "") return this.begin(body);
     if (letter === "p") return this.logIn(body);
@@ -168,7 +169,7 @@ class Connection {
     const user = words[words.indexOf("user") + 1];
     const password = this.options.password();
     if (password === null || user !== this.options.user || this.options.log() === null)
-      return this.refuse("57P03", "this witness does not stand still, or does not know this role");
+      return this.refuse("57P03", "the witness is not serving WAL at this time, or does not recognize this role");
     this.scram = new ScramServer(password);
     this.socket.write(frame("R", Buffer.concat([number(10), Buffer.from("SCRAM-SHA-256\0\0")])));
   }
@@ -203,7 +204,7 @@ class Connection {
   private carryOut(command: string): void {
     const log = this.options.log();
     const position = log?.position ?? null;
-    if (log === null || position === null) return this.refuse("57P01", "this witness follows a leader now");
+    if (log === null || position === null) return this.refuse("57P01", "the witness has resumed following a leader");
     if (command.startsWith("IDENTIFY_SYSTEM")) {
       const row = [log.systemIdentifier, String(position.timeline), formatLsn(position.lsn), null];
       this.socket.write(table(["systemid", "timeline", "xlogpos", "dbname"], row, "IDENTIFY_SYSTEM"));
@@ -218,12 +219,15 @@ class Connection {
     const [, from, timeline] = /^START_REPLICATION .*?([0-9A-F]+\/[0-9A-F]+) TIMELINE (\d+)/.exec(command) ?? [];
     if (from === undefined || timeline === undefined) {
       this.socket.write(
-        Buffer.concat([failure("0A000", `a witness does not know ${command}`), frame("Z", Buffer.from("I"))]),
+        Buffer.concat([
+          failure("0A000", `command is not supported by a witness: ${command}`),
+          frame("Z", Buffer.from("I")),
+        ]),
       );
       return;
     }
     this.send(log, BigInt(timeline), parseLsn(from)).catch((error: unknown) => {
-      this.options.warn("the log could not be sent to a candidate", error);
+      this.options.warn("could not send WAL to a candidate", error);
       this.socket.destroy();
     });
   }
@@ -252,14 +256,14 @@ class Connection {
     for (let at = from; at < end && !this.socket.destroyed; ) {
       const wanted = end - at < CHUNK_BYTES ? Number(end - at) : CHUNK_BYTES;
       const bytes = await log.read(at, wanted);
-      if (bytes.length === 0) throw new Error(`there is no WAL at ${formatLsn(at)}`);
+      if (bytes.length === 0) throw new Error(`no WAL found at ${formatLsn(at)}`);
       if (!this.socket.write(frame("d", Buffer.concat([walHeader(at, end), bytes])))) await drained(this.socket);
       at += BigInt(bytes.length);
       passed(bytes.length);
     }
   }
 
-  /** The standby ends the connection once it has replayed everything. */
+  /** Sends keepalives until the standby has replayed everything and disconnects. */
   private stay(end: Lsn): void {
     const again = setInterval(() => this.socket.write(frame("d", keepalive(end))), KEEPALIVE_MS).unref();
     this.socket.once("close", () => clearInterval(again));
@@ -267,8 +271,8 @@ class Connection {
 }
 
 /**
- * A standby asks for every number up to the last one, also for those that no leader used, and asks again for ever if one is
- * missing. A comment is an answer (docs/development/postgres.md#trap-10).
+ * A standby requests the history of every timeline up to the latest, including unused ones, and retries forever if one
+ * is missing. A file with only a comment satisfies it (docs/development/postgres.md#trap-10).
  */
 function historyText({ history }: WalLog, asked: Term): string {
   const isUsed = asked === history.timeline || history.ancestors.some(({ timeline }) => timeline === asked);

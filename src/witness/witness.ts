@@ -1,6 +1,6 @@
 /**
- * The Postgres port of a witness: it has no Postgres, and keeps the end of the log. It carries out the core's actions one at a
- * time, as `postgres/local_postgres.ts` does, and refuses those that need a database.
+ * Implements the PostgreSQL port for a witness, which stores recent WAL and has no server. Like
+ * `postgres/local_postgres.ts`, it performs the core's actions one at a time. It rejects those that require a database.
  */
 import { existsSync } from "node:fs";
 import { rename, rm } from "node:fs/promises";
@@ -20,7 +20,7 @@ import { recordsOf } from "./rules_heard.js";
 import { WalLog } from "./wal_log.js";
 import { Walsender } from "./walsender.js";
 
-const NO_DATABASE = "a witness has no Postgres";
+const NO_DATABASE = "a witness has no PostgreSQL server";
 
 interface Beginning {
   readonly cancel: AbortController;
@@ -32,9 +32,9 @@ type ActionOf<Kind extends PostgresAction["kind"]> = Extract<PostgresAction, { r
 export class Witness implements PostgresPort {
   private log: WalLog | null = null;
   private receiver: Receiver | null = null;
-  /** The new log that grows beside the present one. */
+  /** The WAL clone in progress, next to the current WAL. */
   private beginning: Beginning | null = null;
-  /** Settles when every cancelled one is gone. */
+  /** Settles when all cancelled clones have been removed. */
   private ending: Promise<unknown> = Promise.resolve();
   private readonly queue = new OneAtATime<() => Promise<void>>((run) => run());
   private readonly walsender: Walsender;
@@ -42,7 +42,7 @@ export class Witness implements PostgresPort {
   private readonly places: { readonly now: string; readonly next: string; readonly old: string };
   private looking: NodeJS.Timeout | null = null;
   private isBusy = false;
-  /** Rules of which the log has told that they cannot be read. */
+  /** The last ruleset text that was logged as unreadable. */
   private unread = "";
 
   constructor(private readonly options: WitnessOptions) {
@@ -56,7 +56,7 @@ export class Witness implements PostgresPort {
   /** Runs before the first step. */
   async inspect(): Promise<BootData> {
     const { now, next, old } = this.places;
-    // A crash in the middle of a swap.
+    // Complete a swap that was interrupted by a crash.
     if (!existsSync(now) && existsSync(old) && existsSync(next)) await this.putInPlace();
     this.log = await WalLog.open(now, this.options.user);
     await this.removeNext();
@@ -86,14 +86,14 @@ export class Witness implements PostgresPort {
       case "discard_old":
         return this.queue.push(() =>
           rm(this.places.old, { recursive: true, force: true }).catch((error: unknown) =>
-            this.options.warn("the old log of the witness is not removed", error),
+            this.options.warn("could not remove the old WAL directory of the witness", error),
           ),
         );
       case "observe":
         return this.observe(action.everyMs, action.as !== "idle");
       case "emergency_fence":
         return this.emergencyFence();
-      // Of a leader, or of a Postgres that runs. The core gives none of them to a witness.
+      // These require a leader or a running server, so the core never sends them to a witness.
       case "catch_up":
       case "promote":
       case "write_record":
@@ -115,7 +115,7 @@ export class Witness implements PostgresPort {
 
   permitPromotion(): void {}
 
-  /** There is no process that could serve clients. */
+  /** A witness has no process that could serve clients, so this only stops replication. */
   emergencyFence(): void {
     void this.receiver?.end();
     setImmediate(() => this.options.report({ kind: "gone" }));
@@ -145,7 +145,7 @@ export class Witness implements PostgresPort {
   }
 
   private present(): WalLog {
-    if (this.log === null) throw new Error("this witness has no log yet");
+    if (this.log === null) throw new Error("this witness has no WAL yet");
     return this.log;
   }
 
@@ -198,7 +198,7 @@ export class Witness implements PostgresPort {
       if (this.beginning !== beginning) return;
       this.cancelClone();
       const data = this.log === null ? "absent" : "present";
-      report({ kind: "failed", op, reason: `a new log: ${explain(error)}`, data });
+      report({ kind: "failed", op, reason: `could not clone WAL from the leader: ${explain(error)}`, data });
     }
   }
 
@@ -212,13 +212,13 @@ export class Witness implements PostgresPort {
       () => undefined,
     );
     this.ending = Promise.allSettled([this.ending, gone])
-      // A swap that is under way has the new log in its hands.
+      // A swap in progress may still be using the clone.
       .then(() => this.queue.idle)
       .then(() => this.removeNext())
-      .catch((error: unknown) => this.options.warn("a new log of the witness that is of no use is not removed", error));
+      .catch((error: unknown) => this.options.warn("could not remove the cancelled WAL clone of the witness", error));
   }
 
-  /** It would take the room of the present log for good. In the middle of a swap it is the only one. */
+  /** Removes an unused clone to free its disk space. During a swap the clone is the only WAL, and is kept. */
   private async removeNext(): Promise<void> {
     const { now, next, old } = this.places;
     if (existsSync(now) || !existsSync(old)) await rm(next, { recursive: true, force: true });
@@ -226,7 +226,7 @@ export class Witness implements PostgresPort {
 
   private async swap(op: OpId): Promise<PostgresReport> {
     const { beginning } = this;
-    if (beginning === null) throw new Error("there is no new log to put in place");
+    if (beginning === null) throw new Error("no WAL clone is available to swap in");
     await this.stopReceiving();
     await (await beginning.log).close();
     await this.log?.close();
@@ -237,7 +237,7 @@ export class Witness implements PostgresPort {
     return { kind: "swapped", op };
   }
 
-  /** After a crash in between, the next start goes on. */
+  /** If this is interrupted by a crash, the next start completes it. */
   private async putInPlace(): Promise<void> {
     const { now, next, old } = this.places;
     if (existsSync(now)) {
@@ -254,14 +254,17 @@ export class Witness implements PostgresPort {
     if (isWanted) this.look();
   }
 
-  /** They only tell other nodes here. Rules of a later version must not end this sidecar: `standStill` refuses them. */
+  /**
+   * These rulesets are only reported to peers, so an unreadable newer format must not stop the sidecar. `standStill`
+   * rejects it.
+   */
   private rulesSeen(log: WalLog): readonly RulesetRecord[] | null {
     if (log.rulesKept.text === "") return null;
     try {
       return recordsOf(log.rulesKept);
     } catch (error) {
       if (this.unread !== log.rulesKept.text)
-        this.options.warn("the rules in the log of this witness cannot be read", error);
+        this.options.warn("could not parse the rulesets in the WAL of this witness", error);
       this.unread = log.rulesKept.text;
       return null;
     }
@@ -287,7 +290,7 @@ export class Witness implements PostgresPort {
       },
     });
     this.queue.push(async () => {
-      // Another log may be in place by then.
+      // The WAL store may have been replaced by the time this runs.
       const grows = this.receiver?.streaming === true || this.receiver?.cannotWrite === true;
       if (this.log !== null) await this.retention.look(this.log, grows);
     });

@@ -10,7 +10,7 @@ test("a machine is slow for `detect` after three delays, until they are long ago
   for (const atMs of [0, 1000]) slowness.took("writing the state file", 2080, atMs);
   slowness.took("writing the state file", 370, 1500);
   expect(told).toEqual([]);
-  slowness.took("the next turn of the sidecar", 400, 2000);
+  slowness.took("an event loop stall", 400, 2000);
   expect(told).toEqual([
     {
       code: "slow_for_detect",

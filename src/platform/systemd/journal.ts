@@ -1,7 +1,7 @@
 import { fstatSync } from "node:fs";
 
 /**
- * Whether what is written to this file descriptor goes to systemd's journal.
+ * Whether this file descriptor is connected to the systemd journal.
  * https://www.freedesktop.org/software/systemd/man/latest/systemd.exec.html#%24JOURNAL_STREAM
  */
 export function isJournal(journalStream: string | undefined, fd: number): boolean {

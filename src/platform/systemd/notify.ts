@@ -1,6 +1,6 @@
 /**
- * What a service of `Type=notify` tells systemd. The socket takes datagrams, which Node cannot send over Unix sockets,
- * so systemd's own program sends them. https://www.freedesktop.org/software/systemd/man/latest/sd_notify.html
+ * Notifications for a systemd service of `Type=notify`. Node.js cannot send datagrams over Unix sockets, so
+ * `systemd-notify` sends them. https://www.freedesktop.org/software/systemd/man/latest/sd_notify.html
  */
 import { execFile } from "node:child_process";
 
@@ -8,11 +8,13 @@ export interface NotifyOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly pid: number;
   readonly warn: (text: string) => void;
-  /** `systemd-notify` in PATH unless told. */
+  /** Defaults to `systemd-notify` in PATH. */
   readonly program?: string;
 }
 
-/** The program waits until systemd has taken the message. It is ended after this long, since systemd may hang. */
+/**
+ * `systemd-notify` waits until systemd has processed the message. It is killed after this time in case systemd hangs.
+ */
 const SEND_DEADLINE_MS = 5000;
 
 export class ServiceManager {
@@ -23,12 +25,12 @@ export class ServiceManager {
     this.options = options;
   }
 
-  /** Whether systemd expects messages of this process. */
+  /** Whether systemd expects notifications from this process. */
   get listens(): boolean {
     return (this.options.env.NOTIFY_SOCKET ?? "") !== "";
   }
 
-  /** A sign of life is expected at least this often, in ms; null if none is. */
+  /** The watchdog timeout in ms, or null if the watchdog is disabled. */
   get watchdogMs(): number | null {
     const { WATCHDOG_USEC: usec, WATCHDOG_PID: pid } = this.options.env;
     if (!this.listens || usec === undefined || !/^[1-9]\d{0,14}$/.test(usec)) return null;
@@ -36,7 +38,7 @@ export class ServiceManager {
     return Number(usec) / 1000;
   }
 
-  /** `STATUS=` is what `systemctl status` shows. Resolves when it was taken or given up; never rejects. */
+  /** `STATUS=` is shown by `systemctl status`. Resolves after delivery or failure; never rejects. */
   send(assignments: Readonly<Record<string, string>>): Promise<void> {
     if (!this.listens) return Promise.resolve();
     const { env, program = "systemd-notify" } = this.options;
@@ -54,17 +56,18 @@ export class ServiceManager {
     });
   }
 
-  /** Warns once. With a watchdog, systemd ends a sidecar that it does not hear. */
+  /** Warns once. If the watchdog is enabled, systemd kills a sidecar whose notifications do not arrive. */
   private failed(program: string, error: Error): void {
     if (this.warned) return;
     this.warned = true;
     this.options.warn(
-      `systemd hears nothing of this sidecar, ${program} failed: ${error.message}; use Type=simple without it`,
+      `could not notify systemd: ${program} failed: ${error.message}. Hint: if it is not available, use ` +
+        "Type=simple in the unit.",
     );
   }
 }
 
-/** Tells systemd that the sidecar lives, but only while its loop turns: a timer that fires proves nothing. */
+/** Sends the systemd watchdog keepalive only while the main loop is responsive: a timer alone would not prove that. */
 export class Watchdog {
   private timer: NodeJS.Timeout | null = null;
   private stopped = false;
@@ -72,7 +75,7 @@ export class Watchdog {
   private readonly progress: () => Promise<string | null>;
   private readonly warn: (text: string) => void;
 
-  /** `progress`: one line about the node once the loop has turned; null if it does not. */
+  /** @param progress resolves to a one-line node status, or to null if the main loop is unresponsive. */
   constructor(manager: ServiceManager, progress: () => Promise<string | null>, warn: (text: string) => void) {
     this.manager = manager;
     this.progress = progress;
@@ -96,11 +99,11 @@ export class Watchdog {
 
   private async beat(everyMs: number): Promise<void> {
     const line = await this.progress().catch((error: unknown) => {
-      this.warn(`the loop could not be looked at: ${String(error)}`);
+      this.warn(`could not check whether the main loop is responsive: ${String(error)}`);
       return null;
     });
     if (this.stopped) return;
-    if (line === null) this.warn("the loop does not turn: systemd is not told that this sidecar lives");
+    if (line === null) this.warn("main loop is unresponsive; not sending the systemd watchdog keepalive");
     else void this.manager.send({ WATCHDOG: "1", STATUS: line });
     this.again(everyMs);
   }

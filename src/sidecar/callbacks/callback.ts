@@ -1,44 +1,48 @@
-/** Runs an administrator's command when the state of this node changes. Nothing ever waits for it. */
+/** Runs a configured command when the state of this node changes. Nothing waits for the command. */
 import { spawn } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 
 export type Event = "on_role_change" | "on_start" | "on_stop";
 
-/** In the words of health checks, and of callbacks written for Patroni. `primary`: clients may write here. */
+/** The role names used by health checks and Patroni callbacks. `primary` means that the node accepts writes. */
 export type Role = "primary" | "replica";
 
-/** What a command is told. */
+/** The arguments passed to a callback command. */
 export interface News {
   readonly event: Event;
   readonly role: Role;
 }
 
 export interface CallbackOptions {
-  /** What holds now; null if there is nothing to tell. The same news in a row is told once. */
+  /**
+   * Returns the current state, or null if there is nothing to report. Consecutive identical values are reported once.
+   */
   readonly news: () => News | null;
-  /** A shell command. Event, role and cluster are appended, as Patroni does. Null: this event has none. */
+  /**
+   * Returns the shell command for an event, or null. Event, role and cluster are appended as arguments, as in Patroni.
+   */
   readonly commandOf: (event: Event) => string | null;
   readonly cluster: string;
   readonly node: string;
-  /** Takes what the last run has printed. */
+  /** Receives the output of the most recent run. */
   readonly outputFile: string;
   readonly environment: NodeJS.ProcessEnv;
   readonly log: { info(text: string): void; warn(fields: object, text: string): void };
-  /** 30 s unless told. */
+  /** Defaults to 30 s. */
   readonly deadlineS?: number;
 }
 
 const LOOK_EVERY_MS = 200;
 const DEADLINE_S = 30;
-/** After a polite end, for a command that does not listen. */
+/** Delay between SIGTERM and SIGKILL. */
 const KILL_AFTER_S = 5;
 /** The exit code of timeout(1). */
 const TIMED_OUT = 124;
 const OUTPUT_SHOWN = 500;
-/** Passwords, and variables by which a process speaks to systemd for the sidecar. */
+/** Passwords, and variables that let a process notify systemd on behalf of the sidecar. */
 const KEPT_BACK = /^(QUORATE_\w*PASSWORD$|NOTIFY_SOCKET$|WATCHDOG_)/;
 
-/** One run at a time: the next one tells what holds at that moment, and states that have passed meanwhile are left out. */
+/** Runs one command at a time. The next run reports the state at that moment; intermediate states are skipped. */
 export class Callback {
   private readonly options: CallbackOptions;
   private timer: NodeJS.Timeout | null = null;
@@ -54,18 +58,18 @@ export class Callback {
     this.timer ??= setInterval(() => this.look(), LOOK_EVERY_MS).unref();
   }
 
-  /** Until the next start. */
+  /** Suspends polling until `start` is called. */
   pause(): void {
     if (this.timer !== null) clearInterval(this.timer);
     this.timer = null;
   }
 
-  /** The sidecar ends, and leaves its Postgres as it is to the next one. */
+  /** Disables further runs, because the sidecar is exiting and leaves PostgreSQL running for its successor. */
   leave(): void {
     this.left = true;
   }
 
-  /** Tells the last news. That run goes on without the sidecar. */
+  /** Reports the final state. That run can outlive the sidecar. */
   close(): void {
     this.pause();
     this.runs = false;
@@ -90,16 +94,19 @@ export class Callback {
   private ended(command: string, { event, role }: News, failure: string | null): void {
     const { log } = this.options;
     this.runs = false;
-    if (failure === null) log.info(`callbacks.${event} was told: ${role}`);
+    if (failure === null) log.info(`callbacks.${event} completed for role ${role}`);
     else
       log.warn(
         // `quorate report` omits the message of this event: the command and its output may contain secrets.
         { mark: "callback_failed", event, role },
-        `callbacks.${event} failed for ${role}: ${failure}; run it by hand: ${command} ${event} ${role} ...`,
+        `callbacks.${event} failed for role ${role}: ${failure}. Hint: run it manually: ${command} ${event} ` +
+          `${role} ...`,
       );
   }
 
-  /** Resolves to the reason of a failure. timeout(1) keeps the deadline, also after the end of the sidecar. */
+  /**
+   * Resolves to the reason for a failure, or null. timeout(1) enforces the deadline even after the sidecar has exited.
+   */
   private async run(command: string, { event, role }: News): Promise<string | null> {
     const { cluster, node, outputFile, environment, deadlineS = DEADLINE_S } = this.options;
     const limits = [`--kill-after=${KILL_AFTER_S}`, String(deadlineS)];
@@ -119,7 +126,7 @@ export class Callback {
       });
       if (code === 0) return null;
       const said = readFileSync(outputFile, "utf8").trim().slice(-OUTPUT_SHOWN);
-      const why = code === TIMED_OUT || code === null ? `it was ended after ${deadlineS} s` : `exit code ${code}`;
+      const why = code === TIMED_OUT || code === null ? `timed out after ${deadlineS} s` : `exit code ${code}`;
       return said === "" ? why : `${why}: ${said}`;
     } finally {
       closeSync(output);

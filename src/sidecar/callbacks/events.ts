@@ -1,4 +1,4 @@
-/** Sets up the commands that an administrator wants to be told by. Part of the composition root (sidecar.ts). */
+/** Wires up the configured callback commands. Part of the composition root (sidecar.ts). */
 import { join } from "node:path";
 import { snapshot } from "../../api/status_snapshot.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
@@ -17,7 +17,7 @@ interface CallbacksOptions {
   readonly logger: Logger;
 }
 
-/** None for events without a command, and none of a witness: as a replica it would be given to clients that read. */
+/** Omits events without a command. A witness has no callbacks: reported as a replica, it would be sent read traffic. */
 export function callbacksOf({ config, node, loop, clock, logger }: CallbacksOptions): readonly Callback[] {
   if (node.witness) return [];
   const commands = node.callbacks;
@@ -50,13 +50,18 @@ export function callbacksOf({ config, node, loop, clock, logger }: CallbacksOpti
   );
 }
 
-/** Null while the node neither leads nor follows. */
+/** Returns null while the node is neither leader nor follower. */
 type RoleNow = () => Role | null;
 
-/** A leader's sidecar that was restarted needs a moment until it knows that it still leads. Later, no role is `replica`. */
+/**
+ * A restarted sidecar needs a moment to confirm that it is still the leader. After this time, no role is reported as
+ * `replica`.
+ */
 const SETTLE_MS = 10_000;
 
-/** The first role, and each change. A node that led and knows no leader is a replica at once. */
+/**
+ * Reports the initial role and each change. A former leader becomes a replica immediately, even without a new leader.
+ */
 export function roleNews(roleNow: RoleNow, settleMs = SETTLE_MS): () => News | null {
   const startedMs = performance.now();
   let known = false;
@@ -68,7 +73,10 @@ export function roleNews(roleNow: RoleNow, settleMs = SETTLE_MS): () => News | n
   };
 }
 
-/** `on_start` once the node leads or follows, with its role, and `on_stop` once its Postgres is gone, with the last one. */
+/**
+ * Reports `on_start` with the role once the node is leader or follower, and `on_stop` with the last role once
+ * PostgreSQL exits.
+ */
 export function startNews(roleNow: RoleNow, runs: () => boolean): () => News | null {
   let last: News | null = null;
   let role: Role = "replica";

@@ -1,6 +1,7 @@
 /**
- * Makes a plain Postgres of the stopped data of a node. Until the last leader is proven, nothing changes. From then on the
- * node belongs to no cluster: its state is put aside first, and an interrupted order goes on where it ended.
+ * Converts a stopped node into a standalone PostgreSQL server. A primary is not changed until it is verified to be the
+ * last leader. Then the sidecar state is moved aside first, so that the node belongs to no cluster, and an interrupted
+ * run can be resumed.
  */
 
 import { existsSync } from "node:fs";
@@ -36,17 +37,17 @@ import { findDataDir } from "../state.js";
 import type { LeaveOrder, LeaveOutcome, Left } from "./steps.js";
 import { hbaLines, nextSteps, stepsOf } from "./steps.js";
 
-/** Of a sidecar that was stopped alone: its fuse stops Postgres after four to six times `detect`. */
+/** If only the sidecar was stopped, its fencing watchdog stops PostgreSQL after four to six times `detect`. */
 const POSTGRES_ENDS_MS = 30_000;
 const FUSE_LOOK_MS = 20;
 const LOOK_MS = 100;
-/** Written when the node is out of the cluster. An order that was interrupted before changed nothing. */
+/** Written when the node leaves the cluster. A run that was interrupted earlier has changed nothing. */
 const DECIDED = "decided";
 
-/** A process of root is Postgres' user afterwards. */
+/** Permanently drops root privileges, if any, to the PostgreSQL OS user. */
 export async function leaveCluster(order: LeaveOrder): Promise<LeaveOutcome> {
   const { data_dir } = order.node;
-  // Postgres' user may be unable to tell a missing folder from a closed one.
+  // The PostgreSQL OS user may be unable to distinguish a missing directory from an inaccessible one.
   if (!existsSync(data_dir)) return notHere(join(data_dir, "state"));
   const ofRoot = await openDebianFiles(postgresDirOf(order.node));
   try {
@@ -64,31 +65,36 @@ async function makePlain(order: LeaveOrder, ofRoot: ReadonlyMap<string, FileHand
   const decided = await readDecided(places.work);
   const hasState = existsSync(join(places.state, STATE_FILE_NAME));
   if (!hasState && decided === null) return notHere(places.state);
-  if (!(await holdsData(dataDir))) return no("no_data", `${dataDir} holds no Postgres`, "look at data_dir");
+  if (!(await holdsData(dataDir)))
+    return no("no_data", `${dataDir} is not a PostgreSQL data directory`, "check data_dir in the configuration");
   if (decided !== null && decided !== as.kind)
     return no(
       "other_role",
-      `${node.id} was being made a plain ${decided}`,
-      `finish that first: quorate leave${decided === "standby" ? " --standby" : ""}`,
+      `an interrupted command was converting ${node.id} to a standalone ${decided}`,
+      `complete that conversion first: quorate leave${decided === "standby" ? " --standby" : ""}`,
     );
   const locked = await lockDirectory(hasState ? places.state : places.work);
   if (locked.kind === "refused")
-    return no("sidecar_runs", locked.message, "quorate pause, and stop the sidecar of this node");
+    return no("sidecar_runs", locked.message, "run quorate pause, then stop the sidecar of this node");
   try {
     const { user, binaries } = await postgresOf(node);
     const start = startOptionsOf(node, { binaries: () => binaries, user, dataDir, stateDir: places.work });
     const running = order.dryRun ? ((await findPostmaster(dataDir))?.pid ?? null) : await stillRuns(start, order.warn);
-    // It looks for a Postgres in this directory a few times more, and would end the one that starts here.
+    // The previous fencing watchdog polls this directory a few more times, and would kill the server started below.
     if (running === null) await untilItsEnd(await previousFuse(places.state));
     if (running !== null)
-      return no("postgres_runs", `Postgres runs on ${dataDir} (process ${running})`, "stop it, then ask again");
+      return no(
+        "postgres_runs",
+        `PostgreSQL is running in ${dataDir} (PID ${running})`,
+        "stop PostgreSQL, then run the command again",
+      );
     const file = as.kind === "standby" && as.conninfo !== null ? passwordFileOf(as.conninfo) : null;
     const unread = file === null ? null : await whyNotRead(file);
     if (unread !== null)
       return no(
         "password_file",
-        `Postgres would not read the password file ${file}: ${unread}`,
-        `let it belong to ${user.name}, with mode 600, then ask again`,
+        `PostgreSQL would ignore password file ${file}: ${unread}`,
+        `set the owner of the file to ${user.name} and its mode to 600, then run the command again`,
       );
     const durable = decided === null ? await readState(order, places.state, dataDir) : null;
     const isProven = as.kind === "standby" || durable === null;
@@ -118,7 +124,10 @@ async function makePlain(order: LeaveOrder, ofRoot: ReadonlyMap<string, FileHand
   }
 }
 
-/** Puts the state of the sidecar aside. @param user writes down first that this is decided; null: that was done before. */
+/**
+ * Moves the sidecar state aside. @param user the owner of the marker file, which is written first; null if it already
+ * exists.
+ */
 async function belongToNone(
   { node, as }: LeaveOrder,
   { state, work }: { readonly state: string; readonly work: string },
@@ -148,7 +157,7 @@ async function finish(
     conninfo: as.kind === "standby" ? as.conninfo : null,
     ofRoot,
   });
-  // `pg_ctl restart` would take the command line of the sidecar from there.
+  // `pg_ctl restart` would reuse the sidecar's command line from this file.
   await rm(join(dataDir, "postmaster.opts"), { force: true });
   if (as.kind === "primary") await rm(join(dataDir, "standby.signal"), { force: true });
   await syncDirectory(dataDir);
@@ -158,8 +167,8 @@ async function finish(
 function notHere(state: string): LeaveOutcome {
   return no(
     "not_here",
-    `no sidecar has a state in ${state}`,
-    "give the command on the host of the node; if this is its host, nothing is left to do: it is a plain Postgres",
+    `no sidecar state found in ${state}`,
+    "run the command on the node's host; if this is that host, the node is already a standalone PostgreSQL server",
   );
 }
 
@@ -176,13 +185,16 @@ async function readDecided(work: string): Promise<"primary" | "standby" | null> 
   return said === "primary" || said === "standby" ? said : null;
 }
 
-/** The process id of a Postgres that does not end by itself. One that an interrupted order left is ended. */
+/** Waits for PostgreSQL to exit, and returns its PID if it does not. Fences a server left by an interrupted run. */
 async function stillRuns(start: SafeStartOptions, tell: LeaveOrder["warn"]): Promise<number | null> {
   let told = false;
   for (const deadline = deadlineAfter(POSTGRES_ENDS_MS); ; await delay(LOOK_MS)) {
     const postmaster = await findPostmaster(start.dataDir);
     if (postmaster === null) return null;
-    if (!told) tell(`waiting for Postgres (process ${postmaster.pid}), which ends some seconds after its sidecar`);
+    if (!told)
+      tell(
+        `waiting for PostgreSQL (PID ${postmaster.pid}) to exit, which happens a few seconds after its sidecar stops`,
+      );
     told = true;
     if (await wasStartedHere(start, postmaster)) await fence({ dataDir: start.dataDir });
     else if (deadline.hasPassed()) return postmaster.pid;
@@ -193,12 +205,15 @@ async function untilItsEnd(fuseBurns: () => boolean): Promise<void> {
   await pollUntil(deadlineAfter(POSTGRES_ENDS_MS), FUSE_LOOK_MS, () => !fuseBurns());
 }
 
-/** @throws if the state belongs to another node, or to other data. */
+/** @throws if the state belongs to another node or another data directory. */
 async function readState({ config, node }: LeaveOrder, directory: string, dataDir: string): Promise<Durable> {
   const file = new StateFile<Durable>({ directory, cluster: config.cluster, node: node.id, codec: durableCodec });
   const read = await file.read();
-  if (read.kind !== "ok") throw new Error(read.kind === "refused" ? read.refusal.message : `${file.path} is gone`);
+  if (read.kind !== "ok")
+    throw new Error(read.kind === "refused" ? read.refusal.message : `state file ${file.path} no longer exists`);
   const { systemIdentifier } = await readControlData(dataDir);
   if (read.value.systemIdentifier === String(systemIdentifier) && read.value.hadData) return read.value;
-  throw new Error(`the state of ${node.id} does not know the data in ${dataDir}: no sidecar has run that Postgres`);
+  throw new Error(
+    `state file of ${node.id} does not match the data in ${dataDir}: no sidecar has managed that PostgreSQL instance`,
+  );
 }

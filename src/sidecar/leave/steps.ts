@@ -1,4 +1,4 @@
-/** What an administrator does once the data of a node is that of a plain Postgres. */
+/** The request and result of `quorate leave`, and the follow-up steps that it prints for the administrator. */
 
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
@@ -13,11 +13,11 @@ import type { SafeStartOptions } from "../../postgres/server/start_options.js";
 export interface LeaveOrder {
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
-  /** What the node becomes. `conninfo`: how it finds its primary; null: the administrator writes that. */
+  /** The node's new role. `conninfo` becomes primary_conninfo; if it is null, the administrator sets that. */
   readonly as:
     | { readonly kind: "primary"; readonly heard: readonly HeardNode[] }
     | { readonly kind: "standby"; readonly conninfo: string | null };
-  /** Only looks for what stands in the way. */
+  /** Only checks the preconditions. */
   readonly dryRun: boolean;
   readonly warn: (text: string) => void;
 }
@@ -31,13 +31,13 @@ export interface Left {
 export type LeaveOutcome =
   | { readonly left: Left; readonly refusal: null }
   | { readonly left: null; readonly refusal: LeaveRefusal }
-  /** The answer to a dry run: what the order would do, in this order. */
+  /** The result of a dry run: the steps that would be performed, in order. */
   | { readonly left: null; readonly refusal: null; readonly would: readonly string[] };
 
-/** Without lines of the operator, Quorate lets all clients in that know a password. */
+/** Without configured pg_hba.conf lines, Quorate accepts any client that authenticates with a password. */
 const DEFAULT_HBA = "host all all all scram-sha-256";
 
-/** The lines that were in force for clients, and one for each standby if there is none. */
+/** Returns the client lines that were in effect, plus a replication line for each standby if there is none. */
 export function hbaLines({ nodes }: ClusterConfig, { id, postgres }: NodeConfig): readonly string[] {
   const lines = postgres.hba.length > 0 ? postgres.hba : [DEFAULT_HBA];
   if (letsStandbysIn(lines)) return lines;
@@ -45,7 +45,7 @@ export function hbaLines({ nodes }: ClusterConfig, { id, postgres }: NodeConfig)
   return [...lines, ...[...others].map((address) => `host replication all ${address} scram-sha-256`)];
 }
 
-/** Those that can become standbys. */
+/** Returns the other nodes that can become standbys. */
 function othersWithData(nodes: ClusterConfig["nodes"], self: string): readonly NodeConfig[] {
   return nodes.filter(({ id, witness }) => id !== self && !witness);
 }
@@ -54,18 +54,15 @@ function addressOf(host: string): string {
   return /^\d+(\.\d+){3}$/.test(host) ? `${host}/32` : host.includes(":") ? `${host}/128` : host;
 }
 
-/** What the order does, for a dry run. */
+/** Describes the steps for a dry run. */
 export async function stepsOf({ node, as }: LeaveOrder, dataDir: string): Promise<readonly string[]> {
   const { folder } = await usualConfig(dataDir);
   return [
-    `put the state of the sidecar aside, as ${join(node.data_dir, "state.left-...")}: ${node.id} belongs to no cluster then`,
-    ...(as.kind === "standby"
-      ? []
-      : [
-          "begin a timeline of its own",
-          "remove the schema, the roles and the slots of the sidecars from the database",
-        ]),
-    `write the settings and the lines for clients that were in force into the files in ${folder}, and keep a copy of each`,
+    `move the sidecar state to ${join(node.data_dir, "state.left-...")}, after which ${node.id} belongs to no ` +
+      "cluster",
+    ...(as.kind === "standby" ? [] : ["start a new timeline", "drop Quorate's schema, roles and replication slots"]),
+    `write the current settings and pg_hba.conf lines to the configuration files in ${folder}, keeping a backup ` +
+      "of each file",
   ];
 }
 
@@ -85,18 +82,19 @@ export function nextSteps({ order, start, files, ended: { roles, refused: undone
   const witnesses = config.nodes.filter(({ witness }) => witness).map(({ id }) => id);
   const conninfo = `host=${node.host} port=${node.postgres.port} user=${role} passfile=FILE`;
   return [
-    ...(refused === null ? [] : [`mend ${conf}, which Postgres refuses: ${refused}`]),
+    ...(refused === null ? [] : [`fix ${conf}, which PostgreSQL rejects: ${refused}`]),
     ...(revived.length === 0
       ? []
-      : [`look at ${conf}: Quorate did not use its lines for ${revived.join(", ")}, and Postgres does again`]),
+      : [`review ${conf}: its lines for ${revived.join(", ")} were ignored under Quorate and now take effect again`]),
     ...(as.kind === "standby" && as.conninfo === null
-      ? [`write primary_conninfo = 'host=... user=... passfile=FILE' into ${conf}`]
+      ? [`set primary_conninfo = 'host=... user=... passfile=FILE' in ${conf}`]
       : []),
-    "let no sidecar start here again: systemctl disable quorate",
-    `start Postgres: ${startCommand(place.debian, start)}`,
+    "prevent the sidecar from starting again: systemctl disable quorate",
+    `start PostgreSQL: ${startCommand(place.debian, start)}`,
     ...undone.map(
       ({ database, statement, reason }) =>
-        `remove what the sidecars made in database ${database}, which Postgres refused (${reason}): mend that, then run in psql: ${statement}`,
+        `drop the remaining Quorate objects in database ${database}, which failed (${reason}); fix the cause, ` +
+        `then run in psql: ${statement}`,
     ),
     ...(as.kind === "standby" || others.length === 0
       ? []
@@ -104,17 +102,20 @@ export function nextSteps({ order, start, files, ended: { roles, refused: undone
           ...(roles.length > 0
             ? []
             : [
-                `make a role for the standbys, in psql: create role ${role} login replication; then \\password ${role}`,
+                `create a replication role for the standbys, in psql: create role ${role} login replication; ` +
+                  `then \\password ${role}`,
               ]),
-          `on the hosts of ${others.join(" and ")}, write ${node.host}:${node.postgres.port}:*:${role}:PASSWORD into a FILE that Postgres' user owns (mode 600), stop the sidecar and run: quorate leave --standby '${conninfo}'`,
+          `on the hosts of ${others.join(" and ")}, write ${node.host}:${node.postgres.port}:*:${role}:PASSWORD ` +
+            "to a FILE owned by the PostgreSQL OS user (mode 600), stop the sidecar and run: quorate leave " +
+            `--standby '${conninfo}'`,
         ]),
     ...(as.kind === "standby" || witnesses.length === 0
       ? []
-      : [`on the hosts of ${witnesses.join(" and ")}, which have no data, stop the sidecar for good`]),
+      : [`on the witness hosts (${witnesses.join(" and ")}), which have no data, stop and disable the sidecar`]),
   ];
 }
 
-/** It is pasted into a shell. */
+/** Returns a command that can be pasted into a shell. */
 export function startCommand(
   debian: string | null,
   { binaries, dataDir, user }: Pick<SafeStartOptions, "binaries" | "dataDir" | "user">,

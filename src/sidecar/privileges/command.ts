@@ -1,5 +1,5 @@
 /**
- * A command of root becomes Postgres' user before it touches the directories of a node, as a sidecar does:
+ * Like the sidecar, a command run as root switches to the PostgreSQL OS user before it accesses a node's directories:
  * docs/security/threat-model.md#running-as-root
  */
 import { closeSync, constants, openSync, readFileSync } from "node:fs";
@@ -13,24 +13,24 @@ import { programsOf, userOf } from "./node_user.js";
 
 const isRoot = () => process.geteuid?.() === 0;
 
-/** Root may have had to copy them to where Postgres' user can run them. */
+/** Binaries located as root, which may have had to copy them to where the PostgreSQL OS user can execute them. */
 let foundAsRoot: Fitting | null = null;
 
-/** For good. Does nothing unless the process is root. What needs root later must be at hand by then. */
+/** Permanently drops root privileges, if any. Acquire everything that requires root beforehand. */
 export async function leaveRootFor(node: NodeConfig): Promise<void> {
   if (!isRoot()) return;
   const user = await userOf(node);
-  // `postgresOf` says later why there are none.
+  // If there are no binaries, `postgresOf` reports the reason later.
   foundAsRoot = await programsOf(node, user).catch(() => null);
   becomeForGood(user);
 }
 
-/** The same, for a data directory that may belong to no node yet. */
+/** Like `leaveRootFor`, for a data directory that may not belong to a node yet. */
 export async function leaveRootForOwner(dataDir: string): Promise<void> {
   if (isRoot()) becomeForGood(await chooseOsUser({ dataDir }));
 }
 
-/** Leaves root as well. @throws if there are no programs of Postgres. */
+/** Also drops root privileges. @throws if no PostgreSQL binaries are found. */
 export async function postgresOf(node: NodeConfig): Promise<{ readonly user: OsUser; readonly binaries: Binaries }> {
   await leaveRootFor(node);
   const user = await chooseOsUser({});
@@ -39,12 +39,12 @@ export async function postgresOf(node: NodeConfig): Promise<{ readonly user: OsU
 }
 
 /**
- * The text of a file below the directories of a node, for a command that has to stay root. It is read with the rights of
- * Postgres' user, who may have put a link or a pipe there.
+ * Reads a file in a node's directories for a command that must remain root. Uses the privileges of the PostgreSQL OS
+ * user, who could have placed a symbolic link or a FIFO there.
  */
 export async function readOfNode(node: NodeConfig, path: string): Promise<string> {
   if (!isRoot()) return readFile(path, "utf8");
-  // Postgres' user may be unable to tell a missing folder from a closed one.
+  // The PostgreSQL OS user may be unable to distinguish a missing directory from an inaccessible one.
   await lstat(node.data_dir);
   return asUser(await userOf(node), () => {
     const file = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);

@@ -1,6 +1,6 @@
 /**
- * Debian keeps the configuration of a Postgres in `/etc/postgresql`, where it may belong to root. Root opens these files for
- * a command that writes them once it is Postgres' user.
+ * Debian keeps the PostgreSQL configuration in `/etc/postgresql`, where root may own it. These files are opened as root
+ * so that a command can write them after dropping privileges.
  */
 import { statSync } from "node:fs";
 import { type FileHandle, open, readdir, readFile } from "node:fs/promises";
@@ -11,8 +11,9 @@ import { bentAt } from "./out_of_reach.js";
 const FILES = ["postgresql.conf", "pg_hba.conf", "start.conf"];
 
 /**
- * The files by their paths: those that only root can write or replace. Empty unless the process is root. Postgres is
- * found by the very words of its configuration: a link at `dataDir` could lead to another one.
+ * Opens the files that only root can write or replace, keyed by path. Empty unless the process is root. The cluster is
+ * matched by the literal data_directory in its configuration, because a symbolic link at `dataDir` could point to
+ * another cluster.
  */
 export async function openDebianFiles(dataDir: string): Promise<ReadonlyMap<string, FileHandle>> {
   const opened = new Map<string, FileHandle>();
@@ -34,7 +35,7 @@ function isRoots(path: string): boolean {
   return info?.isFile() === true && info.uid === 0 && (info.mode & 0o022) === 0;
 }
 
-/** Folders as `/etc/postgresql/15/main`. */
+/** Lists directories such as `/etc/postgresql/15/main`. */
 async function clustersIn(root: string): Promise<readonly string[]> {
   const below = async (folder: string) =>
     (await readdir(folder).catch(() => [])).map((name) => join(folder, name)).filter((path) => bentAt(path) === null);

@@ -1,6 +1,6 @@
 /**
- * Gives the directories of a node to Postgres' user. Root follows no link that this user could have planted, and hands
- * over nothing that this user could have put there.
+ * Transfers ownership of a node's directories to the PostgreSQL OS user. Root never follows a link that this user could
+ * have created, and never changes the owner of a file that this user could have placed there.
  */
 import {
   closeSync,
@@ -28,17 +28,17 @@ export interface NodeDirectories {
   readonly user: OsUser;
 }
 
-/** Others may pass through, and may not look around. */
+/** Other users can traverse the directory but not list it. */
 const PASSABLE = 0o711;
-/** How the files begin that an earlier version wrote as root: the state, the lock, the passwords. */
+/** Matches the start of the files that older sidecars wrote as root: state file, lock file and credentials. */
 const OWN_FILE = /^(QUORATE-STATE \d|\{"pid":\d+,"startTicks":|\{"(superuser|replication)Password":)/;
 const HEAD_BYTES = 4096;
 const { O_RDONLY, O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK } = constants;
 
 /**
- * Makes the data directory with the state directory in it, and gives both to the user. What root owned until now, since
- * an earlier version ran as root, is given as well. If root cannot do so safely, nothing is given: the sidecar then
- * finds, as this user, that it may not write there.
+ * Creates data_dir and its state directory, and makes the user their owner, including files left by an older sidecar
+ * that ran as root. If this cannot be done safely, no ownership changes, and the sidecar later fails with a permission
+ * error.
  */
 export function giveDirectories(options: NodeDirectories): void {
   const { dataDir, user } = options;
@@ -56,7 +56,7 @@ export function giveDirectories(options: NodeDirectories): void {
     const place = pathOf(inner, state);
     const sure = isOutOfReach(state, unprivileged) || isStateOf(inner, place, options);
     if (sure && isRoots(outer)) fchownSync(outer, user.uid, user.gid);
-    // After a return to the earlier version and back, files of root lie in a directory of the user.
+    // After a downgrade and another upgrade, the user's directory contains files owned by root.
     if (!isRoots(inner)) giveOwnFiles(place, user);
     else if (sure) {
       giveEntries(place, user);
@@ -72,7 +72,7 @@ function makeIfAllowed(path: string): void {
   try {
     mkdirSync(path, { recursive: true, mode: PASSABLE });
   } catch (error) {
-    // Root tries next, and reports what is wrong.
+    // The caller retries as root and reports any error.
     if (!hasCode(error, "EACCES", "EPERM")) throw error;
   }
 }
@@ -86,26 +86,30 @@ function makeAsRoot(path: string): void {
   }
 }
 
-/** Leads to the directory that is open, whatever lies at its old path by now. Without /proc it is the old path. */
+/**
+ * Returns a path to the open directory that is not affected by later changes to `path`. Without /proc, returns `path`.
+ */
 function pathOf(fd: number, path: string): string {
   const open = `/proc/self/fd/${fd}`;
   return existsSync(open) ? open : path;
 }
 
-/** Whether only root could write in this directory until now. */
+/** Whether only root can write to this directory. */
 function isRoots(fd: number): boolean {
   const { uid, mode } = fstatSync(fd);
   return uid === 0 && (mode & 0o022) === 0;
 }
 
-/** Whether root itself keeps the state of this very node there: proof enough that the path was not bent. */
+/**
+ * Whether the directory is root's and contains this node's state file, which proves that the path was not redirected.
+ */
 function isStateOf(fd: number, place: string, { cluster, node }: NodeDirectories): boolean {
   if (!isRoots(fd)) return false;
   const identity = `{"cluster":${JSON.stringify(cluster)},"node":${JSON.stringify(node)},`;
   return withFile(join(place, STATE_FILE_NAME), (_, head) => head.split("\n")[1]?.startsWith(identity)) === true;
 }
 
-/** In a directory that only root could write: the files and directories that root owns there. Not what lies deeper. */
+/** For a directory that only root can write to: transfers the entries owned by root, without recursion. */
 function giveEntries(place: string, { uid, gid }: OsUser): void {
   for (const name of readdirSync(place)) {
     const path = join(place, name);
@@ -120,7 +124,10 @@ function giveEntries(place: string, { uid, gid }: OsUser): void {
   }
 }
 
-/** In a directory of the user, who may have moved any file there: only what root wrote as a sidecar. */
+/**
+ * For a directory of the user, who could have moved any file into it: transfers only files that a sidecar wrote as
+ * root.
+ */
 function giveOwnFiles(place: string, { uid, gid }: OsUser): void {
   for (const name of readdirSync(place)) {
     withFile(join(place, name), (fd, head) => {
@@ -130,7 +137,7 @@ function giveOwnFiles(place: string, { uid, gid }: OsUser): void {
   }
 }
 
-/** Calls `look` with the open file and its beginning, if a regular file lies at this path, and no link. */
+/** Calls `look` with the open file and its first bytes, if the path is a regular file and not a symbolic link. */
 function withFile<T>(path: string, look: (fd: number, head: string) => T): T | null {
   if (lstatSync(path, { throwIfNoEntry: false })?.isFile() !== true) return null;
   const fd = openSync(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);

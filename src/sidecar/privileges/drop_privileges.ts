@@ -1,6 +1,7 @@
 /**
- * A sidecar that is started as root does here what only root can, and then becomes Postgres' user for good. It reads
- * and writes below the node's directories only as that user, who could plant links there: docs/security/threat-model.md#running-as-root
+ * A sidecar started as root performs its privileged setup here, then permanently switches to the PostgreSQL OS user. It
+ * accesses the node's directories only as that user, who could create symbolic links there:
+ * docs/security/threat-model.md#running-as-root
  */
 import { constants, existsSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
@@ -19,18 +20,18 @@ import { closedFiles, mayOpen, programsOf, userOf } from "./node_user.js";
 import { type OpenPorts, openPorts, UNPRIVILEGED } from "./open_ports.js";
 import { bentAt, isOutOfReach } from "./out_of_reach.js";
 
-/** What the sidecar keeps from the time when it was root. */
+/** Resources acquired before dropping root privileges. */
 export interface FromRoot {
-  /** Null: to be looked for. */
+  /** Null if the binaries still have to be located. */
   readonly programs: Fitting | null;
-  /** Null: the sidecar reads the files itself. */
+  /** Null if the sidecar reads the files itself. */
   readonly tlsFiles: TlsFiles | null;
-  /** The open record file; null: there is none, or the sidecar opens it itself. */
+  /** The open recording file. Null if there is none or the sidecar opens it itself. */
   readonly record: FileHandle | null;
   readonly openPorts: OpenPorts;
 }
 
-/** What is left of it for the next sidecar of this process: ports are closed with the first one. */
+/** Returns the resources that remain for the next sidecar in this process. The first sidecar closes the ports. */
 export function forNext(root: FromRoot): FromRoot {
   return { ...root, programs: null, openPorts: new Map() };
 }
@@ -49,13 +50,15 @@ export async function leaveRoot(
   giveDirectories({ dataDir: data_dir, cluster: config.cluster, node: node.id, user });
   if (!existsSync(data_dir))
     throw new StartRefused(
-      `user ${user.name} may not make ${data_dir}, and root makes nothing where that user could move it; type: ` +
-        `install -d -o ${shellWord(user.name)} ${shellWord(data_dir)}`,
+      `could not create directory ${data_dir}: user ${user.name} has no permission, and root does not create ` +
+        `directories where that user could move them. Hint: run install -d -o ${shellWord(user.name)} ` +
+        `${shellWord(data_dir)}`,
     );
   const closed = await closedDirectory(user, data_dir);
   if (closed !== null)
     throw new StartRefused(
-      `user ${user.name} may not enter ${closed}; give it x permission there, or put data_dir elsewhere`,
+      `could not access data_dir: user ${user.name} has no search permission on ${closed}. Hint: grant execute ` +
+        "(x) permission on that directory, or choose another data_dir.",
     );
   const programs = node.witness ? null : await programsOf(node, user);
   const record = recordPath === null ? null : await openRecord(recordPath, user);
@@ -65,7 +68,7 @@ export async function leaveRoot(
   return { programs, tlsFiles, record, openPorts: ports };
 }
 
-/** What reads the TLS files if only root may; null: this user may read all of them. */
+/** Returns a privileged reader for the TLS files, or null if the user can read all of them. */
 async function rootFiles(paths: TlsPaths, user: OsUser): Promise<TlsFiles | null> {
   const closed = await closedFiles(paths, user);
   if (closed.length === 0) return null;
@@ -74,24 +77,28 @@ async function rootFiles(paths: TlsPaths, user: OsUser): Promise<TlsFiles | null
   return new RootFiles(paths, new Set(Object.values(paths).filter((path) => bentAt(path) === null)));
 }
 
-/** Root opens the file only where this user cannot: a link of this user's would lead root to any file. */
+/**
+ * Opens the file as root only at a path that the user cannot modify: a symbolic link could otherwise make root open any
+ * file.
+ */
 async function openRecord(path: string, user: OsUser): Promise<FileHandle | null> {
   if (mayOpen(path, O_RDWR | O_APPEND | O_CREAT, user)) return null;
   const groups = asUser(user, () => process.getgroups?.() ?? []);
   if (!isOutOfReach(path, { uid: user.uid, groups }))
     throw new StartRefused(
-      `--record: ${path} cannot be written by ${user.name}, as whom the sidecar runs; remove it, or name another file`,
+      `--record: could not open ${path} for writing as user ${user.name}, which the sidecar runs as. Hint: ` +
+        "remove the file or specify another one.",
     );
   return open(path, O_RDWR | O_APPEND | O_CREAT | O_NOFOLLOW, 0o600);
 }
 
 /**
- * Why a sidecar that was root once, and is Postgres' user for good, cannot begin anew with these values; null: it can.
- * Root has opened the low ports, and the process that reads the TLS files as root knows the old paths alone.
+ * Returns why a sidecar that has dropped root privileges cannot reload with this configuration, or null if it can.
+ * Privileged ports were opened as root, and the privileged TLS reader is restricted to the old paths.
  */
 export function needsRoot(now: NodeConfig, next: NodeConfig, { tlsFiles }: FromRoot): string | null {
   if (tlsFiles !== null && JSON.stringify(now.tls) !== JSON.stringify(next.tls))
-    return "only root may read the TLS files, and the file names others than before";
+    return "the TLS file paths have changed, and only root can read the TLS files";
   const low = [next.port, next.http.port].find((port) => port !== null && port < UNPRIVILEGED);
-  return low == null ? null : `only root may open the port ${low}`;
+  return low == null ? null : `only root can listen on port ${low}`;
 }

@@ -1,4 +1,4 @@
-/** Postgres' user of a node of this host, the programs that this user runs, and the files that this user may open. */
+/** Resolves the PostgreSQL OS user of a local node, the binaries that it runs, and the files that it can open. */
 import { closeSync, constants, existsSync, lstatSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { type NodeConfig, postgresDirOf } from "../../config/cluster_config.js";
@@ -11,7 +11,10 @@ import { type Fitting, findFitting, majorOfData } from "../../postgres/programs/
 import type { TlsPaths } from "../../tls/material.js";
 import { bentAt } from "./out_of_reach.js";
 
-/** The data may be a link, which this user could bend to the folder of another user. The state tells who ran the sidecar. */
+/**
+ * Prefers the owner of the state directory: the data directory can be a link that this user could point at another
+ * user's data.
+ */
 export function userOf(node: NodeConfig): Promise<OsUser> {
   const keptBy = lstatSync(join(node.data_dir, "state"), { throwIfNoEntry: false })?.uid ?? null;
   return chooseOsUser({ dataDir: postgresDirOf(node), keptBy });
@@ -33,18 +36,18 @@ export function mayOpen(path: string, flags: number, user: OsUser): boolean {
   }
 }
 
-/*
- * TLS files that Postgres' user may not read. A small process goes on to read them as root, and would print any file of root's if
- * somebody else could bend their paths.
+/**
+ * TLS files that the PostgreSQL OS user cannot read. A helper process keeps reading them as root, and would disclose
+ * any of root's files if another user could redirect their paths.
  */
 
 export interface ClosedFile {
   readonly name: keyof TlsPaths;
-  /** Why no process of root may read it for the sidecar; null: it may. */
+  /** Why the file cannot safely be read as root, or null if it can. */
   readonly trouble: Trouble | null;
 }
 
-/** The files that this user may not read. A missing one is for whoever reads it. */
+/** Lists the files that the user cannot read. A missing file is reported later, when it is read. */
 export async function closedFiles(paths: TlsPaths, user: OsUser): Promise<readonly ClosedFile[]> {
   const closed: ClosedFile[] = [];
   for (const name of ["ca", "cert", "key"] as const) {
@@ -61,9 +64,12 @@ async function troubleOf(path: string, place: string, user: OsUser): Promise<Tro
   const isReachable = (await closedDirectory(user, path)) === null;
   return {
     code: "tls_file_of_root",
-    text: `${user.name}, as whom the sidecar runs, may not read ${path}, and others than root can change ${place} on the way to it`,
+    text:
+      `sidecar user ${user.name} cannot read ${path}, and reading it as root is unsafe because other users can ` +
+      `modify ${place}`,
     next: isReachable
-      ? `let that user have it: chown ${user.name} ${file} && chmod 600 ${file}`
-      : `copy it to a folder of root's, and name it there: install -D -m 600 ${file} /etc/quorate/tls/${shellWord(path.split("/").at(-1) ?? "")}`,
+      ? `make the file readable by that user: chown ${user.name} ${file} && chmod 600 ${file}`
+      : `copy the file to a directory owned by root and configure that path: install -D -m 600 ${file} ` +
+        `/etc/quorate/tls/${shellWord(path.split("/").at(-1) ?? "")}`,
   };
 }

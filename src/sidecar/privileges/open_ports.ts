@@ -3,13 +3,13 @@ import type { NodeConfig } from "../../config/cluster_config.js";
 import { listenError, listenFirst, listenOn } from "../../transport/listening.js";
 import { StartRefused } from "../state.js";
 
-/** Listening servers, by port. Whoever serves the port takes the socket over. */
+/** Listening servers by port. The component that serves a port takes over its socket. */
 export type OpenPorts = ReadonlyMap<number, Server>;
 
-/** Only root may open a lower port. */
+/** Only root can listen on a lower port. */
 export const UNPRIVILEGED = 1024;
 
-/** Opens the ports of this node that its sidecar could not open later, as Postgres' user. */
+/** Opens the ports that the sidecar cannot open after dropping root privileges. */
 export async function openPorts({ id, host, port, http }: NodeConfig, httpHost: string): Promise<OpenPorts> {
   const opened = new Map<number, Server>();
   if (port < UNPRIVILEGED) {
@@ -19,14 +19,14 @@ export async function openPorts({ id, host, port, http }: NodeConfig, httpHost: 
     opened.set(port, server);
   }
   if (http.port !== null && http.port < UNPRIVILEGED) {
-    // Without its HTTP port a sidecar serves all the same, and says why.
+    // The sidecar can run without its HTTP port, and logs the error when it tries again.
     const server = await open(httpHost, http.port).catch(() => null);
     if (server !== null) opened.set(http.port, server);
   }
   return opened;
 }
 
-/** Why the sidecar could not listen where its changed configuration says; null: it could. */
+/** Returns why the sidecar cannot listen on its newly configured port, or null if it can. */
 export async function portTrouble(now: NodeConfig, { id, host, port }: NodeConfig): Promise<string | null> {
   if (port === now.port) return null;
   try {

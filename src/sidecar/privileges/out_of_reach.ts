@@ -1,7 +1,8 @@
+/** Checks whether an unprivileged user could redirect a path that root is about to use. */
 import { lstatSync, readlinkSync, type Stats } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 
-/** A user without rights, and every group that this user is in. */
+/** An unprivileged user and all of its groups. */
 export interface Unprivileged {
   readonly uid: number;
   readonly groups: readonly number[];
@@ -11,15 +12,15 @@ const LINKS_MAX = 40;
 const STICKY = 0o1000;
 
 /**
- * Whether this user has no say in where the path leads: can replace no directory and no link on the way. What is
- * missing at its end counts as out of reach if its directory is.
+ * Whether the user is unable to replace any directory or symbolic link in the path. A missing final part is safe if its
+ * parent is.
  */
 export function isOutOfReach(path: string, user: Unprivileged): boolean {
   const owns = (uid: number) => uid === user.uid;
   return reachedAt(path, { owns, mayWrite: (info) => mayWrite(info, user), takesFiles: true }) === null;
 }
 
-/** The first place on the way at which anybody but root could make the path lead elsewhere; null: there is none. */
+/** Returns the first path component at which a user other than root could redirect the path, or null. */
 export function bentAt(path: string): string | null {
   return reachedAt(path, { owns: (uid) => uid !== 0, mayWrite: ({ mode }) => (mode & 0o022) !== 0, takesFiles: false });
 }
@@ -27,7 +28,7 @@ export function bentAt(path: string): string | null {
 interface Hands {
   readonly owns: (uid: number) => boolean;
   readonly mayWrite: (info: Stats) => boolean;
-  /** Whether a file of theirs at the end of the path is in their reach as well. */
+  /** Whether a final component that the untrusted user owns also counts as modifiable. */
   readonly takesFiles: boolean;
 }
 
@@ -43,7 +44,7 @@ function reachedAt(path: string, { owns, mayWrite, takesFiles }: Hands): string 
     const next = name === ".." ? dirname(at) : join(at, name);
     const info = lstatSync(next, { throwIfNoEntry: false });
     if (info === undefined) return shared ? at : null;
-    // In a directory that many may write to, such as /tmp, only root's own entries are certain to stay.
+    // In a shared directory such as /tmp, only entries owned by root cannot be replaced.
     if ((takesFiles && owns(info.uid)) || (shared && info.uid !== 0)) return next;
     if (info.isSymbolicLink()) {
       const target = readlinkSync(next);
@@ -51,7 +52,7 @@ function reachedAt(path: string, { owns, mayWrite, takesFiles }: Hands): string 
       if (target.startsWith("/")) at = "/";
       links++;
     } else if (info.isDirectory()) at = next;
-    // There, a second name for a file of root's could have been made by anybody.
+    // In a shared directory, anyone could have created a hard link to one of root's files.
     else return ahead.length === 0 && (info.nlink === 1 || !shared) ? null : next;
   }
   return path;

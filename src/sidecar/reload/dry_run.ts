@@ -8,9 +8,9 @@ import { closedFiles, userOf } from "../privileges/node_user.js";
 import { startOptionsOf } from "../start_options.js";
 
 /**
- * Why a sidecar that root starts could not read its TLS files, else what the Postgres of this machine refuses of a node's
- * configuration. A process of root is Postgres' user afterwards.
- * @throws if there is none that could try it.
+ * Validates a node's configuration on this host: first that a sidecar started as root can read the TLS files, then that
+ * PostgreSQL accepts the settings. Permanently drops root privileges, if any.
+ * @throws if no PostgreSQL binaries are available.
  */
 export async function tryNode(node: NodeConfig): Promise<readonly Refusal[]> {
   const closed = await closedTlsFiles(node);
@@ -23,15 +23,15 @@ export async function tryNode(node: NodeConfig): Promise<readonly Refusal[]> {
 
 async function closedTlsFiles(node: NodeConfig): Promise<readonly Refusal[]> {
   if (process.geteuid?.() !== 0 || node.tls === null) return [];
-  // The unit of a node that was never started may name any user.
+  // A node that has never been started can run as any user, depending on its unit.
   if (!existsSync(join(node.data_dir, "state"))) return [];
   const closed = await closedFiles(node.tls, await userOf(node));
   return closed.flatMap(({ name, trouble }) => (trouble === null ? [] : [{ ...trouble, key: ["tls", name] }]));
 }
 
 /**
- * Why the next sidecar of this node would stop the Postgres that runs, and start it anew; null: it would let it run. A
- * process of root is Postgres' user afterwards.
+ * Returns why the next sidecar would restart the running PostgreSQL server, or null if it would not. Permanently drops
+ * root privileges, if any.
  */
 export async function whyStartsAnew(node: NodeConfig): Promise<string | null> {
   const { user, binaries } = await postgresOf(node);

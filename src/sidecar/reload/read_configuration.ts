@@ -1,4 +1,4 @@
-/** Reads the configuration of a running sidecar again, and judges whether the sidecar can begin anew with it. */
+/** Rereads the configuration of a running sidecar and checks whether the sidecar can reload with it. */
 
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { loadConfig } from "../../config/load.js";
@@ -24,7 +24,7 @@ export type ReadAgain =
 export interface Asked {
   readonly now: Configured;
   readonly fromRoot: FromRoot | null;
-  /** Null: the sidecar has only just started. */
+  /** Null if the sidecar has only just started. */
   readonly seen: SeenCluster | null;
   readonly force: boolean;
 }
@@ -37,32 +37,38 @@ export async function readAgain({ now, fromRoot, seen, force }: Asked): Promise<
     kind: "refused",
     refusal: { code, reason, missing: [], nextStep },
   });
-  const onlyRoot = fromRoot === null ? "" : `; if only root may read it or a file that it names, ${onItsHost}`;
-  const mend = `mend ${file} on ${now.node.host}, then give the order again${onlyRoot}`;
+  const onlyRoot =
+    fromRoot === null ? "" : `; if only root can read that file or a file it references, run ${onItsHost}`;
+  const mend = `fix ${file} on ${now.node.host}, then run the command again${onlyRoot}`;
   const secrets = fromRoot === null ? "read" : "passwords";
   const read = await loadConfig({ file, env: process.env, secrets, node: id });
   if (read.kind === "refused")
     return refused("configuration_refused", read.problems.map(formatProblem).join("\n"), mend);
   const node = read.config.nodes.find((one) => one.id === id);
   if (node === undefined)
-    return refused("configuration_refused", `${file} names no ${id}, which this sidecar runs`, mend);
+    return refused("configuration_refused", `node ${id}, which this sidecar runs, is not defined in ${file}`, mend);
   const next = { config: read.config, node };
   const bound = whyBound(now, next) ?? (fromRoot === null ? null : needsRoot(now.node, node, fromRoot));
   if (bound !== null) return refused("needs_its_host", bound, onItsHost);
-  // A sidecar that ends for a port that is taken would not come back.
+  // Check the port first: a sidecar that exits because its port is in use could not start again.
   const taken = await portTrouble(now.node, node);
   if (taken !== null) return refused("configuration_refused", taken, mend);
   const problemAt = await placesIn(file);
-  const troubles = (await tryNode(node)).map((one) => problemAt(id, one.key, `${one.text}; next: ${one.next}`));
+  const troubles = (await tryNode(node)).map((one) => problemAt(id, one.key, `${one.text}; ${one.next}`));
   if (troubles.length > 0) return refused("configuration_refused", troubles.map(formatProblem).join("\n"), mend);
   const refusal = force || seen === null ? null : whyNotReload(seen, id, await whyStartsAnew(node));
   return refusal === null ? { kind: "taken", ...next } : { kind: "refused", refusal };
 }
 
-/** What only another start can change: the data would stay behind, or belong to another cluster. */
+/**
+ * Describes a change that requires a full restart, because the data would be left behind or belong to another cluster.
+ */
 function whyBound(now: Configured, next: Configured): string | null {
   if (now.config.cluster !== next.config.cluster)
-    return `the file is of the cluster ${next.config.cluster}, and this sidecar of ${now.config.cluster}`;
+    return (
+      `the configuration file is for cluster "${next.config.cluster}", but this sidecar belongs to cluster ` +
+      `"${now.config.cluster}"`
+    );
   const moved = now.node.data_dir !== next.node.data_dir || now.node.postgres.data_dir !== next.node.postgres.data_dir;
-  return moved ? "data_dir has changed, and the data lies in the old one" : null;
+  return moved ? "data_dir has changed, but the data is still in the old directory" : null;
 }

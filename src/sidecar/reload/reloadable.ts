@@ -1,6 +1,6 @@
 /**
- * A sidecar that begins anew with its changed configuration, in the same process. So it needs no program that starts it again, and
- * goes back to the old configuration if the new one does not work.
+ * Restarts the sidecar with a changed configuration inside the same process. This needs no supervisor, and allows a
+ * rollback to the old configuration if the new one fails.
  */
 
 import { stat } from "node:fs/promises";
@@ -14,10 +14,10 @@ import { redactText } from "../../telemetry/redact.js";
 import type { Ending, Sidecar } from "../local_node.js";
 import type { Configured, ReadAgain } from "./read_configuration.js";
 
-/** What `Admin/Configuration` tells of the file. */
+/** The load status of the configuration file, as reported by `Admin/Configuration`. */
 export interface Reading {
   readonly atMs: number;
-  /** The last file that was read and did not come into force; null: there is none. */
+  /** The most recent reload that failed, or null. */
   readonly failed: { readonly at: string; readonly reason: string } | null;
 }
 
@@ -31,8 +31,8 @@ export interface ReloadableParts {
 const UNDER_WAY: OrderRefusal = {
   code: "reload_under_way",
   missing: [],
-  reason: "the sidecar reads its configuration already, or stops",
-  nextStep: "wait until quorate status shows the node, then look at quorate config diff",
+  reason: "the sidecar is already reloading its configuration or is shutting down",
+  nextStep: "wait until quorate status shows the node, then check quorate config diff",
 };
 
 export async function startReloadable(first: Configured, parts: ReloadableParts): Promise<Sidecar> {
@@ -93,9 +93,9 @@ class Reloadable implements Sidecar {
       this.busy = false;
       return read;
     }
-    // Postgres has tried the settings meanwhile, which takes seconds. No sidecar begins in a process that ends.
+    // Validating the settings takes seconds, and a shutdown may have begun in the meantime.
     if (this.stopped) return { kind: "refused", refusal: UNDER_WAY };
-    // The answer leaves before the connection ends.
+    // Send the response before the connection is closed.
     this.change = nextTurn().then(() => this.replace({ now, reading, next: read, atMs }));
     return { kind: "begun" };
   }
@@ -109,14 +109,14 @@ class Reloadable implements Sidecar {
       );
       this.busy = false;
     } catch (error) {
-      this.fail(`it could not begin anew after it had read its configuration: ${explain(error)}`);
+      this.fail(`could not restart the sidecar after reloading the configuration: ${explain(error)}`);
     }
   }
 }
 
-/* The configuration that a sidecar runs with: what `quorate config diff` compares. */
+/** The running configuration, which `quorate config diff` compares with the file. */
 
-/** Passwords are not part of a configuration that is written as JSON. A command or a setting may hold one: it is blotted out. */
+/** Passwords are omitted when a configuration is serialized. Those embedded in commands or settings are redacted. */
 export async function configurationText(
   config: ClusterConfig,
   node: string,
@@ -132,9 +132,9 @@ export async function configurationText(
     node,
     file: resolve(file),
     read_at: new Date(atMs).toISOString(),
-    /** Null: this user may not look at the file. */
+    /** Null if this user cannot access the file. */
     changed_since: changedMs === null ? null : changedMs > atMs,
-    /** The last file that was read since and did not come into force, with the reason; null: there is none. */
+    /** The most recent failed reload since then, with its reason, or null. */
     reload_failed: failed === null ? null : { at: failed.at, reason: redactText(failed.reason) },
     values: JSON.parse(JSON.stringify(values), (_, value) => (typeof value === "string" ? redactText(value) : value)),
   });
