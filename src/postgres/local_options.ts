@@ -16,58 +16,64 @@ export interface LocalPostgresOptions {
   readonly incarnation: Incarnation;
   readonly start: SafeStartOptions;
   readonly walSegmentSizeMb?: number;
-  /** Asked when this node founds a cluster. */
+  /** Called when this node bootstraps a cluster. */
   readonly localeWanted?: () => LocaleWanted;
-  /** Data of this size may be rewound, so the sidecar does not count further: REWIND_FROM_BYTES by default. */
+  /** The data size from which a rewind is considered, and at which measuring stops. Defaults to REWIND_FROM_BYTES. */
   readonly rewindFromBytes?: number;
-  /** How much of its source a clone may take; by default any rate, two clones at a time. */
+  /** Defaults to an unlimited rate and two concurrent clones. */
   readonly clones?: CloneLimits;
-  /** Changes `start.binaries` to those of this major version of Postgres. @throws if they are not installed. */
+  /** Switches `start.binaries` to this major version. @throws if it is not installed. */
   readonly fitPrograms?: (major: number | null) => Promise<void>;
-  /** How much of Postgres' log is kept, older parts included; 64 MB by default. */
+  /** How much of the server log to keep, including rotated files. Defaults to 64 MB. */
   readonly logKeepBytes?: number;
-  /** How long each operation, and each part of a promotion, took, in ms. */
+  /** Receives the duration of each operation and each promotion phase, in milliseconds. */
   readonly timed: (what: string, ms: number) => void;
-  /** Tells of all troubles that `source` knows now; an empty list ends those that it told before. */
+  /** Replaces all problems reported by `source`. An empty list clears them. */
   readonly troubles: (source: string, troubles: readonly Trouble[]) => void;
-  /** Room that is held for the time when the disk is full; absent: none is. */
+  /** Disk space reserved for when the disk is full. Absent if none is reserved. */
   readonly reserve?: {
-    /** Called again and again while there is ample room. */
+    /** Called repeatedly while there is ample free space. */
     hold(): void;
-    /** @param all for a promotion; else a little, for the files of a start. */
+    /** @param all true to release everything for a promotion, false to release only enough for a start. */
     free(all: boolean): Promise<unknown>;
   };
   readonly report: (report: PostgresReport) => void;
-  /** A background step failed without harm; the core has no event for it. */
+  /** Logs a harmless failure of a background step for which the core has no event. */
   readonly warn: (text: string, cause: unknown) => void;
-  /** A line that pg_rewind printed. */
+  /** Receives each line of pg_rewind's output. */
   readonly said: (text: string) => void;
   readonly credentials: Passwords & {
-    /** @param adopted the superuser exists, and keeps its password unless the configuration names one. */
+    /** @param adopted true if the superuser already exists. It keeps its password unless one is configured. */
     ensure(adopted?: boolean): Promise<MadeCredentials>;
-    /** Calls `told` whenever other passwords are in force than before. */
+    /** Calls `told` whenever the passwords in effect change. */
     onChange(told: () => void): void;
   };
-  /** The address of a node's Postgres, and the node at an address. */
+  /** Returns the address of a node's server. `idAt` is the inverse. */
   readonly placeOf: (node: string) => Place | null;
-  /** The other members whose sidecars say that their Postgres runs: whether this one could follow them is looked at. */
+  /** The other members whose sidecars report a running server. This node checks whether it could follow them. */
   readonly running?: () => readonly NodeId[];
-  /** Absent: the server gets no health probes. */
+  /** If absent, no health probes run. */
   readonly health?: {
-    /** The role in which the server is probed now; null: it is not. */
+    /** The role in which the server is currently probed, or null if it is not probed. */
     readonly probedAs: () => "primary" | "standby" | null;
     readonly report: (report: ProbeReport) => void;
   };
-  /** The major version that a node runs; null: not known. */
+  /** Returns a node's PostgreSQL major version, or null if it is unknown. */
   readonly versionOf?: (node: string) => number | null;
   readonly idAt: (place: Place) => string | null;
-  /** The nodes for which a follower keeps WAL; null: not known. */
+  /** The nodes for which a follower retains WAL, or null if they are unknown. */
   readonly slots: () => readonly KeptSlot[] | null;
-  /** Told again and again while a move of databases concerns this cluster. @returns what the command is to hear of the clients. */
+  /**
+   * Called repeatedly while this cluster takes part in a migration. @returns the client status to report to the
+   * migration command.
+   */
   readonly moving?: (notes: MoveNotes | null) => string | null;
-  /** Told at once when Postgres seems to die, which ends the sessions of the sidecar first, and when one of them is back. */
+  /**
+   * Called with false as soon as the sidecar's sessions end, the first sign that PostgreSQL has died, and with true
+   * when one reconnects.
+   */
   readonly heard?: (isHeard: boolean) => void;
-  /** How this node came to lead its term, to be kept for people. */
+  /** How this node became leader of its term, recorded for operators. */
   readonly evidence: () => TermEvidence | null;
 }
 
@@ -76,6 +82,6 @@ export type ActionOf<Kind extends PostgresAction["kind"]> = Extract<PostgresActi
 export type RevokedFacts = Omit<Extract<KeeperReport, { readonly kind: "revoked" | "caught_up" }>, "kind" | "op">;
 
 export interface FoundOnDisk extends BootData {
-  /** The running Postgres, if the core may adopt it. */
+  /** The running server, if the core may reattach to it. */
   readonly running: FoundPostgres | null;
 }

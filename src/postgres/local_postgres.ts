@@ -1,8 +1,8 @@
 /**
- * The Postgres port: carries out the core's actions one at a time, and reports their outcome by event.
+ * Implements the PostgreSQL port: executes the core's actions one at a time and reports each outcome as an event.
  *
- * It decides nothing about consensus, and reports nothing that it has not verified. Operations wait in one queue. A
- * clone, an observation, a WAL heartbeat and a checkpoint run beside it.
+ * It makes no consensus decisions and reports only what it has verified. Operations share one queue. Clones,
+ * observations, WAL heartbeats and checkpoints run outside it.
  */
 
 import { existsSync } from "node:fs";
@@ -40,7 +40,7 @@ import { logInAt, ReachLook } from "./watch/reach_look.js";
 import { RoomLook } from "./watch/room_look.js";
 import { TimesLook } from "./watch/times_look.js";
 
-/** How long an operation under way may hold up a sidecar that is being restarted. */
+/** How long an operation in progress may delay a restart of the sidecar. */
 const LEAVE_MS = 2_000;
 
 const nothing = () => undefined;
@@ -63,14 +63,20 @@ export class LocalPostgres implements PostgresPort {
   private readonly queue = new OneAtATime<() => Promise<void>>((carryOut) =>
     Promise.all([this.fencing, this.lifetime.adopting]).then(carryOut),
   );
-  /** The core fences when its sidecar ends, and does not know how much time there is. */
+  /**
+   * Turns fencing into a clean stop. The core always fences at shutdown, because it cannot tell how much time is
+   * available.
+   */
   private cleanly = false;
   private catchingUp = new AbortController();
-  /** The Postgres that ran when the sidecar started, until the core has decided on it in its first step. */
+  /** The server that was running when the sidecar started, until the core decides on it in its first step. */
   private found: FoundInstance | null = null;
-  /** Operations wait for an emergency fence, and for the core's decision on what was found: it may end any Postgres. */
+  /**
+   * Operations wait for emergency fencing and for the core's decision on a running server, since either may kill any
+   * server.
+   */
   private fencing: Promise<void> = Promise.resolve();
-  /** Lets the operations go on once the core has decided on the Postgres that was found. */
+  /** Unblocks the operations once the core has decided on the running server. */
   private decided: () => void = nothing;
 
   constructor(options: LocalPostgresOptions) {
@@ -81,7 +87,8 @@ export class LocalPostgres implements PostgresPort {
     this.room = new RoomLook(options, lifetime.closing.signal);
     lifetime.on("gone", (reason) => {
       this.observer.pause();
-      // Nobody waits for another look: the others elect as soon as they hear of it.
+      // Use the last disk check instead of waiting for a new one: the other nodes start an election as soon as they are
+      // notified.
       const full = this.room.last?.trouble;
       report({ kind: "exited", reason: full == null ? reason : `${reason}; ${full.text}` });
     });
@@ -99,7 +106,7 @@ export class LocalPostgres implements PostgresPort {
       {
         report,
         troubles: options.troubles,
-        // Before it has joined, a node cannot log in anywhere.
+        // A node has no credentials until it has joined.
         others: () => (credentials.current() === null ? [] : (options.running?.() ?? [])),
         tryOut: (node) => logInAt(node, sources, as),
       },
@@ -140,8 +147,8 @@ export class LocalPostgres implements PostgresPort {
   }
 
   /**
-   * Runs before the first step, and never changes data. Finishes a swap that a crash interrupted, ends a Postgres that
-   * is not provably ours, and tells the core what is there.
+   * Runs before the core's first step and never modifies data. Completes an interrupted swap, fences a server that is
+   * not provably this node's, and returns what it found.
    */
   async inspect(): Promise<FoundOnDisk> {
     const { dataDir, user } = this.options.start;
@@ -164,14 +171,15 @@ export class LocalPostgres implements PostgresPort {
     };
   }
 
-  private readonly count = () => this.background("counting the data", () => this.following.rejoinCheck.count());
+  private readonly count = () =>
+    this.background("measuring the data directory", () => this.following.rejoinCheck.count());
 
-  /** The address of another node is known now, or is another one than before. */
+  /** Called when another node's address becomes known or changes. */
   moved(node: NodeId): void {
     this.queue.push(() => this.following.redirect(node));
   }
 
-  /** The core has decided to go on with the Postgres that was found. */
+  /** Reattaches to the running server, as decided by the core. */
   private adopt(followers: readonly NodeIdentity[]): void {
     const { found } = this;
     this.found = null;
@@ -183,15 +191,15 @@ export class LocalPostgres implements PostgresPort {
       this.lifetime.adopt(found);
       this.names.ownCopy.keep(instance, facts.as.kind === "primary" ? facts.as.syncStandbyNames : null);
       this.inTurn(() => this.door.renew()).catch((error: unknown) =>
-        this.options.warn("changed lines of postgres.hba are not in force", error),
+        this.options.warn("could not apply the changes to postgres.hba", error),
       );
     }
     this.decided();
   }
 
   /**
-   * Runs after the first step, and ends a Postgres that the core did not adopt. It must end before any other action,
-   * and before the previous sidecar's fuse is stopped: until then that fuse guards it.
+   * Runs after the core's first step, and fences a running server that the core did not accept. This must happen before
+   * any other action, and before the previous sidecar's watchdog, which guards the server until then, is stopped.
    */
   async endUnadopted(): Promise<void> {
     const { found } = this;
@@ -206,8 +214,8 @@ export class LocalPostgres implements PostgresPort {
   }
 
   /**
-   * Ends everything of ours but Postgres, because the sidecar is being restarted. An operation under way gets a moment
-   * to finish. The next sidecar looks at what it leaves behind.
+   * Stops everything except PostgreSQL, for a restart of the sidecar. An operation in progress gets a short time to
+   * finish. The next sidecar inspects whatever state it leaves.
    */
   async leave(): Promise<void> {
     this.lifetime.closing.abort();
@@ -225,7 +233,7 @@ export class LocalPostgres implements PostgresPort {
 
   perform(op: OpId, action: PostgresAction): void {
     const { lifetime, door, names, following, leading, rejoining } = this;
-    /** Carries an operation out behind those before it, and reports its outcome. */
+    /** Queues an operation and reports its outcome. */
     const operate = (run: () => Promise<PostgresReport>) => this.queue.push(() => this.carryOut(op, action.kind, run));
     switch (action.kind) {
       case "adopt":
@@ -238,7 +246,7 @@ export class LocalPostgres implements PostgresPort {
       case "emergency_fence":
         return this.emergencyFence(immediate());
       case "checkpoint":
-        return this.background("the checkpoint after a promotion", async () => {
+        return this.background("checkpoint after promotion", async () => {
           await lifetime.checkpoint();
           this.options.report({ kind: "checkpointed", op });
         });
@@ -250,7 +258,7 @@ export class LocalPostgres implements PostgresPort {
       case "follow":
         return operate(() => following.follow(action).then(() => ({ kind: "following", op })));
       case "catch_up":
-        // The cancellation does not queue, so it may arrive before the catch-up begins.
+        // Cancellation bypasses the queue, so it may arrive before the catch-up begins.
         this.catchingUp = new AbortController();
         return operate(() =>
           following.catchUp(action, this.catchingUp.signal).then((facts) => ({ kind: "caught_up", op, ...facts })),
@@ -278,16 +286,16 @@ export class LocalPostgres implements PostgresPort {
       case "drain":
         return operate(() => door.drain(action.deadlineMs).then(() => ({ kind: "door_set", op, open: false })));
       case "write_wal_heartbeat":
-        return this.background("the WAL heartbeat", () => leading.writeWalHeartbeat());
+        return this.background("WAL heartbeat", () => leading.writeWalHeartbeat());
 
       case "clone":
-        return this.background("a clone", () => rejoining.clone(op, action));
+        return this.background("clone", () => rejoining.clone(op, action));
       case "cancel_clone":
         return rejoining.cancelClone();
       case "swap":
         return operate(() => rejoining.swap(action).then(() => ({ kind: "swapped", op })));
       case "discard_old":
-        return this.background("removing the data that a clone replaced", () => rejoining.discardOld());
+        return this.background("removing the old data directory after a clone", () => rejoining.discardOld());
       case "rewind":
         return operate(() => rejoining.rewind(op, action).then(() => ({ kind: "rewound", op })));
       default:
@@ -299,21 +307,25 @@ export class LocalPostgres implements PostgresPort {
     this.permits.give(op);
   }
 
-  /** @param after this step's messages go first: other nodes elect by them, and reading /proc blocks this process. */
+  /**
+   * @param after delays fencing until this step's messages are sent. Other nodes need them for the election, and
+   * reading /proc blocks this process.
+   */
   emergencyFence(after?: Promise<void>): void {
     const postmaster = this.lifetime.instance?.running.process;
     const now = () => fence({ dataDir: this.options.start.dataDir, graceMs: 0, postmaster });
     const fenced = after?.then(now) ?? now();
     this.fencing = fenced.then(nothing, nothing);
-    this.background("the emergency fence", async () => {
+    this.background("emergency fencing", async () => {
       await fenced;
       this.options.report({ kind: "gone" });
     });
   }
 
   /**
-   * Fences Postgres, then ends the rest. An operation under way may start Postgres: await it, then fence again.
-   * @param cleanly gives a follower's Postgres the time for a clean stop first.
+   * Fences PostgreSQL, then stops everything else. An operation in progress may start PostgreSQL again, so this waits
+   * for it and fences a second time.
+   * @param cleanly first gives a follower's server time to shut down cleanly.
    */
   async close(cleanly = false): Promise<void> {
     this.cleanly = cleanly;
@@ -322,7 +334,7 @@ export class LocalPostgres implements PostgresPort {
     this.queue.clear();
     this.observer.stop();
     if (cleanly) {
-      // An operation before the stop gets as much time as the stop itself.
+      // An operation in progress gets as much time as the shutdown itself.
       await withTimeout(this.queue.idle, STOP_DEADLINE_MS, () => undefined, { ref: false });
       await this.lifetime.stop();
     }
@@ -334,7 +346,7 @@ export class LocalPostgres implements PostgresPort {
     await removeSocketDir(this.options.start);
   }
 
-  /** Who led when and why, by this node's copy of the log. @throws when Postgres does not answer. */
+  /** Returns the leadership history from this node's replica. @throws if PostgreSQL does not respond. */
   leadershipLog(): Promise<LeadershipLog> {
     return this.leaderships.read();
   }
@@ -355,7 +367,7 @@ export class LocalPostgres implements PostgresPort {
     }
   }
 
-  /** Runs this once no operation is under way. */
+  /** Runs a function in the operation queue. */
   private readonly inTurn = (run: () => Promise<void>) =>
     new Promise<void>((done, fail) => this.queue.push(() => run().then(done, fail)));
 

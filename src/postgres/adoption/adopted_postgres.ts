@@ -1,6 +1,6 @@
 /**
- * Stands before the Postgres adapter of a node whose Postgres another program started. Until the core asks for its first
- * standstill, nothing reaches that Postgres: the adapter would fence it.
+ * Wraps the PostgreSQL adapter on a node whose server was started by something other than the sidecar. No action
+ * reaches the adapter until the core first stops replication, because the adapter would fence that server.
  */
 
 import type { OpId, PostgresAction, PostgresReport } from "../../core/messages/postgres.js";
@@ -13,19 +13,22 @@ import type { AdoptionOptions } from "./session.js";
 import { runsForeign, takeOver } from "./take_over.js";
 
 const LOOK_EVERY_MS = 1_000;
-/** While the other nodes are recruited, the primary waits for a look that shows it ahead of them. */
+/**
+ * The poll interval during recruitment, when the primary waits for an observation that shows it ahead of the other
+ * nodes.
+ */
 const LOOK_SOON_MS = 50;
 
 export interface AdoptedPostgresOptions extends AdoptionOptions {
-  /** The adapter that looks after it once it is taken over. */
+  /** The adapter that manages the server after the takeover. */
   readonly behind: PostgresPort;
   readonly report: (report: PostgresReport) => void;
   readonly warn: (text: string, cause: unknown) => void;
   readonly timed: (what: string, ms: number) => void;
-  /** An operator's word is known, and the log of this node has no ruleset yet. */
+  /** True if an operator has requested the adoption and this node's WAL has no ruleset yet. */
   readonly isAdopting: () => boolean;
   readonly followers: () => readonly NodeIdentity[];
-  /** Runs before the adapter gets its first action: from then on a dead sidecar must not leave Postgres to itself. */
+  /** Runs before the adapter receives its first action. From then on, PostgreSQL must be fenced if the sidecar dies. */
   readonly takenOver: () => Promise<void>;
 }
 
@@ -33,25 +36,28 @@ export class AdoptedPostgres implements PostgresPort {
   private readonly options: AdoptedPostgresOptions;
   private readonly look: UnadoptedLook;
   private timer: NodeJS.Timeout | null = null;
-  /** Whether another program's Postgres may run, or was never taken over. */
+  /** True until the server has been taken over. It may still be running under its previous manager. */
   untouched: boolean;
   private stopped = false;
   private looking: Promise<void> = Promise.resolve();
   private observe: readonly [OpId, PostgresAction] | null = null;
 
-  /** @param untouched false: there is nothing to adopt, and all actions are passed on. */
+  /** @param untouched false if there is nothing to adopt, in which case all actions are forwarded. */
   constructor(options: AdoptedPostgresOptions, untouched: boolean) {
     this.options = options;
     this.untouched = untouched;
     this.look = new UnadoptedLook(options);
   }
 
-  /** The first look, before the core exists. */
+  /** The initial inspection, which runs before the core is created. */
   first(): Promise<Unadopted> {
     return this.look.look(this.options.isAdopting());
   }
 
-  /** Before an operator's order is judged: tells the core what stands in the way now, and not some seconds ago. */
+  /**
+   * Reports the current blockers to the core before it evaluates an operator's request. The last poll may be seconds
+   * old.
+   */
   lookForOrder(): Promise<void> {
     return this.lookAndTell(() => this.look.lookForOrder());
   }
@@ -66,12 +72,12 @@ export class AdoptedPostgres implements PostgresPort {
       this.takeOver().then(
         () => behind.perform(op, action),
         (error: unknown) =>
-          report({ kind: "failed", op, reason: `taking its Postgres over: ${explain(error)}`, data: "present" }),
+          report({ kind: "failed", op, reason: `could not take over PostgreSQL: ${explain(error)}`, data: "present" }),
       );
       return;
     }
     if (!this.untouched) return behind.perform(op, action);
-    // The core says only once how often to look.
+    // The core sets the poll interval only once, so keep the action until the takeover.
     if (action.kind === "observe") this.observe = [op, action];
   }
 
@@ -83,19 +89,25 @@ export class AdoptedPostgres implements PostgresPort {
     if (!this.untouched) this.options.behind.emergencyFence();
   }
 
-  /** Ends the looks. */
+  /** Stops polling. */
   async close(): Promise<void> {
     this.stopped = true;
     if (this.timer !== null) clearTimeout(this.timer);
     await this.look.close();
   }
 
-  /** Runs before each standstill until the cluster is founded: the old manager may have started it again. */
+  /**
+   * Runs each time replication is stopped until the bootstrap completes, because the previous manager may have
+   * restarted the server.
+   */
   private async takeOver(): Promise<void> {
     const { options } = this;
     if (!this.untouched && !(await runsForeign(options.start))) return;
     if (!this.untouched)
-      throw new Error("another program has started it again after it was stopped; end that program, and stop Postgres");
+      throw new Error(
+        "another process restarted the server after it was stopped. Hint: disable that process, then stop " +
+          "PostgreSQL.",
+      );
     await this.look.close();
     await takeOver({ ...options, followers: options.followers() });
     await options.takenOver();
@@ -114,7 +126,9 @@ export class AdoptedPostgres implements PostgresPort {
     if (!this.stopped && this.untouched) this.lookLater();
   }
 
-  /** One look after the other: they share a session, and the latest is the one that counts. Never rejects. */
+  /**
+   * Serializes inspections, because they share a session and the latest result must be reported last. Never rejects.
+   */
   private lookAndTell(look: () => Promise<Unadopted>): Promise<void> {
     this.looking = this.looking.then(() => this.tell(look));
     return this.looking;
@@ -126,7 +140,7 @@ export class AdoptedPostgres implements PostgresPort {
       const unadopted = await look();
       if (this.untouched) this.options.report({ kind: "unadopted_seen", unadopted });
     } catch (error) {
-      this.options.warn(`the Postgres that is not adopted could not be looked at: ${explain(error)}`, error);
+      this.options.warn(`could not inspect the unmanaged PostgreSQL server: ${explain(error)}`, error);
     }
   }
 }

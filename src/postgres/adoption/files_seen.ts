@@ -1,4 +1,4 @@
-/** What the files of a Postgres say against its adoption, whether it runs or not. */
+/** Finds adoption blockers in the files of a data directory, whether or not the server is running. */
 import { existsSync } from "node:fs";
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -12,9 +12,9 @@ import { NAMES_NOBODY } from "../server/settings.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { oldArchive } from "./old_archive.js";
 
-/** `max_replication_slots` of a start by the sidecar (server/settings.ts). */
+/** The default `max_replication_slots` when the sidecar starts PostgreSQL (server/settings.ts). */
 const SLOTS_BY_DEFAULT = 20;
-/** Room for the slots of the followers, and for that of the archive. */
+/** Slots reserved for the followers and for WAL archiving. */
 const FOLLOWERS_SLOTS = 5;
 
 export async function objectionsOfFiles(
@@ -27,59 +27,65 @@ export async function objectionsOfFiles(
   if (has("backup_label"))
     against(
       "backup",
-      "backup_label is in its directory: a backup runs, or a copy was never started",
-      "wait for the end of the backup, or start the copy once as plain Postgres",
+      "the data directory contains backup_label: a backup is in progress, or a restored backup was never started",
+      "wait for the backup to finish, or start the restored backup once without Quorate",
     );
   if (has("recovery.signal"))
-    against("restoring", "it restores from an archive", "wait until it is out of recovery, then ask again");
+    against("restoring", "the server is in archive recovery", "wait until recovery has finished, then try again");
   if (await isRewindIncomplete(dataDir))
-    against("rewind", "a rewind of it was interrupted", "finish that with pg_rewind, or move it aside");
+    against(
+      "rewind",
+      "a rewind of the data directory was interrupted",
+      "complete the rewind with pg_rewind, or move the data directory away",
+    );
   if (control.walLevelMinimal)
     against(
       "wal_level",
-      "it wrote its log with wal_level = minimal, from which no standby starts",
-      "set wal_level = replica and restart it once as it runs now",
+      "the WAL was written with wal_level = minimal, which a standby cannot replay",
+      "set wal_level = replica and restart PostgreSQL once with its current manager",
     );
   if ((await readAutoConf(dataDir)).synchronous_standby_names === NAMES_NOBODY)
     against(
       "adopted_before",
-      "a sidecar of Quorate has run it before",
-      "bring back the state directory that belongs to it; docs/installation/uninstall.md says how to make a plain Postgres of it",
+      "the data directory was previously managed by a Quorate sidecar",
+      "restore the matching state directory, or convert the node to standalone PostgreSQL as described in " +
+        "docs/installation/uninstall.md",
     );
   if (userSettings?.wal_level !== "logical" && (await hasLogicalSlot(dataDir)))
     against(
       "logical_slot",
-      "it has logical replication slots, and would not start with wal_level = replica",
-      "write wal_level: logical into postgres.settings",
+      "the server has logical replication slots and would not start with wal_level = replica",
+      "set wal_level: logical in postgres.settings",
     );
   const slots = (await readdir(join(dataDir, "pg_replslot"))).length;
   const room = Number(userSettings?.max_replication_slots ?? SLOTS_BY_DEFAULT);
   if (slots + FOLLOWERS_SLOTS > room)
     against(
       "slots",
-      `it has ${slots} replication slots, and would not start with max_replication_slots = ${room}`,
-      `drop those that no client uses, or write max_replication_slots: ${slots + FOLLOWERS_SLOTS} into postgres.settings`,
+      `the server has ${slots} replication slots, so max_replication_slots = ${room} is too low`,
+      `drop unused slots, or set max_replication_slots: ${slots + FOLLOWERS_SLOTS} in postgres.settings`,
     );
   const archive = await oldArchive(dataDir, control, archiveCommandOf(userSettings));
   if (archive !== null)
     against(
       "old_archive",
-      `it was restored from the archive ${archive}, and archive_command writes there again, beside the log of the old cluster`,
-      "name an archive of its own in archive_command: another folder or stanza",
+      `the data was restored from archive ${archive}, and archive_command would write to the same archive as the ` +
+        "original cluster",
+      "use a separate directory or stanza in archive_command",
     );
   return found;
 }
 
 const NAMED = /^([0-9A-F]{8})(\.history|[0-9A-F]{16}(\.partial)?)$/;
 
-/** The highest timeline that a file in `pg_wal` names: the first leader's must be above it. */
+/** Returns the highest timeline in any file name in `pg_wal`. The first leader's timeline must be higher. */
 export async function highestTimeline(dataDir: string): Promise<bigint> {
   const names = await readdir(join(dataDir, "pg_wal"));
   const named = names.flatMap((name) => NAMED.exec(name)?.[1] ?? []).map((digits) => BigInt(`0x${digits}`));
   return named.reduce((highest, timeline) => (timeline > highest ? timeline : highest), 0n);
 }
 
-/** Where the state file of a slot names its database, which only a logical slot has (replication/slot.c). */
+/** The offset of the database OID in a slot's state file. It is nonzero only for logical slots (replication/slot.c). */
 const SLOT_DATABASE_OFFSET = 80;
 
 export async function hasLogicalSlot(dataDir: string): Promise<boolean> {
@@ -99,7 +105,7 @@ async function databaseOf(path: string): Promise<number> {
       await handle.close();
     }
   } catch (error) {
-    // The slot was dropped meanwhile.
+    // The slot was dropped concurrently.
     if (hasCode(error, "ENOENT", "ENOTDIR")) return 0;
     throw error;
   }

@@ -1,6 +1,6 @@
 /**
- * Tries on the running primary what its first minute as a leader executes, and undoes it. An extension or an event trigger
- * of a user may refuse that, and once Postgres is stopped it would be too late.
+ * Runs a new leader's first statements on the running primary and rolls them back. An extension or event trigger may
+ * reject them, and that must be detected before PostgreSQL is stopped.
  */
 import { randomBytes } from "node:crypto";
 import type { Objection } from "../../core/messages/unadopted.js";
@@ -21,9 +21,9 @@ import { openForeign } from "./session.js";
 
 const CAUSE = "a trial, which is undone";
 
-/** @returns why this primary could not lead; null: Postgres has carried out all of it. */
+/** @returns the reason why this primary could not become leader, or null if all statements succeeded. */
 export async function tryFirstRecord(options: AdoptionOptions, postmaster: PostmasterPid): Promise<Objection | null> {
-  // Not on the session of the looks: other queries would run inside this transaction.
+  // Use a separate session, or the inspector's queries would run inside this transaction.
   const session = await openForeign(options, postmaster);
   try {
     let objection: Objection | null = null;
@@ -38,7 +38,7 @@ export async function tryFirstRecord(options: AdoptionOptions, postmaster: Postm
   }
 }
 
-/** All statements of a new leader that run in a transaction, by the functions that will run them. */
+/** Executes all transactional statements of a new leader, through the same functions that a leader uses. */
 async function asLeader(session: SqlRunner, options: AdoptionOptions): Promise<Objection | null> {
   const { start, password, replicationPassword, rules } = options;
   await putCarried(session, start.userSettings ?? {});
@@ -74,7 +74,10 @@ async function asLeader(session: SqlRunner, options: AdoptionOptions): Promise<O
   return reason === undefined ? null : { code: "role_taken", reason, nextStep: RENAME_ROLE };
 }
 
-/** What an extension refuses may hang on its settings, and from its next start on Postgres has those of the configuration. */
+/**
+ * What an extension rejects can depend on its parameters, so apply the values that will be in effect after the next
+ * start.
+ */
 const PUT_CARRIED = `
   select set_config(name, $2, true) from pg_settings
    where name = lower($1) and position('.' in name) > 0 and context in ('user', 'superuser')`;

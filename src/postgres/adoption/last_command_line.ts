@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { hasCode } from "../../platform/errors.js";
 
-/** The settings with which it was started last, by name. Patroni gives many of them in this way. */
+/** Returns the parameters on the command line of the last start, by name. Patroni passes many parameters this way. */
 export async function lastCommandLine(dataDir: string): Promise<ReadonlyMap<string, string>> {
   const text = await readFile(join(dataDir, "postmaster.opts"), "utf8").catch((error: unknown) => {
     if (hasCode(error, "ENOENT")) return "";

@@ -1,6 +1,6 @@
 /**
- * Looks at a Postgres that the state file does not know, and changes nothing of it. The core decides by what this tells
- * whether an operator may adopt it.
+ * Inspects a PostgreSQL server that is not recorded in the state file, without modifying it. The core uses the result
+ * to decide whether the server can be adopted.
  */
 
 import { existsSync } from "node:fs";
@@ -25,10 +25,10 @@ import type { AdoptionOptions } from "./session.js";
 import { openForeign } from "./session.js";
 import { compare, sampleOf } from "./wal_sample.js";
 
-/** Between two whole looks only the position is read. */
+/** Between full inspections, only the position is read. */
 const WHOLE_EVERY_MS = 5_000;
 
-/** Where the log of a primary, or of a standby, ends on disk. */
+/** The flushed end of WAL, on a primary or a standby. */
 const WAL_END = `
   select (case when pg_is_in_recovery() then greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())
                else pg_current_wal_flush_lsn() end)::text as lsn`;
@@ -37,19 +37,19 @@ export class UnadoptedLook {
   private session: Session | null = null;
   private last: Unadopted | null = null;
   private wholeMs = Number.NEGATIVE_INFINITY;
-  /** Whether the position is that of now. Beside an older one each standby would seem to be ahead. */
+  /** Whether the position is current. Compared with a stale position, every standby would appear to be ahead. */
   private isExact = false;
 
   constructor(private readonly options: AdoptionOptions) {}
 
   /**
-   * @param tries whether a whole look also tries what a leader writes first. That costs a primary a transaction, so it is
-   * done only once an operator asks.
-   * @throws if the files are not those of a Postgres that can be read.
+   * @param tries whether a full inspection also validates a leader's first writes. That costs the primary a
+   * transaction, so it is done only after an operator has requested the adoption.
+   * @throws if the directory is not a readable PostgreSQL data directory.
    */
   async look(tries: boolean): Promise<Unadopted> {
     const { dataDir } = this.options.start;
-    // Before the position is read: a standby has nothing that the primary did not have by then.
+    // Take the samples before reading the position, so that no standby's sample can be ahead of it.
     const samples = this.options.samples();
     const running = (await findPostmaster(dataDir)) !== null;
     const whole = performance.now() - this.wholeMs >= WHOLE_EVERY_MS || this.last?.running !== running;
@@ -59,15 +59,15 @@ export class UnadoptedLook {
     return this.last;
   }
 
-  /** For an order: looks at everything now. What could not be looked at speaks against the adoption. */
+  /** Runs a full inspection for an operator's request. A failed inspection blocks the adoption. */
   async lookForOrder(): Promise<Unadopted> {
     this.wholeMs = Number.NEGATIVE_INFINITY;
     try {
       return await this.look(true);
     } catch (error) {
       if (this.last === null) throw error;
-      const reason = `the sidecar could not look at it: ${explain(error)}`;
-      const objection = { code: "no_look", reason, nextStep: "mend that, then ask again" };
+      const reason = `could not inspect PostgreSQL: ${explain(error)}`;
+      const objection = { code: "no_look", reason, nextStep: "fix the error, then try again" };
       return { ...this.last, objections: [...this.last.objections, objection] };
     }
   }
@@ -87,7 +87,7 @@ export class UnadoptedLook {
       this.isExact = lsn !== null;
       return lsn === null ? last : { ...last, position: { ...last.position, lsn: parseLsn(lsn) } };
     } catch {
-      // It was stopped, or ended the session: the next look is a whole one.
+      // The server stopped or terminated the session. Force a full inspection next time.
       await this.close();
       this.wholeMs = Number.NEGATIVE_INFINITY;
       return last;
@@ -113,7 +113,7 @@ export class UnadoptedLook {
     };
   }
 
-  /** The same sample as long as the log ends in its last segment, which the primary has too. */
+  /** Reuses the previous sample while the WAL still ends in its last segment, which the primary also has. */
   private async sample(wal: Parameters<typeof sampleOf>[0], end: Position): Promise<WalSample | null> {
     const before = this.last?.sample ?? null;
     const segmentOf = (lsn: bigint) => (lsn - 1n) / wal.segmentBytes;
@@ -141,12 +141,12 @@ export class UnadoptedLook {
     const { start } = this.options;
     const postmaster = await readPostmasterPid(start.dataDir);
     try {
-      if (postmaster === null) throw new Error("it is just starting");
+      if (postmaster === null) throw new Error("the server is still starting");
       this.session ??= await openForeign(this.options, postmaster);
       const facts = await oneRow<AdoptionFactsRow>(this.session, ADOPTION_FACTS, [start.hba.replicationUser]);
       const timeline = facts.received_timeline === null ? ownTimeline(control) : BigInt(facts.received_timeline);
       const objections = await objectionsOfRunning(this.options, this.session, facts, postmaster);
-      // With rules of an earlier cluster in it, it would be another trial. They are an objection already.
+      // Rulesets of an earlier cluster would distort the validation, and are already reported as a blocker.
       const refused =
         tries && !facts.in_recovery && !facts.has_rules ? await tryFirstRecord(this.options, postmaster) : null;
       const lsn = facts.lsn === null ? control.checkpointLsn : parseLsn(facts.lsn);
@@ -159,30 +159,34 @@ export class UnadoptedLook {
       return {
         ...(await lookAtStopped(start.dataDir, control)),
         isExact: false,
-        objections: [noLogin(error, `let ${start.user.name} log in as ${start.hba.superuser}`)],
+        objections: [noLogin(error, `allow OS user ${start.user.name} to log in as ${start.hba.superuser}`)],
       };
     }
   }
 }
 
-/** Why the sidecar cannot look into a Postgres that runs. */
+/** Describes why the sidecar cannot connect to a running server. */
 function noLogin(error: unknown, letIn: string): Objection {
   const code = "no_login";
   const refused = error instanceof Error && hasCode(error.cause, ...DATABASE_REFUSED);
   if (refused)
     return {
       code,
-      reason: `the sidecars keep their tables in its database ${HOME_DATABASE}, and cannot enter that: ${explain(error.cause)}`,
-      nextStep: `create database ${HOME_DATABASE}; or, if it is there: alter database ${HOME_DATABASE} allow_connections true`,
+      reason:
+        `could not connect to database ${HOME_DATABASE}, where the sidecars keep their tables: ` +
+        `${explain(error.cause)}`,
+      nextStep:
+        `run "create database ${HOME_DATABASE}" or, if the database exists, "alter database ${HOME_DATABASE} ` +
+        `allow_connections true"`,
     };
-  const nextStep = `${letIn} on its local socket (peer), or set postgres.superuser.password_file`;
-  return { code, reason: `the sidecar cannot look into it: ${explain(error)}`, nextStep };
+  const nextStep = `${letIn} on the Unix socket (peer authentication), or set postgres.superuser.password_file`;
+  return { code, reason: `could not query PostgreSQL: ${explain(error)}`, nextStep };
 }
 
 interface Seen {
   readonly primary: boolean;
   readonly position: Position;
-  /** How far a standby has replayed; null: not known, or it replays later on purpose. */
+  /** A standby's replay LSN. Null if it is unknown or replay is deliberately delayed. */
   readonly replayed: Lsn | null;
   readonly isExact: boolean;
   readonly objections: readonly Objection[];
@@ -192,7 +196,7 @@ function ownTimeline({ checkpointTimeline, minRecoveryTimeline }: ControlData): 
   return checkpointTimeline > minRecoveryTimeline ? checkpointTimeline : minRecoveryTimeline;
 }
 
-/** By the control data alone, which is exact only after a clean stop. */
+/** Uses only pg_control, which is exact only after a clean shutdown. */
 async function lookAtStopped(dataDir: string, control: ControlData): Promise<Seen> {
   const standby = existsSync(join(dataDir, "standby.signal")) || control.state === "shut down in recovery";
   const timeline = ownTimeline(control);
@@ -207,11 +211,17 @@ async function lookAtStopped(dataDir: string, control: ControlData): Promise<See
 
 function notClean({ state }: ControlData): readonly Objection[] {
   if (state === "shut down" || state === "shut down in recovery") return [];
-  const reason = `it is stopped, and did not stop cleanly (${state})`;
-  return [{ code: "not_clean", reason, nextStep: "start it once more as before, and stop it cleanly or let it run" }];
+  const reason = `the server was not shut down cleanly (state "${state}")`;
+  return [
+    {
+      code: "not_clean",
+      reason,
+      nextStep: "start PostgreSQL with its current manager, then stop it cleanly or leave it running",
+    },
+  ];
 }
 
-/** The last record of a Postgres that was stopped cleanly is its checkpoint. */
+/** After a clean shutdown, the last record is the shutdown checkpoint. */
 async function endOfLog(dataDir: string, control: ControlData): Promise<bigint> {
   const { checkpointLsn, checkpointTimeline: timeline, walSegmentBytes } = control;
   const size = BigInt(walSegmentBytes);

@@ -1,6 +1,6 @@
 /**
- * Notices that a directory restored from an archive would write into that archive again. It is another history from then
- * on: two clusters that archive under the same names ruin both.
+ * Detects a data directory that was restored from an archive and would write to the same archive. Its history has
+ * diverged from the original's, and two clusters that archive under the same file names corrupt each other's backups.
  */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -11,18 +11,21 @@ import { partsOf, settingValue } from "../trial/parts.js";
 import { lastCommandLine } from "./last_command_line.js";
 import { usualConfig } from "./usual_config.js";
 
-/** Where this data came from, and where the new command would write; null: as far as its files tell, it is no restore. */
+/**
+ * Returns the archive that the data was restored from, if `archiveCommand` would write to it. Returns null if the files
+ * show no such restore.
+ */
 export async function oldArchive(
   dataDir: string,
   { checkpointTimeline }: Pick<ControlData, "checkpointTimeline">,
   archiveCommand: string | null,
 ): Promise<string | null> {
-  // Each restore begins a timeline.
+  // Every restore starts a new timeline.
   if (archiveCommand === null || checkpointTimeline === 1n) return null;
   const commands = await fetchedBy(dataDir);
   const shared = placesIn(archiveCommand).find((place) => commands.flatMap(placesIn).includes(place));
   if (shared === undefined) return null;
-  // A primary that archives already goes on with that.
+  // A primary that already archives on this timeline may continue to do so.
   const timeline = checkpointTimeline.toString(16).toUpperCase().padStart(8, "0");
   return (await archived(dataDir)).some((name) => name.startsWith(timeline)) ? null : shared;
 }
@@ -37,8 +40,8 @@ async function fetchedBy(dataDir: string): Promise<readonly string[]> {
 }
 
 /**
- * What tells one archive from another: the folder of `%f`, and the name that pgBackRest, Barman and their like give it.
- * Where a command says neither, nothing is known.
+ * Extracts what identifies an archive from a command: the directory of `%f`, and the stanza or server name used by
+ * pgBackRest, Barman and similar tools. Returns nothing if the command contains neither.
  */
 export function placesIn(command: string): readonly string[] {
   const words = command.split(/[\s;&|'"()]+/);

@@ -1,4 +1,4 @@
-/** Reads out of a Postgres what a configuration of Quorate must carry, so that nothing changes for its clients. */
+/** Reads from a PostgreSQL server what the Quorate configuration must preserve so that nothing changes for clients. */
 import pg from "pg";
 import { explain, hasCode } from "../../platform/errors.js";
 import { findPostmaster, readPostmasterPid } from "../data_directory/postmaster_pid.js";
@@ -13,41 +13,41 @@ import { lookAtFiles } from "./plan_stopped.js";
 
 export interface CarryPlan {
   readonly version: string;
-  /** The name that Postgres or its manager had for it, which may be none that a configuration takes. */
+  /** The cluster name used by PostgreSQL or its manager. It may not be valid in a Quorate configuration. */
   readonly cluster: string;
-  /** Where a connection has reached it; null: it was looked at on this host. */
+  /** The host that was connected to, or null if the server was inspected locally. */
   readonly host: string | null;
   readonly dataDir: string;
   readonly port: number;
   readonly settings: Readonly<Record<string, string>>;
-  /** What cannot be carried, each with the reason and the way out. */
+  /** Parameters that cannot be preserved, each with the reason and a hint. */
   readonly left: readonly { readonly name: string; readonly value: string; readonly why: string }[];
   readonly hba: readonly string[];
-  /** The addresses of its standbys. */
+  /** The addresses of the server's standbys. */
   readonly standbys: readonly string[];
   readonly notes: readonly string[];
 }
 
 const CONNECT_MS = 5_000;
-/** The plan says them elsewhere, or they mean nothing once the sidecar starts Postgres. */
+/** Parameters that appear elsewhere in the plan, or have no meaning once the sidecar starts PostgreSQL. */
 const SAID_ELSEWHERE: ReadonlySet<string> = new Set([
   ...["data_directory", "config_file", "hba_file", "external_pid_file", "port", "cluster_name"],
   "dynamic_shared_memory_type",
 ]);
-/** The sidecar reads Postgres' log, and knows its own prefix. */
-const LOG_PREFIX = "the sidecar reads the log by a prefix of its own; programs that analyse it need to know that one";
+const LOG_PREFIX =
+  "the sidecar sets its own prefix in order to parse the server log; configure log analyzers for that prefix";
 
-/** Postgres shows no other value while archive_mode is off, as after a restore. */
+/** While archive_mode is off, as after a restore, PostgreSQL shows archive_command as `(disabled)`. */
 const NO_ARCHIVE =
-  "it archives nothing now; to begin, write a command for an archive of its own into postgres.settings";
+  "WAL archiving is off; to enable it, set archive_command in postgres.settings, using a separate archive";
 
-/** A superuser may have a role of its own for every session, with fewer rights. */
+/** A superuser's sessions may default to a role with fewer privileges. */
 const AS_SUPERUSER = `
   select pg_catalog.set_config('role', 'none', false) from pg_catalog.pg_roles where rolname = session_user and rolsuper`;
 
-const TOO_FEW = "followers and the sidecar need more; a cluster has enough without this line";
+const TOO_FEW = "too low for the followers and the sidecar; the default is sufficient";
 
-/** @param target a data directory, or how to connect: a URI, or words such as `host=db1 user=postgres`. */
+/** @param target a data directory, a connection URI, or a connection string such as `host=db1 user=postgres`. */
 export async function planFor(target: string): Promise<CarryPlan> {
   if (!isConnection(target) && (await findPostmaster(target)) === null) {
     const { facts, rows, notes } = await lookAtFiles(target);
@@ -55,7 +55,7 @@ export async function planFor(target: string): Promise<CarryPlan> {
     return { ...plan, notes: [...notes, ...plan.notes] };
   }
   const passwordFile = isConnection(target) ? passwordFileOf(target) : null;
-  // The library knows the file by this variable alone.
+  // `pg` accepts a password file only through this variable.
   if (passwordFile !== null) process.env.PGPASSFILE = passwordFile;
   const place = await placeOf(target);
   let client = clientFor(place);
@@ -68,11 +68,11 @@ export async function planFor(target: string): Promise<CarryPlan> {
     await client.query(AS_SUPERUSER);
     const [facts] = (await client.query<PlanFactsRow>(PLAN_FACTS)).rows;
     const { rows } = await client.query<PlanSettingRow>(PLAN_SETTINGS);
-    if (facts === undefined) throw new Error("it did not answer");
+    if (facts === undefined) throw new Error("the query returned no row");
     return { ...planOf(facts, rows), host: client.host.startsWith("/") ? null : client.host };
   } catch (cause) {
     throw new Error(
-      `cannot look at ${isConnection(target) ? `${client.host}:${client.port}` : target}: ${whyNot(cause)}`,
+      `could not inspect ${isConnection(target) ? `${client.host}:${client.port}` : target}: ${whyNot(cause)}`,
       { cause },
     );
   } finally {
@@ -83,7 +83,7 @@ export async function planFor(target: string): Promise<CarryPlan> {
 function clientFor(place: pg.ClientConfig): pg.Client {
   const client = new pg.Client({ options: foreignOptions(), ...place, connectionTimeoutMillis: CONNECT_MS });
   if (place.connectionString !== undefined) nameDatabase(client, place.connectionString);
-  // The command reports what the query says.
+  // Connection errors also fail the query, which reports them.
   client.on("error", () => undefined);
   return client;
 }
@@ -110,17 +110,22 @@ export function planOf(facts: PlanFactsRow, rows: readonly PlanSettingRow[]): Ca
   const notes = [
     ...(settings.ident_file === undefined
       ? []
-      : [`Copy ${settings.ident_file} to the same path on every host: it says who may log in as whom.`]),
-    ...(facts.in_recovery ? ["This is a standby: look at its primary, whose settings count."] : []),
+      : [`Copy ${settings.ident_file} to the same path on every host. It contains the user name maps.`]),
+    ...(facts.in_recovery
+      ? ["This server is a standby. Run the command against its primary, whose settings apply."]
+      : []),
     ...facts.local_users.map(
-      (user) => `${user} is connected by the local socket, which only the sidecar has from now on: use TCP.`,
+      (user) =>
+        `${user} is connected through the Unix socket, which only the sidecar can use after the adoption. Use TCP ` +
+        "instead.",
     ),
     ...slotsNote(facts.standby_slots),
     ...facts.idle_slots.map(
-      (slot) => `Replication slot ${slot} stays and holds WAL, and no program reads from it now: drop it if none will.`,
+      (slot) =>
+        `Replication slot ${slot} is inactive and will continue to retain WAL. Drop it if it is no longer needed.`,
     ),
   ];
-  // The only local socket is the sidecar's.
+  // Local lines are dropped, because the only Unix socket is private to the sidecar.
   const hba = facts.hba.split("\n").filter((line) => /^\s*host/.test(line));
   const { version, data_directory: dataDir, port, standbys } = facts;
   const cluster = rows.find(({ name }) => name === "cluster_name")?.value ?? "";
@@ -128,21 +133,30 @@ export function planOf(facts: PlanFactsRow, rows: readonly PlanSettingRow[]): Ca
   return { version, cluster, host: null, dataDir, port, settings, left, standbys, notes, hba: lines };
 }
 
-/** A follower gets a slot of the sidecar's. Its old one looks like that of a backup, so no program may drop it unasked. */
+/**
+ * The sidecar creates its own slot for each follower. The old slot is indistinguishable from a backup tool's, so it is
+ * not dropped automatically.
+ */
 function slotsNote(slots: readonly string[]): readonly string[] {
   if (slots.length === 0) return [];
   const drops = slots.map((slot) => `pg_drop_replication_slot('${slot}')`).join(", ");
-  return [`The slots of its standbys stay and hold WAL. After the adoption, on the leader: select ${drops};`];
+  return [
+    "The existing slots of the standbys will continue to retain WAL. After the adoption, run on the leader: select " +
+      `${drops};`,
+  ];
 }
 
 function whyNot(cause: unknown): string {
   const said = explain(cause);
-  // What the library says if Postgres asks for a password and there is none.
+  // The error of `pg` when the server requests a password and none is available.
   if (/client password must be a string/.test(said))
-    return "Postgres asks for a password; name a password file of yours (passfile=FILE, mode 600), or run this as the user of Postgres (sudo -u postgres) and name its data directory";
+    return (
+      "the server requires a password. Hint: specify a password file (passfile=FILE, mode 600), or run this " +
+      "command as the PostgreSQL OS user (sudo -u postgres) and specify the data directory."
+    );
   if (hasCode(cause, "ECONNREFUSED", "ENOENT"))
-    return `${said}: no Postgres listens there; check the host and the port`;
-  return `${said}; run this as the user of Postgres (sudo -u postgres), or name a superuser`;
+    return `${said}. Hint: check the host and port, and that PostgreSQL is running.`;
+  return `${said}. Hint: run this command as the PostgreSQL OS user (sudo -u postgres), or connect as a superuser.`;
 }
 
 export function isConnection(target: string): boolean {
@@ -154,7 +168,7 @@ async function placeOf(target: string): Promise<pg.ClientConfig> {
   if (/^\w+=/.test(target)) return fromWords(target);
   const running = await readPostmasterPid(target);
   if (running?.socketDir == null || running.port === null)
-    throw new Error(`the Postgres of ${target} has no local socket: name a connection instead`);
+    throw new Error(`the server running in ${target} has no Unix socket. Hint: specify a connection string instead.`);
   return { host: running.socketDir, port: running.port, user: "postgres", database: "postgres" };
 }
 

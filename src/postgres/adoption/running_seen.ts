@@ -1,4 +1,4 @@
-/** What a running Postgres says against its adoption. */
+/** Finds adoption blockers by querying a running server. */
 
 import type { Objection } from "../../core/messages/unadopted.js";
 import { UNLOGGED } from "../../core/messages/unadopted.js";
@@ -20,7 +20,10 @@ import { supervisorOf } from "./supervisor.js";
 
 const FOLLOWERS_ROLE = "quorate_replication";
 
-/** What has to come first: without it Patroni stops Postgres when it ends, and `repmgrd` promotes a standby. */
+/**
+ * The step that must precede stopping the manager. Without it, Patroni stops PostgreSQL on exit, and `repmgrd` promotes
+ * a standby.
+ */
 export function pauseOf(manager: string): string {
   if (manager.startsWith("Patroni")) return "patronictl pause --wait; then ";
   return manager.startsWith("repmgr") ? "sudo -u postgres repmgr service pause; then " : "";
@@ -38,64 +41,67 @@ export async function objectionsOfRunning(
   if (facts.manager !== null)
     against(
       "old_manager",
-      `${facts.manager} still manages it, and would start it again`,
-      `${pauseOf(facts.manager)}end ${facts.manager} on every host; docs/installation/other-ha-tools.md has the steps`,
+      `${facts.manager} still manages the server and would restart it`,
+      `${pauseOf(facts.manager)}stop ${facts.manager} on every host; see docs/installation/other-ha-tools.md`,
     );
   const supervisor = supervisorOf(postmaster.pid);
   if (supervisor !== null)
     against(
       "old_manager",
-      `${supervisor.command} (process ${supervisor.pid}) has started it, and may start it again once it is stopped`,
-      "end that program for good; if Postgres ends with it, start that again with pg_ctl start",
+      `${supervisor.command} (PID ${supervisor.pid}) started the server and may restart it after it is stopped`,
+      "stop that process permanently; if PostgreSQL stops with it, run pg_ctl start",
     );
   const manager = await oldManager(postmaster.pid, facts.config_file);
-  if (manager !== null) against("old_manager", `${manager.name} would start it again ${manager.when}`, manager.end);
+  if (manager !== null) against("old_manager", `${manager.name} would restart the server ${manager.when}`, manager.end);
   const lost = await settingsLost(session, start.userSettings ?? {});
   if (lost.length > 0)
     against(
       "settings",
-      `its settings ${lost.join(", ")} stand in files outside its data directory, and would be lost`,
-      "write them into postgres.settings; quorate adopt --plan does that",
+      `parameters set in files outside the data directory would be lost: ${lost.join(", ")}`,
+      "add them to postgres.settings; quorate adopt --plan generates the entries",
     );
-  // All that follows is copied from the primary, or concerns it alone.
+  // The remaining checks concern only the primary, or data that is replicated from it.
   if (facts.in_recovery) return found;
-  if (facts.backs_up) against("backup", "a backup of it runs", "wait until it is done");
+  if (facts.backs_up) against("backup", "a backup of the server is in progress", "wait for the backup to finish");
   if (facts.has_rules)
     against(
       "has_rules",
-      "it has the schema quorate of an earlier cluster",
-      "if that cluster is no more: drop schema quorate cascade, then ask again",
+      "the server contains schema quorate from an earlier cluster",
+      'if that cluster no longer exists, run "drop schema quorate cascade", then try again',
     );
   if (facts.has_role && replicationPassword === null && start.hba.replicationUser !== FOLLOWERS_ROLE)
     against(
       "role_taken",
-      `role ${start.hba.replicationUser} exists, and would get another password`,
-      "write its password into postgres.replication.password_file, or name another role there",
+      `role ${start.hba.replicationUser} already exists, and its password would be changed`,
+      "store the role's password in postgres.replication.password_file, or configure a different replication role",
     );
   if (facts.archives !== "" && archiveCommandOf(start.userSettings) === null)
     against(
       "archiving",
-      "it archives its log, and would stop that",
-      "write its archive_command into postgres.settings",
+      "the server archives WAL, and archiving would stop",
+      "add the server's archive_command to postgres.settings",
     );
   const logins = (start.hba.userLines ?? []).length === 0 ? await methodsLost(session) : [];
   if (logins.length > 0)
     against(
       "hba",
-      `its clients log in by ${logins.join(", ")}, which the default line of postgres.hba does not take`,
-      "write the lines of its pg_hba.conf into postgres.hba; quorate adopt --plan does that",
+      `clients authenticate with ${logins.join(", ")}, which the default for postgres.hba does not accept`,
+      "copy the lines of pg_hba.conf to postgres.hba; quorate adopt --plan generates the entries",
     );
   const unlogged = await unloggedTables(options, session, postmaster);
   if (unlogged > 0)
     against(
       UNLOGGED,
-      `${unlogged} unlogged ${unlogged === 1 ? "table" : "tables"} will be empty: Postgres empties them when it starts as a standby`,
-      "copy what you need of them, then ask again with --empty-unlogged",
+      `${unlogged} unlogged ${unlogged === 1 ? "table" : "tables"} would be emptied when PostgreSQL starts as a ` +
+        "standby",
+      "save any unlogged data that you need, then try again with --empty-unlogged",
     );
   return found;
 }
 
-/** The ways in which roles log in over TCP today, and that the default rules do not accept. */
+/**
+ * Returns the authentication methods that roles currently use over TCP and that the default hba rules do not accept.
+ */
 async function methodsLost(session: Session): Promise<readonly string[]> {
   const query: QueryValue = async (sql, values) =>
     Object.values((await session.query<Record<string, string>>(sql, values))[0] ?? {})[0] ?? null;
@@ -107,8 +113,9 @@ async function methodsLost(session: Session): Promise<readonly string[]> {
 }
 
 /**
- * Settings in force from files that a start by the sidecar does not read: it knows only those of the data directory. Where this
- * session has a value of its own, it takes the others for a moment: so `iso, mdy` and `ISO, MDY` are the same.
+ * Finds parameters whose effective value comes from a file outside the data directory, which the sidecar would not
+ * read. If this session overrides a parameter, the file's value and the default are applied briefly to normalize them,
+ * so that `iso, mdy` equals `ISO, MDY`.
  */
 const SETTINGS_ELSEWHERE = `
   with ${FILED_SETTINGS}
@@ -120,21 +127,21 @@ const SETTINGS_ELSEWHERE = `
               else false end
    order by s.name`;
 
-/** Of the settings that another start would not have, those that a configuration of Quorate could carry. */
+/** Returns the parameters that would be lost at the next start and that `postgres.settings` could preserve. */
 async function settingsLost(session: Session, carried: Readonly<Record<string, string>>): Promise<readonly string[]> {
   const names = new Set(Object.keys(carried).map((name) => name.toLowerCase()));
   const rows = await session.query<{ name: string }>(SETTINGS_ELSEWHERE);
   return rows.map(({ name }) => name).filter((name) => !names.has(name.toLowerCase()) && mayBeCarried(name));
 }
 
-/** Its own start decides these, and the rest of them tell of files that do not exist then. */
+/** Parameters that the sidecar sets itself, or that refer to files that it does not use. */
 const OF_THE_OLD_START = new Set([
   "listen_addresses",
   "unix_socket_directories",
   "ident_file",
   "cluster_name",
   "log_line_prefix",
-  // An archive that is in use has an objection of its own.
+  // Active archiving has a separate blocker.
   "archive_command",
 ]);
 

@@ -6,24 +6,26 @@ import { Session } from "../session/session.js";
 
 export interface AdoptionOptions {
   readonly start: SafeStartOptions;
-  /** Of the superuser, if the configuration has one: a Postgres that another program started may ask for it. */
+  /** The superuser's password, if configured. An unmanaged server may require it. */
   readonly password: string | null;
-  /** Of the followers' role, if the configuration has one: then the role may exist. */
+  /** The replication role's password, if configured. In that case the role may already exist. */
   readonly replicationPassword: string | null;
-  /** The rules with which this node would begin. */
+  /** The initial ruleset that this node would bootstrap with. */
   readonly rules: () => Ruleset;
-  /** What the other nodes tell of their logs. */
+  /** The WAL samples reported by the other nodes. */
   readonly samples: () => readonly { readonly node: NodeId; readonly sample: WalSample }[];
 }
 
-/** A superuser's session on a Postgres that another program started, by the socket that it tells of. */
+/** Opens a superuser session on an unmanaged server, through the socket listed in its postmaster.pid. */
 export function openForeign(
   { start, password }: Pick<AdoptionOptions, "start" | "password">,
   { port, socketDir }: PostmasterPid,
   database = "postgres",
 ): Promise<Session> {
   if (port === null || socketDir === null)
-    throw new Error("it has no local socket; set unix_socket_directories, so that the sidecar can look at it");
+    throw new Error(
+      "the server has no Unix socket. Hint: set unix_socket_directories so that the sidecar can connect.",
+    );
   const { binaries, hba } = start;
   return Session.open({
     socketDir,

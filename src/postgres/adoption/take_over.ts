@@ -1,6 +1,6 @@
 /**
- * Takes a Postgres over that another program started: stops it cleanly, so that the next start is the sidecar's. It is
- * never fenced: nothing of it may be lost, and until it is promoted it can go back to what it was.
+ * Takes over an unmanaged server by stopping it cleanly, so that the sidecar can start it next. The server is never
+ * fenced: no data may be lost, and until the promotion it can be returned to its previous manager.
  */
 
 import { readFile } from "node:fs/promises";
@@ -21,28 +21,31 @@ import { tryFirstRecord } from "./first_record_trial.js";
 import type { AdoptionOptions } from "./session.js";
 import { openForeign } from "./session.js";
 
-/** What stood in postgresql.auto.conf before. A start by the sidecar replaces some of it. */
+/** A backup of the original postgresql.auto.conf, which the sidecar modifies at each start. */
 export const AUTO_CONF_BEFORE = "postgresql.auto.conf.before-quorate";
 
-/** A large Postgres writes for long when it stops. It goes on with that after the deadline, and so does the next try. */
+/**
+ * The shutdown checkpoint of a large server can take long. The shutdown continues past the deadline, and the next
+ * attempt waits for it again.
+ */
 const STOP_DEADLINE_MS = 300_000;
-/** How long a standby may hold up the stop. */
+/** How long a standby may delay the shutdown. */
 const STANDBYS_MS = 5_000;
 
 export interface TakeOverOptions extends AdoptionOptions {
-  /** They get their slots while the primary still runs, so that it keeps the log that they lack. */
+  /** Their slots are created while the primary is still running, so that it retains the WAL that they need. */
   readonly followers: readonly NodeIdentity[];
   readonly warn: (text: string, cause: unknown) => void;
   readonly timed: (what: string, ms: number) => void;
 }
 
-/** Whether a Postgres runs there that no sidecar of this node started. */
+/** Whether a server that was not started by this node's sidecar is running in the data directory. */
 export async function runsForeign(start: AdoptionOptions["start"]): Promise<boolean> {
   const postmaster = await findPostmaster(start.dataDir);
   return postmaster !== null && !(await wasStartedHere(start, postmaster));
 }
 
-/** @throws if it could not lead, does not stop, or did not stop cleanly. Then it is left as it is. */
+/** @throws if the server could not become leader, does not stop, or did not stop cleanly. It is then left as it is. */
 export async function takeOver(options: TakeOverOptions): Promise<void> {
   const { start, warn } = options;
   const { dataDir } = start;
@@ -50,37 +53,43 @@ export async function takeOver(options: TakeOverOptions): Promise<void> {
   if (await runsForeign(start)) {
     await mustTakeFirstRecord(options);
     await prepare(options).catch((error: unknown) =>
-      warn(`the Postgres that is adopted was not prepared for its stop: ${explain(error)}`, error),
+      warn(`could not prepare the adopted PostgreSQL server for shutdown: ${explain(error)}`, error),
     );
     const fromMs = performance.now();
     await stop(dataDir);
-    options.timed("adoption: its clean stop", performance.now() - fromMs);
+    options.timed("adoption: clean shutdown", performance.now() - fromMs);
   }
   const { state } = await readControlData(dataDir);
   if (state !== "shut down" && state !== "shut down in recovery")
-    throw new Error(`the Postgres in ${dataDir} did not stop cleanly (${state}); start it once more as before`);
+    throw new Error(
+      `PostgreSQL in ${dataDir} did not shut down cleanly (state "${state}"). Hint: start it once more with its ` +
+        "previous manager.",
+    );
 }
 
-/** Since the order was given, a user may have made a trigger. Nothing is stopped that could not lead afterwards. */
+/**
+ * Validates again, because a user may have created a trigger since the request. A server that could not become leader
+ * must not be stopped.
+ */
 async function mustTakeFirstRecord(options: TakeOverOptions): Promise<void> {
   const postmaster = await readPostmasterPid(options.start.dataDir);
-  if (postmaster === null) throw new Error("it is just starting or stopping");
+  if (postmaster === null) throw new Error("the server is starting or stopping");
   const session = await openForeign(options, postmaster);
   const { in_recovery } = await oneRow<InRecoveryRow>(session, IN_RECOVERY).finally(() => session.close());
   const refused = in_recovery ? null : await tryFirstRecord(options, postmaster);
-  if (refused !== null) throw new Error(`${refused.reason}; next: ${refused.nextStep}`);
+  if (refused !== null) throw new Error(`${refused.reason}. Hint: ${refused.nextStep}`);
 }
 
-/** A clean stop waits for each standby to have everything. One that hangs must not hold up the rest. */
+/** A clean shutdown waits until every standby has received all WAL. One hung standby must not block it. */
 async function stop(dataDir: string): Promise<void> {
-  // The second try tells why it does not stop.
+  // If the error persists, the second attempt reports it.
   await stopFast({ dataDir, deadlineMs: STANDBYS_MS }).catch(() => undefined);
   for (const process of listByDataDir(dataDir))
     if (title(process.pid)?.includes("walsender") === true) signal(process, "SIGTERM");
   await stopFast({ dataDir, deadlineMs: STOP_DEADLINE_MS });
 }
 
-/** Kept once: a later copy would be of what the sidecar wrote. */
+/** Backs up the file only once, since a later copy would contain the sidecar's changes. */
 async function keepAutoConf({ dataDir, user }: AdoptionOptions["start"]): Promise<void> {
   const kept = join(dataDir, AUTO_CONF_BEFORE);
   if (await exists(kept)) return;
@@ -91,12 +100,12 @@ async function keepAutoConf({ dataDir, user }: AdoptionOptions["start"]): Promis
   }
 }
 
-/** A clean stop waits for every standby that is connected, also for one that hangs. */
+/** A clean shutdown waits for every connected standby, even an unresponsive one. */
 const END_SILENT_SENDERS = `
   select pg_terminate_backend(pid) from pg_stat_replication
    where reply_time < clock_timestamp() - interval '5 seconds'`;
 
-/** All that can be done while clients still write: a stop after a checkpoint is short. */
+/** Does everything that is possible while clients are still writing. The checkpoint shortens the shutdown. */
 async function prepare(options: TakeOverOptions): Promise<void> {
   const postmaster = await readPostmasterPid(options.start.dataDir);
   if (postmaster === null) return;

@@ -1,6 +1,6 @@
 /**
- * Where a Postgres that is started in the usual way reads its configuration. Debian keeps it outside of the data, in
- * `/etc/postgresql/VERSION/NAME`.
+ * The location of the configuration when PostgreSQL is started without Quorate. Debian keeps it outside the data
+ * directory, in `/etc/postgresql/VERSION/NAME`.
  */
 import { readdir, realpath } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
@@ -8,15 +8,15 @@ import { hasCode } from "../../platform/errors.js";
 import { partsOf, settingValue } from "../trial/parts.js";
 
 export interface UsualConfig {
-  /** Holds `postgresql.conf`. */
+  /** The directory that contains `postgresql.conf`. */
   readonly folder: string;
-  /** The words by which Debian's tools know this Postgres, such as `15 main`; null: it is none of theirs. */
+  /** The version and cluster name for Debian's tools, such as `15 main`. Null if they do not manage this server. */
   readonly debian: string | null;
 }
 
 const DEBIAN = "/etc/postgresql";
 
-/** The variable is that of Debian's own tools, pg_createcluster(1). */
+/** Honors the same variable as Debian's tools; see pg_createcluster(1). */
 export function debianRoot(): string {
   return process.env.PG_CLUSTER_CONF_ROOT ?? DEBIAN;
 }
@@ -32,14 +32,14 @@ export async function usualConfig(dataDir: string, root: string = debianRoot()):
   return { folder: dataDir, debian: null };
 }
 
-/** The same for a file that the last start named. */
+/** Derives the location from the `config_file` of the last start. */
 export function configBeside(configFile: string): UsualConfig {
   const folder = dirname(configFile);
   const isDebian = dirname(dirname(folder)) === debianRoot();
   return { folder, debian: isDebian ? `${basename(dirname(folder))} ${basename(folder)}` : null };
 }
 
-/** The last line of a name wins. */
+/** The last assignment takes precedence. */
 export function dataDirectoryIn(text: string): string | null {
   const lines = [...text.matchAll(/^\s*data_directory\s*=?\s*'([^'\n]+)'/gm)];
   return lines.at(-1)?.[1] ?? null;
@@ -50,8 +50,8 @@ async function realPath(path: string): Promise<string> {
 }
 
 /**
- * Also out of an included file: Patroni moves Debian's lines to `postgresql.base.conf`. A file that is missing, or that this
- * user may not read, tells of no Postgres.
+ * Follows includes, because Patroni moves Debian's settings to `postgresql.base.conf`. Returns null if the file is
+ * missing or unreadable.
  */
 async function dataDirectoryOf(folder: string): Promise<string | null> {
   const parts = await partsOf(folder).catch((error: unknown) => {

@@ -1,6 +1,6 @@
 /**
- * Tells whether two nodes have the same log, not only logs of the same length: a copy of the disk that was once started
- * by itself has the system, the timeline and perhaps the position of the primary, and other rows.
+ * Checks that two nodes have the same WAL, not just WAL of the same length. A disk copy that was once started
+ * independently has the primary's system identifier, timeline and possibly position, but different rows.
  */
 import { createHash, type Hash } from "node:crypto";
 import { open, stat } from "node:fs/promises";
@@ -12,7 +12,7 @@ import { hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { segmentName } from "../data_directory/segment_name.js";
 
-/** A log that has left the primary's differs from there on: its last part shows that. */
+/** WAL differs everywhere after the point of divergence, so it is enough to compare the end. */
 const SAMPLE_BYTES = 16n << 20n;
 
 interface Wal {
@@ -26,12 +26,12 @@ interface Part {
   readonly to: Lsn;
 }
 
-/** Digests of the last part of a log that ends at this position; null if not even its last segment is there. */
+/** Returns digests of the WAL that precedes this position, or null if even the last segment is missing. */
 export async function sampleOf(wal: Wal, { timeline, lsn: to }: Position): Promise<WalSample | null> {
   const { segmentBytes } = wal;
   const first = to > SAMPLE_BYTES ? to - SAMPLE_BYTES : 0n;
   let from = to;
-  // On a new timeline the older segments have other names.
+  // Segments from before a timeline switch have different names.
   while (from > first && (await exists(pathOf(wal, timeline, (from - 1n) / segmentBytes))))
     from = ((from - 1n) / segmentBytes) * segmentBytes;
   if (from === to) return null;
@@ -48,8 +48,9 @@ export async function sampleOf(wal: Wal, { timeline, lsn: to }: Position): Promi
 }
 
 /**
- * Whether the log that ends at `end` has the same bytes where the sample was taken. Each Postgres removes old segments when
- * it likes, so the segments count that both have. The last one is among them unless the other node is far behind.
+ * Compares the sample with the same range of the local WAL, which ends at `end`. Servers remove old segments
+ * independently, so only segments that both have are compared. These include the sample's last segment unless the other
+ * node is far behind.
  */
 export async function compare(wal: Wal, end: Position, sample: WalSample): Promise<Compared["result"]> {
   if (sample.timeline !== end.timeline || sample.to > end.lsn) return "differs";
@@ -85,7 +86,7 @@ function digestOf(hash: Hash): string {
   return hash.digest("hex").slice(0, 32);
 }
 
-/** Of a part within one segment. Null: the segment is missing, or was removed meanwhile. */
+/** Reads a range within one segment. Returns null if the segment is missing or was removed concurrently. */
 function bytesOf(wal: Wal, { timeline, from, to }: Part): Promise<Buffer | null> {
   const segment = from / wal.segmentBytes;
   return read(pathOf(wal, timeline, segment), Number(from - segment * wal.segmentBytes), Number(to - from));
@@ -97,7 +98,7 @@ async function read(path: string, position: number, length: number): Promise<Buf
     try {
       const bytes = Buffer.alloc(length);
       const { bytesRead } = await handle.read(bytes, 0, length, position);
-      // Postgres renames a segment that it no longer needs, and writes over it.
+      // PostgreSQL may have recycled the segment during the read.
       const same = (await stat(path)).ino === (await handle.stat()).ino;
       return bytesRead === length && same ? bytes : null;
     } finally {

@@ -1,10 +1,10 @@
 import { basename, dirname, normalize } from "node:path";
 import { CloneRefused } from "./clone_refused.js";
 
-/** A WARNING of Postgres during a base backup, as `pg` hands it over. */
+/** A WARNING from the server during a base backup, as delivered by `pg`. */
 export interface BackupNotice {
   readonly message?: string | undefined;
-  /** The function of Postgres that warns. The text may be in any language. */
+  /** The server function that raised the warning. Unlike the message, it is not localized. */
   readonly routine?: string | undefined;
 }
 
@@ -12,23 +12,24 @@ const SKIPS_LINKS = "sendDir";
 const QUOTED_PATH = /["„“”«»‘’]([^"„“”«»‘’]*\/[^"„“”«»‘’]*)["„“”«»‘’]/;
 const FILES_SHOWN = 3;
 
-/** Collects what Postgres warns of while it sends a base backup. */
+/** Collects the warnings that the server sends during a base backup. */
 export class BackupNotices {
   readonly #corrupt = new Set<string>();
 
-  /** @throws {CloneRefused} if Postgres leaves out data. It would do so without an error. */
+  /** @throws {CloneRefused} if the server skips required data, which it does not treat as an error. */
   take({ message = "", routine = "" }: BackupNotice): void {
     const path = QUOTED_PATH.exec(message)?.[1];
     if (path === undefined) return;
-    // All other warnings with a path are about checksums. The name of their function depends on the version.
+    // All other warnings that contain a path are checksum failures. Their routine name varies between versions.
     if (routine !== SKIPS_LINKS) this.#corrupt.add(normalize(path));
     else if (isData(path))
       throw new CloneRefused(
-        `${normalize(path)} of the source is a link, and Postgres leaves it out of every base backup: stop that node, put the directory itself in the place of the link, and start it again`,
+        `${normalize(path)} on the source is a symbolic link, which PostgreSQL omits from base backups. Hint: ` +
+          "stop the source node, replace the link with the directory itself, and start the node again.",
       );
   }
 
-  /** The files with corrupt pages, if Postgres reports in the end that there are any. */
+  /** Lists the files with corrupt pages, for the error that the server raises at the end of the backup. */
   corruptFiles(): string {
     const files = [...this.#corrupt];
     const more = files.length - FILES_SHOWN;
@@ -36,7 +37,7 @@ export class BackupNotices {
   }
 }
 
-/** Whether Postgres needs it. Sockets, logs and configuration files may be missing. */
+/** Whether PostgreSQL requires this path. Sockets, log files and configuration files may be missing. */
 export function isData(path: string): boolean {
   const top = normalize(path).split("/")[0] ?? "";
   if (top === "base" || top === "global") return true;

@@ -27,7 +27,7 @@ export function parseBackupMessage(bytes: Buffer): BackupMessage {
     case ARCHIVE: {
       const nameEnd = body.indexOf(0);
       const pathEnd = body.indexOf(0, nameEnd + 1);
-      if (nameEnd < 0 || pathEnd < 0) throw new TarDamaged("an archive without a name");
+      if (nameEnd < 0 || pathEnd < 0) throw new TarDamaged("base backup contains an archive without a name");
       return {
         kind: "archive",
         name: body.toString("utf8", 0, nameEnd),
@@ -39,10 +39,10 @@ export function parseBackupMessage(bytes: Buffer): BackupMessage {
     case DATA:
       return { kind: "data", bytes: body };
     case PROGRESS:
-      if (body.length !== 8) throw new TarDamaged(`a progress message of ${body.length} bytes`);
+      if (body.length !== 8) throw new TarDamaged(`base backup progress message has invalid length ${body.length}`);
       return { kind: "progress", bytes: body.readBigInt64BE(0) };
     default:
-      throw new TarDamaged(`unknown message ${bytes[0] ?? "without a type"} in a base backup`);
+      throw new TarDamaged(`base backup contains unknown message type ${bytes[0] ?? "(none)"}`);
   }
 }
 
@@ -50,28 +50,28 @@ const BASE_ARCHIVE = "base.tar";
 const TABLESPACE_ARCHIVE = /^(\d+)\.tar$/;
 const KIB = 1024;
 
-/** The data directory of the source, or one of its tablespaces. */
+/** The source's data directory or one of its tablespaces. */
 export interface Announced {
-  /** Null: the data directory. */
+  /** Null for the data directory. */
   readonly oid: string | null;
   readonly path: string;
-  /** Postgres' estimate. */
+  /** The server's estimate. */
   readonly bytes: number;
 }
 
 export interface BackupQueryOptions {
   readonly command: string;
   readonly dir: string;
-  /** Called before the first byte is written. Makes the places of the clone. Throws if one cannot be used. */
+  /** Called before the first byte is written. Creates the clone's target directories, and throws if one is unusable. */
   readonly onAnnounced: (announced: readonly Announced[]) => readonly ClonePlace[];
   readonly onBytes: (receivedBytes: number, totalBytes: number | null) => void;
 }
 
 /**
- * BASE_BACKUP as a query of `pg`. Postgres answers with two result sets (the start; the tablespaces with their sizes),
- * one copy stream of all archives and the manifest, and one more result set (the end).
+ * BASE_BACKUP as a `pg` query. The server sends two result sets (the start position, and the tablespaces with their
+ * sizes), one COPY stream with all archives and the manifest, and a final result set (the end position).
  *
- * `pg` has no back-pressure. So the handler writes everything before it returns, and the socket is not read meanwhile.
+ * `pg` has no backpressure. The handler therefore writes synchronously, so that the socket is not read in the meantime.
  */
 export class BackupQuery implements Submittable {
   readonly written = new Set<string>();
@@ -119,7 +119,7 @@ export class BackupQuery implements Submittable {
   handleEmptyQuery(): void {}
   handlePortalSuspended(): void {}
 
-  /** An error of the server, the socket or our own disk ends the backup: later messages are ignored. */
+  /** Any server, socket or local disk error aborts the backup. Later messages are ignored. */
   handleError(error: unknown): void {
     this.#failed = true;
     this.#settle.fail(error);
@@ -164,7 +164,7 @@ export class BackupQuery implements Submittable {
     const oid = tablespaceOf(archive);
     if (oid === null) return new CloneWriter({ root: this.#options.dir, walRoot: rootOf(WAL_LINK), written });
     const root = rootOf(tablespaceLink(oid));
-    if (root === null) throw new TarDamaged(`tablespace ${oid} was not announced`);
+    if (root === null) throw new TarDamaged(`base backup contains unexpected tablespace ${oid}`);
     return new CloneWriter({ root, walRoot: null, written });
   }
 
@@ -186,7 +186,7 @@ export class BackupQuery implements Submittable {
     this.#manifestFd = null;
   }
 
-  /** Postgres gives sizes in KiB, and without the WAL that follows. */
+  /** The server reports sizes in KiB, excluding the WAL that follows. */
   #announced(): Announced[] {
     return (this.#resultSets[1] ?? []).map(([oid, path, size]) => ({
       oid: oid ?? null,
@@ -204,7 +204,7 @@ export class BackupQuery implements Submittable {
     const start = this.#resultSets[0]?.[0];
     const end = this.#resultSets.at(-1)?.[0];
     if (this.#resultSets.length < 3 || !start?.[0] || !start[1] || !end?.[0] || !end[1]) {
-      throw new Error("the base backup ended without its start and end position");
+      throw new Error("base backup ended without its start and end positions");
     }
     return {
       startLsn: parseLsn(start[0]),
@@ -218,6 +218,6 @@ export class BackupQuery implements Submittable {
 function tablespaceOf(archive: string): string | null {
   if (archive === BASE_ARCHIVE) return null;
   const oid = TABLESPACE_ARCHIVE.exec(archive)?.[1];
-  if (oid === undefined) throw new TarDamaged(`unknown archive ${JSON.stringify(archive)}`);
+  if (oid === undefined) throw new TarDamaged(`base backup contains unknown archive ${JSON.stringify(archive)}`);
   return oid;
 }

@@ -1,4 +1,4 @@
-/** Clones a running Postgres by BASE_BACKUP, in a child process: docs/development/postgres.md#clones */
+/** Clones a running server with BASE_BACKUP, in a child process: docs/development/postgres.md#clones */
 
 import { type ChildProcess, fork } from "node:child_process";
 import { constants } from "node:fs";
@@ -32,29 +32,29 @@ import { discardStaged, removeIfEmpty } from "./part_exchange.js";
 
 export interface BaseBackupOptions {
   readonly source: BackupSource;
-  /** Does not exist, or is what an interrupted clone left. */
+  /** Must not exist, unless an interrupted clone left it behind. */
   readonly dir: string;
   readonly user: OsUser;
-  /** The major version of this node's programs: that of the source must be the same. */
+  /** The major version of this node's binaries, which the source must match. */
   readonly major: number;
-  /** The data directory that the clone will replace. The clone goes to the same disks. */
+  /** The data directory that the clone will replace. The clone is written to the same disks. */
   readonly replaces?: string;
   /** Shown in pg_stat_replication and pg_stat_progress_basebackup. */
   readonly applicationName: string;
-  /** Throttle in kB/s, 32 to 1048576; none by default. */
+  /** The rate limit in kB/s, from 32 to 1048576. Unlimited by default. */
   readonly maxRateKbPerS?: number;
-  /** How many clones the source serves at the same time. Further ones wait. */
+  /** The maximum number of concurrent clones from the source. Additional clones wait. */
   readonly atOnce?: number;
-  /** The space that the clone has to leave free. Without it the clone fails before its first byte. */
+  /** The disk space that must remain free. If it would not, the clone fails before copying anything. */
   readonly keepFreeBytes?: number;
   readonly signal?: AbortSignal;
   readonly onProgress?: (progress: BackupProgress) => void;
 }
 
-/** The clone failed, and its directory is removed. The message names the cause and the next step. */
+/** The clone failed and its directory was removed. The message contains the cause and a hint. */
 export class CloneFailed extends Error {
   override readonly name = "CloneFailed";
-  /** Postgres has found corrupt pages: another node may have them whole. */
+  /** True if the source reported corrupt pages. Another node may have intact copies. */
   sourceIsCorrupt = false;
 
   constructor(
@@ -68,17 +68,18 @@ export class CloneFailed extends Error {
 
 const CONNECT_TIMEOUT_MS = 5_000;
 const KILL_AFTER_MS = 2_000;
-/** Each fsync occupies a thread of libuv, which has four by default. */
+/** Each fsync occupies a libuv thread, of which there are four by default. */
 const CHILD_THREADS = "16";
 const HERE = fileURLToPath(import.meta.url);
 const LABEL = "quorate";
-/** The prefix of the slots that limit clones. The slots of followers begin with `quorate_`. */
+/** The prefix of the slots that limit concurrent clones. It must not match `quorate_`, the prefix of follower slots. */
 const TURN_PREFIX = "quorateclone_";
 const AT_ONCE = 2;
 
 /**
- * Clones a running Postgres into `dir`. The marker beside `dir` says `incomplete` before the first byte and `complete`
- * after the last sync. So after a crash the next sidecar recognises the remains. Every other failure leaves none.
+ * Clones a running server into `dir`. The marker next to `dir` is set to `incomplete` before the first write and to
+ * `complete` after the last sync, so the next sidecar can recognize what a crash left behind. Any other failure removes
+ * all files.
  */
 export async function baseBackup(options: BaseBackupOptions): Promise<BackupEnds> {
   const cloneDir = resolve(options.dir);
@@ -89,7 +90,8 @@ export async function baseBackup(options: BaseBackupOptions): Promise<BackupEnds
     options.signal?.throwIfAborted();
     if (options.replaces !== undefined && (await isMountPoint(resolve(options.replaces))))
       throw new CloneFailed(
-        `${options.replaces} is a mount point, and no clone can take its place: mount the disk one folder higher`,
+        `could not clone: ${options.replaces} is a mount point and cannot be replaced. Hint: mount the disk on ` +
+          "the parent directory.",
       );
     await markIncomplete(marked);
     await mkdir(cloneDir, { mode: 0o700 });
@@ -104,16 +106,16 @@ export async function baseBackup(options: BaseBackupOptions): Promise<BackupEnds
     await markComplete(marked, ends);
     return ends;
   } catch (cause) {
-    // Remove no directory that another program made meanwhile.
+    // Do not remove a directory that another process created in the meantime.
     await (made ? remove(cloneDir, marked.tablespacesDir) : removeCloneMarker(cloneDir));
     if (cause instanceof CloneFailed) throw cause;
-    throw new CloneFailed(`cannot clone into ${cloneDir}: ${explain(cause)}`, {
+    throw new CloneFailed(`could not clone into ${cloneDir}: ${explain(cause)}`, {
       cause,
     });
   }
 }
 
-/** Removes a clone that is incomplete or no longer wanted. Refuses a directory without our marker. */
+/** Removes an incomplete or obsolete clone. Refuses to remove a directory that has no clone marker. */
 export async function discardClone(dir: string): Promise<void> {
   const cloneDir = resolve(dir);
   const marker = await readCloneMarker(cloneDir);
@@ -123,7 +125,7 @@ export async function discardClone(dir: string): Promise<void> {
     case "none":
       if (await exists(cloneDir))
         throw new CloneFailed(
-          `${cloneDir} is in the way, and no sidecar made it: move it away`,
+          `clone directory ${cloneDir} already exists and was not created by a sidecar. Hint: move it away.`,
           {},
           "foreign_directory",
         );
@@ -137,11 +139,15 @@ export async function discardClone(dir: string): Promise<void> {
 async function removeLeftover(cloneDir: string): Promise<void> {
   const marker = await readCloneMarker(cloneDir);
   if (marker.kind === "complete")
-    throw new CloneFailed(`${cloneDir} is a complete clone: swap it in or discard it first`, {}, "clone_exists");
+    throw new CloneFailed(
+      `${cloneDir} already contains a complete clone, which must be swapped in or discarded first`,
+      {},
+      "clone_exists",
+    );
   await discardClone(cloneDir);
 }
 
-/** Removes the marker last: after a crash in between it still says whose directories these are. */
+/** Removes the marker last, so that after a crash it still identifies the remaining directories. */
 async function remove(cloneDir: string, tablespacesDir: string): Promise<void> {
   await discardStaged(cloneDir, tablespacesDir);
   for (const path of [tablespacesDir, cloneDir]) await rm(path, { recursive: true, force: true });
@@ -150,9 +156,9 @@ async function remove(cloneDir: string, tablespacesDir: string): Promise<void> {
 }
 
 /**
- * `WAL true` includes the WAL that the clone needs to start. `WAIT false` does not wait for the archive. With
- * `TABLESPACE_MAP true` Postgres sends no links, which have no room for long paths. But then Postgres 15 leaves out
- * tablespaces that lie inside `pg_tblspc`.
+ * `WAL true` includes the WAL that the clone needs in order to start. `WAIT false` does not wait for archiving. With
+ * `TABLESPACE_MAP true` the server sends no symbolic links, whose tar headers cannot hold long paths, but PostgreSQL 15
+ * then omits tablespaces inside `pg_tblspc`.
  */
 function backupCommand({ maxRateKbPerS }: BaseBackupOptions, hasLongPaths: boolean): string {
   const rate = maxRateKbPerS === undefined ? "" : `, MAX_RATE ${Math.trunc(maxRateKbPerS)}`;
@@ -178,8 +184,9 @@ async function startOf(options: BaseBackupOptions, { cloneDir, tablespacesDir }:
 }
 
 /**
- * A sidecar that root started from a folder of its own, such as /root/quorate, has all its modules, and cannot start a
- * child that reads them again. It then copies in its own process, which the writes slow down.
+ * Copies in the sidecar's own process, whose event loop the writes then block. This is the fallback when root started
+ * the sidecar from a private directory such as /root/quorate: the modules are already loaded, but a child could not
+ * read them.
  */
 async function runHere(options: BaseBackupOptions, start: StartBackup): Promise<BackupEnds> {
   const hear = progressTeller(options);
@@ -196,7 +203,7 @@ function runChild(options: BaseBackupOptions, start: StartBackup): Promise<Backu
   return watchChild(child, options).finally(() => options.signal?.removeEventListener("abort", stop));
 }
 
-/** The child is the built file beside this one. In tests both are TypeScript, and the child needs a loader. */
+/** The child's entry point is next to this file. In tests both are TypeScript, and the child needs a loader. */
 const EXTENSION = extname(HERE);
 const CHILD = join(dirname(HERE), `base_backup_child${EXTENSION}`);
 
@@ -209,7 +216,7 @@ function forkChild(): ChildProcess {
   });
 }
 
-/** Whether this user may run Node, and read the modules of the child: ours, and those of packages. */
+/** Whether this user can execute Node.js and read the child's modules, including its dependencies. */
 async function mayFork(): Promise<boolean> {
   try {
     await access(process.execPath, constants.X_OK);
@@ -236,7 +243,7 @@ function progressTeller({ onProgress }: BaseBackupOptions): (message: FromChild)
   };
 }
 
-/** Settles only after the child has ended: then no process writes into the directory. */
+/** Settles only after the child has exited, so that nothing writes to the directory afterwards. */
 function watchChild(child: ChildProcess, options: BaseBackupOptions): Promise<BackupEnds> {
   return new Promise((done, fail) => {
     let last: FromChild | null = null;
@@ -245,7 +252,7 @@ function watchChild(child: ChildProcess, options: BaseBackupOptions): Promise<Ba
       last = message as FromChild;
       hear(last);
     });
-    child.once("error", (cause) => fail(new CloneFailed("the clone's process cannot be started", { cause })));
+    child.once("error", (cause) => fail(new CloneFailed("could not start the clone process", { cause })));
     child.once("close", (code, signal) => {
       if (last?.kind === "done" && code === 0) done(parseEnds(last.ends));
       else fail(failed(last, code, signal, options));
@@ -269,27 +276,41 @@ function failure(
   options: BaseBackupOptions,
 ): string {
   const { host, port } = options.source;
-  if (options.signal?.aborted) return `the clone of ${host}:${port} was cancelled`;
+  if (options.signal?.aborted) return `clone from ${host}:${port} was cancelled`;
   if (last?.kind !== "failed")
-    return `the process that cloned ${host}:${port} ended (${signal ?? `exit code ${code}`}); it can be tried again`;
-  if (last.code === "clone_refused") return `${host}:${port} cannot be cloned: ${last.reason}`;
+    return (
+      `could not clone from ${host}:${port}: the clone process exited unexpectedly ` +
+      `(${signal ?? `exit code ${code}`}). The clone can be retried.`
+    );
+  if (last.code === "clone_refused") return `could not clone from ${host}:${port}: ${last.reason}`;
   if (last.code === DATA_CORRUPTED)
-    return `Postgres found corrupt pages at ${host}:${port}, in ${last.reason}, so that copy was thrown away`;
+    return (
+      `could not clone from ${host}:${port}: PostgreSQL found corrupt pages in ${last.reason}. The clone was ` +
+      "discarded."
+    );
   if (last.code === "ENOSPC")
-    return `no space left for a clone of ${host}:${port} ${last.reason}; make room, then try again`;
+    return `not enough disk space to clone from ${host}:${port} ${last.reason}. Hint: free disk space, then try again.`;
   if (last.code === "57P01")
-    return `${host}:${port} ended the clone: a user ended its session, or the WAL written meanwhile exceeds rejoin.keep_wal; raise that, or rejoin.max_rate`;
+    return (
+      `could not clone from ${host}:${port}: the source terminated the connection. Either a user terminated the ` +
+      "session, or the WAL written during the clone exceeded rejoin.keep_wal. Hint: increase rejoin.keep_wal or " +
+      "rejoin.max_rate."
+    );
   if (last.reason.startsWith("getaddrinfo "))
-    return `${host}:${port} cannot be cloned: the name is not resolved here (${last.reason}); ${MEND_NAMES}`;
-  return `cloning ${host}:${port} failed: ${last.reason}; check that it runs and lets ${options.source.user} replicate, then try again`;
+    return `could not clone from ${host}:${port}: could not resolve the host name (${last.reason}). Hint: ${MEND_NAMES}.`;
+  return (
+    `could not clone from ${host}:${port}: ${last.reason}. Hint: check that the source is running and accepts ` +
+    `replication connections from ${options.source.user}, then try again.`
+  );
 }
 
-/** Files that Postgres or the sidecar replaces as a whole. */
+/** Files that PostgreSQL or the sidecar replaces atomically, which would not preserve a link. */
 const NEVER_LINKS = /^(postgresql\.auto\.conf|PG_VERSION|backup_|tablespace_map|postmaster\.|.*\.signal$)/;
 
 /**
- * Gives a clone the links that the node's own data directory has for logs, statistics and configuration files: they lead
- * to disks and files of this host. Links to the data itself cannot be kept, since Postgres does not copy through them.
+ * Recreates in the clone the local data directory's symbolic links for logs, statistics and configuration files, which
+ * point to disks and files on this host. Links for the data itself cannot be kept, because base backups do not follow
+ * them.
  */
 async function keepLinks(from: string, cloneDir: string): Promise<void> {
   for (const [name, target] of await otherLinks(from)) {

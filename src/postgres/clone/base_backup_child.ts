@@ -1,7 +1,7 @@
 /**
- * The program of the child process that writes a clone to disk. The writes block its event loop, and must not block
- * that of the sidecar. The sidecar sends its instructions over the pipe, so the password is in no argument and no
- * environment. When the pipe ends, the child ends: a sidecar that dies takes its clone with it.
+ * The child process that writes a clone to disk. Its synchronous writes must not block the sidecar's event loop.
+ * Instructions arrive over the IPC pipe, so the password appears in neither the arguments nor the environment. The
+ * child exits when the pipe closes, so a clone does not outlive its sidecar.
  */
 import { tellSignalAsJson } from "../../no_debugger.js";
 import type { FromChild, StartBackup } from "./base_backup_protocol.js";
@@ -20,7 +20,9 @@ async function main(start: StartBackup): Promise<void> {
   process.exit(end.kind === "done" ? 0 : 1);
 }
 
-/** The files belong to the right user from the first byte, and a damaged archive can write only where that user may. */
+/**
+ * Drops privileges first, so that files have the right owner and a damaged archive can write only where that user can.
+ */
 function becomeUser({ identity }: StartBackup): void {
   process.umask(0o077);
   if (identity === null) return;

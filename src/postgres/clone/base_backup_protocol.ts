@@ -2,23 +2,25 @@ import type { Place } from "../session/place.js";
 import type { BackupEndsText } from "./clone_marker.js";
 import type { PlacesWanted } from "./clone_places.js";
 
-/** The messages between the sidecar and the child that writes a clone. They travel as JSON, which has no bigint. */
+/**
+ * Messages between the sidecar and the child process that writes a clone. They are sent as JSON, which has no bigint.
+ */
 export interface StartBackup {
   readonly source: BackupSource;
   readonly applicationName: string;
   readonly connectTimeoutMs: number;
   readonly places: PlacesWanted;
-  /** The major version of this node's programs. */
+  /** The major version of this node's binaries. */
   readonly major: number;
   /** The BASE_BACKUP command. */
   readonly command: string;
-  /** The same, if the path of a tablespace is too long for a link in an archive. */
+  /** The command to use instead if a tablespace path is too long for a tar link. */
   readonly commandForLongPaths: string;
-  /** Temporary slots of the source. A clone holds one of them, and waits while all are taken. */
+  /** Names of temporary slots on the source. A clone holds one of them, and waits while all are in use. */
   readonly turns: readonly string[];
-  /** The space that the clone has to leave free. */
+  /** The disk space that must remain free. */
   readonly keepFreeBytes: number;
-  /** The user that a child of root becomes; null: the sidecar is not root. */
+  /** The user that the child switches to, or null if the sidecar is not running as root. */
   readonly identity: { readonly uid: number; readonly gid: number } | null;
 }
 
@@ -27,7 +29,7 @@ export interface BackupSource extends Place {
   readonly password: string | null;
 }
 
-/** `totalBytes` is Postgres' estimate: more may arrive. */
+/** `totalBytes` is the server's estimate and may be exceeded. */
 export interface BackupProgress {
   readonly receivedBytes: number;
   readonly totalBytes: number | null;
@@ -39,7 +41,7 @@ export type FromChild =
   | { readonly kind: "waiting_for_turn" | "waiting_for_checkpoint" | "syncing" }
   | CopyEnd;
 
-/** The last message. */
+/** The final message. */
 export type CopyEnd =
   | { readonly kind: "done"; readonly ends: BackupEndsText }
   | { readonly kind: "failed"; readonly code: string | null; readonly reason: string };

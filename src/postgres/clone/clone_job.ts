@@ -13,24 +13,24 @@ export interface CloneJobOptions {
   readonly op: OpId;
   readonly report: (report: PostgresReport) => void;
   readonly dataDir: string;
-  /** The major version of this node's programs, once the source is known. */
+  /** The major version of this node's binaries. Valid once the source is known. */
   readonly major: () => number;
   readonly limits: CloneLimits;
-  /** Postgres found corrupt pages in the data of another node. */
+  /** Called when the source reports corrupt pages. */
   readonly corrupt: (text: string) => void;
 }
 
-/** How much a clone may ask of its source. */
+/** Limits on the load that clones put on their source. */
 export interface CloneLimits {
-  /** Null: no limit. */
+  /** Null for no limit. */
   readonly maxRateKbPerS: number | null;
-  /** Clones that a source serves at the same time. */
+  /** The maximum number of concurrent clones from one source. */
   readonly atOnce: number;
 }
 
 export const UNLIMITED: CloneLimits = { maxRateKbPerS: null, atOnce: 2 };
 
-/** One clone, which grows beside the data and reports its progress and outcome to the core. */
+/** Runs one clone into a directory next to the data directory, and reports its progress and outcome to the core. */
 export class CloneJob {
   private readonly options: CloneJobOptions;
   private readonly abort = new AbortController();
@@ -41,19 +41,22 @@ export class CloneJob {
     this.options = options;
   }
 
-  /** @param source called at the start. If it throws, as long as the source is unknown, the clone reports that. */
+  /**
+   * @param source called once at the start. If it throws, for example because the source is still unknown, the clone
+   * fails with that error.
+   */
   run(source: () => Promise<Source>): Promise<void> {
     this.running = this.clone(source);
     return this.running;
   }
 
-  /** Ends a clone under way. A complete one stays. */
+  /** Aborts a clone in progress. A complete clone is kept. */
   async stop(): Promise<void> {
     this.abort.abort();
     await this.running;
   }
 
-  /** Ends the clone and removes its files. */
+  /** Aborts the clone and removes its files. */
   async cancel(): Promise<void> {
     await this.stop();
     await discardClone(this.options.dir);

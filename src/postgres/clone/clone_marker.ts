@@ -1,4 +1,4 @@
-/** The marker beside a clone, which says whether the clone is complete. It survives a crash of the sidecar. */
+/** The marker file next to a clone records whether the clone is complete, and survives a crash of the sidecar. */
 import { randomBytes } from "node:crypto";
 import { readFile, rm } from "node:fs/promises";
 import { dirname, isAbsolute } from "node:path";
@@ -10,7 +10,7 @@ import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js
 import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 
-/** The start and the end of a base backup. The data is consistent from the end on. */
+/** The start and end positions of a base backup. The data is consistent once replay reaches the end. */
 export interface BackupEnds {
   readonly startLsn: Lsn;
   readonly startTimeline: Term;
@@ -18,7 +18,7 @@ export interface BackupEnds {
   readonly endTimeline: Term;
 }
 
-/** The file `<dir>.clone` beside a clone. If it says `incomplete`, a sidecar left the clone, and may remove it. */
+/** The contents of `<dir>.clone`. `incomplete` means that a sidecar abandoned the clone, which may be removed. */
 export type CloneMarker =
   | { readonly kind: "none" }
   | { readonly kind: "incomplete"; readonly tablespacesDir: string }
@@ -29,7 +29,7 @@ const LSN_TEXT = z.string().transform((text, context) => {
   try {
     return parseLsn(text);
   } catch {
-    context.addIssue({ code: "custom", message: "no LSN" });
+    context.addIssue({ code: "custom", message: "not a valid LSN" });
     return z.NEVER;
   }
 });
@@ -44,14 +44,14 @@ const ENDS = z.object({
   endLsn: LSN_TEXT,
   endTimeline: TIMELINE_TEXT,
 });
-/** The sidecar removes this whole directory, so the path must be one that it made. */
-const TABLESPACES_DIR = z.string().refine(isTablespacesDir, "no directory of a clone's tablespaces");
+/** The sidecar removes this directory recursively, so the path must be one that it generated. */
+const TABLESPACES_DIR = z.string().refine(isTablespacesDir, "not the tablespace directory of a clone");
 const MARKER = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("incomplete"), tablespacesDir: TABLESPACES_DIR }),
   z.object({ kind: z.literal("complete"), tablespacesDir: TABLESPACES_DIR, ends: ENDS }),
 ]);
 
-/** `BackupEnds` as strings, for the marker and for the pipe from the child. */
+/** `BackupEnds` as strings, for the marker and for messages from the child process. */
 export type BackupEndsText = Readonly<Record<keyof BackupEnds, string>>;
 
 export function formatEnds(ends: BackupEnds): BackupEndsText {
@@ -69,7 +69,10 @@ export function parseEnds(text: BackupEndsText): BackupEnds {
 
 const TABLESPACES_SUFFIX = /\.tablespaces\.[0-9a-f]{12}$/;
 
-/** Beside the clone, under a name that is never used again: the directory stays there when the clone is swapped in. */
+/**
+ * Returns a unique path next to the clone. It must never be reused, because the directory stays in place after the
+ * swap.
+ */
 export function newTablespacesDir(cloneDir: string): string {
   return `${cloneDir}.tablespaces.${randomBytes(6).toString("hex")}`;
 }
@@ -96,7 +99,9 @@ export async function readCloneMarker(cloneDir: string): Promise<CloneMarker> {
 function damaged(path: string, why: string): CloneMarker {
   return {
     kind: "damaged",
-    reason: `${path} cannot be read: ${why}; look at the directory beside it and remove both by hand`,
+    reason:
+      `could not read clone marker ${path}: ${why}. Hint: inspect the clone directory next to it, then remove both ` +
+      "manually.",
   };
 }
 
@@ -110,7 +115,7 @@ export async function markIncomplete({ cloneDir, tablespacesDir, user }: MarkOpt
   await writeMarker(cloneDir, user, { kind: "incomplete", tablespacesDir });
 }
 
-/** The last step of a clone, after all its files are on disk. */
+/** The last step of a clone, after all files have been synced. */
 export async function markComplete({ cloneDir, tablespacesDir, user }: MarkOptions, ends: BackupEnds): Promise<void> {
   await writeMarker(cloneDir, user, { kind: "complete", tablespacesDir, ends: formatEnds(ends) });
 }

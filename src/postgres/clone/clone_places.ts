@@ -1,9 +1,9 @@
 /**
- * Decides where the tablespaces and the WAL of a clone go: docs/development/postgres.md#tablespaces-and-wal-directories. Runs as Postgres' user, when the
- * source has named its tablespaces and has not sent the first byte.
+ * Chooses the locations of a clone's tablespaces and WAL: docs/development/postgres.md#tablespaces-and-wal-directories.
+ * Runs as the PostgreSQL user, after the source has listed its tablespaces and before it sends any data.
  *
- * A directory outside of the data directory may be a mount point, and its parent may be closed to Postgres. So the clone
- * grows in a folder inside of that directory, and the swap exchanges the contents (`part_exchange.ts`).
+ * A directory outside the data directory may be a mount point whose parent PostgreSQL cannot access. The clone is
+ * therefore written to a subdirectory, and the swap exchanges the contents (`part_exchange.ts`).
  */
 import { accessSync, constants, mkdirSync, readdirSync, symlinkSync } from "node:fs";
 import { userInfo } from "node:os";
@@ -17,7 +17,7 @@ import { isTablespacesDir } from "./clone_marker.js";
 import { CloneRefused } from "./clone_refused.js";
 import { isStaged, stagedName } from "./part_exchange.js";
 
-/** A tablespace as the source names it. */
+/** A tablespace as listed by the source. */
 export interface SentTablespace {
   readonly oid: string;
   readonly path: string;
@@ -25,31 +25,31 @@ export interface SentTablespace {
 
 export interface PlacesWanted {
   readonly cloneDir: string;
-  /** The clone's own directory for tablespaces, beside the data. */
+  /** The clone's private tablespace directory, next to the data directory. */
   readonly tablespacesDir: string;
-  /** The data directory that the clone replaces; null: none. */
+  /** The data directory that the clone replaces, if any. */
   readonly replaces: string | null;
-  /** The parts of that data directory that lie outside of it. */
+  /** The external directories of that data directory. */
   readonly parts: readonly OutsidePart[];
 }
 
 export interface ClonePlace {
   readonly link: string;
-  /** Where the link leads. */
+  /** The target of the link. */
   readonly path: string;
-  /** Where the clone writes. */
+  /** The directory that the clone is written to. */
   readonly root: string;
 }
 
 /**
- * Makes the links of the clone, and the folders that it writes to. A link is there before its folder: whoever removes a
- * clone finds the folder by the link.
+ * Creates the clone's links and the directories that it writes to. Each link is created before its directory, because
+ * cleanup finds the directories through the links.
  */
 export function makePlaces(wanted: PlacesWanted, tablespaces: readonly SentTablespace[]): readonly ClonePlace[] {
   const busy = tablespacesOfOthers(wanted.replaces);
   const wal = wanted.parts.find(({ link }) => link === WAL_LINK);
   const found = tablespaces.map((tablespace) => placeOf(wanted, tablespace, busy));
-  // All of them at once: the next try may be minutes away.
+  // Report all problems at once, since the next attempt may be minutes away.
   const refused = found.flatMap((place) => ("refused" in place ? [place.refused] : []));
   if (refused.length > 0) throw new CloneRefused(refused.join("; "));
   const places = [
@@ -65,9 +65,9 @@ export function makePlaces(wanted: PlacesWanted, tablespaces: readonly SentTable
 }
 
 /**
- * A tablespace stays where this node has it, else it goes to the source's path. Two nodes must not write into one
- * directory: where another Postgres of this machine has it, and where an earlier clone made one, the clone gets a
- * directory of its own beside the data.
+ * A tablespace keeps its local path, or otherwise takes the source's. Two nodes must not share a directory, so the
+ * clone uses a private directory next to the data if another local server uses the path, or if an earlier clone
+ * generated it.
  */
 function placeOf(
   wanted: PlacesWanted,
@@ -75,7 +75,7 @@ function placeOf(
   busy: ReadonlySet<string>,
 ): ClonePlace | { readonly refused: string } {
   const link = tablespaceLink(oid);
-  // The tablespace lies inside the data directory of the source, in the place of a link.
+  // An in-place tablespace: the source has a directory in pg_tblspc instead of a link.
   if (path === link) return { link, path, root: join(wanted.cloneDir, link) };
   const isBusy = (directory: string) => busy.has(keyAt(directory) ?? "");
   const own = wanted.parts.find((part) => part.link === link)?.path;
@@ -88,7 +88,7 @@ function placeOf(
   const obstacle = obstacleAt(path);
   if (obstacle === null) return staged(wanted, link, path);
   if (wasOwn) return apart;
-  return { refused: `the source has a tablespace in ${path}, and here ${obstacle}` };
+  return { refused: `the source has a tablespace in ${path}, but on this node ${obstacle}` };
 }
 
 function staged({ tablespacesDir }: PlacesWanted, link: string, path: string): ClonePlace {
@@ -99,28 +99,43 @@ function isInside(path: string, directory: string | null): boolean {
   return directory !== null && `${path}/`.startsWith(`${directory}/`);
 }
 
-/** Why a directory that this node has not used yet cannot take a tablespace; null: it can. Makes it in its parent. */
+/**
+ * Returns why a directory that this node has not used before cannot hold a tablespace, or null if it can. Creates the
+ * directory if its parent exists.
+ */
 function obstacleAt(path: string): string | null {
   try {
     mkdirSync(path, { mode: 0o700 });
   } catch (error) {
     if (!hasCode(error, "EEXIST"))
-      return `it cannot be made: mount its disk, or run \`sudo install -d -m 700 -o ${userName()} ${shellWord(path)}\``;
+      return (
+        `the directory could not be created. Hint: mount its disk, or run \`sudo install -d -m 700 -o ` +
+        `${userName()} ${shellWord(path)}\``
+      );
   }
   try {
     accessSync(path, constants.R_OK | constants.W_OK | constants.X_OK);
   } catch {
-    return `Postgres' user cannot write there: mount its disk, or run \`sudo chown ${userName()} ${shellWord(path)}\``;
+    return (
+      `the PostgreSQL user cannot write to the directory. Hint: mount its disk, or run \`sudo chown ${userName()} ` +
+      `${shellWord(path)}\``
+    );
   }
   const names = readdirSync(path);
   const held = names.filter(holdsTablespace);
   if (held.length > 0)
-    return `that directory holds a tablespace already, of another node or of data that this node had before: once you are sure that no Postgres uses it, set it aside by \`${setAside(path, held)}\``;
-  if (names.some(isStaged)) return "another clone writes into that directory: give each node a directory of its own";
+    return (
+      "the directory already contains a tablespace, from another node or from this node's earlier data. Hint: make " +
+      `sure that no PostgreSQL server uses it, then run \`${setAside(path, held)}\``
+    );
+  if (names.some(isStaged)) return "another clone is writing to the directory. Hint: give each node its own directory";
   return null;
 }
 
-/** A file that has no data directory may still be the only copy of its rows. So a person moves it, and nothing is deleted. */
+/**
+ * Orphaned tablespace files may still be the only copy of their rows, so the operator renames them and nothing is
+ * deleted.
+ */
 function setAside(path: string, held: readonly string[]): string {
   return held
     .map((name) => `sudo mv ${shellWord(join(path, name))} ${shellWord(join(path, `kept.${name}`))}`)

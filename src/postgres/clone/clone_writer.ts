@@ -8,16 +8,18 @@ import { TarDamaged, type TarSink } from "./tar.js";
 
 const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;
-/** The kernel merges syncs that it gets at the same time. One after the other, a thousand files take seconds. */
+/** The kernel merges concurrent syncs. Done sequentially, a thousand files take seconds. */
 const SYNCS_AT_ONCE = 16;
-/** Postgres makes the links that this file lists. The sidecar has made them already, so it stays empty. */
+/**
+ * PostgreSQL creates the links listed in this file. The sidecar has already created them, so the file is left empty.
+ */
 const TABLESPACE_MAP = "tablespace_map";
 const TABLESPACE_LINK = /^pg_tblspc\/\d+$/;
 
 export interface CloneWriterOptions {
-  /** Where this archive goes: the clone, or the folder of a tablespace. */
+  /** The destination of this archive: the clone directory or a tablespace directory. */
   readonly root: string;
-  /** Where the WAL goes if it has a disk of its own; else null. */
+  /** The destination of WAL files if pg_wal is a link, otherwise null. */
   readonly walRoot: string | null;
   /** Collects the paths to sync at the end. */
   readonly written: Set<string>;
@@ -40,10 +42,10 @@ export class CloneWriter implements TarSink {
     this.#options.written.add(dirname(path));
   }
 
-  /** The links of tablespaces are there already, and lead to places of this node. */
+  /** Tablespace links already exist and point to this node's own locations. */
   link(name: string): void {
     if (!TABLESPACE_LINK.test(name))
-      throw new TarDamaged(`${name} is a link, and Postgres sends links for tablespaces only`);
+      throw new TarDamaged(`base backup contains symbolic link ${name}, which is not a tablespace`);
   }
 
   fileStart(name: string): void {
@@ -53,7 +55,7 @@ export class CloneWriter implements TarSink {
   }
 
   data(chunk: Buffer): void {
-    if (this.#file === null) throw new Error("data without a file");
+    if (this.#file === null) throw new Error("received file data before a file header");
     const { fd, path, isIgnored } = this.#file;
     if (isIgnored) return;
     try {
@@ -76,7 +78,7 @@ export class CloneWriter implements TarSink {
   }
 }
 
-/** Makes these files and directories survive a power cut. */
+/** Syncs these files and directories to disk. */
 export async function syncAll(paths: ReadonlySet<string>): Promise<void> {
   const queue = [...paths];
   const worker = async () => {

@@ -1,6 +1,6 @@
 import type { CopyPhase, CopyProgress } from "../../core/messages/postgres_facts.js";
 
-/** The pace is measured over this time. It has to be long, because a throttled source sends in bursts. */
+/** The window over which the rate is measured. It must be long, because a throttled source sends in bursts. */
 const WINDOW_MS = 10_000;
 const TELL_EVERY_MS = 1_000;
 
@@ -16,13 +16,13 @@ export interface Told {
   readonly progress: CopyProgress;
 }
 
-/** The progress of one clone or rewind: its pace, the time that is left, and whether a new report is due. */
+/** Tracks the transfer rate and remaining time of a clone or rewind, and limits how often progress is reported. */
 export class CopyPace {
   private samples: { readonly ms: number; readonly bytes: number }[] = [];
   private toldMs = Number.NEGATIVE_INFINITY;
   private told: { readonly percent: number; readonly phase: CopyPhase } | null = null;
 
-  /** Null: no report is due. */
+  /** Returns null if no report is due. */
   tell({ phase, bytes, totalBytes, nowMs }: Copied): Told | null {
     const percent = phase === "syncing" || phase === "replaying" ? 99 : percentOf(bytes, totalBytes);
     const isDue = nowMs - this.toldMs >= TELL_EVERY_MS;

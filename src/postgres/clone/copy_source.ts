@@ -16,14 +16,17 @@ import { CloneRefused } from "./clone_refused.js";
 import { syncAll } from "./clone_writer.js";
 
 const PROGRESS_EVERY_MS = 100;
-/** SQLSTATE of a base backup in which Postgres has found corrupt pages. It comes after the last byte. */
+/** The SQLSTATE of a base backup in which the server found corrupt pages. It is raised after all data has been sent. */
 export const DATA_CORRUPTED = "XX001";
 
-/** An archive has room for link targets of this length. Postgres fails at a longer one, after it has sent most data. */
+/**
+ * The longest link target that fits in a tar header. The server fails on a longer one only after sending most of the
+ * data.
+ */
 const LINK_BYTES_MAX = 99;
 const LONG_PATHS = "long_paths";
 
-/** Copies the source to disk and syncs it. Never rejects: the end says what went wrong. */
+/** Copies the source to disk and syncs it. Never rejects: failures are returned in the result. */
 export async function copySource(
   start: StartBackup,
   tell: (message: FromChild) => void,
@@ -92,21 +95,24 @@ async function copy(client: Client, start: StartBackup, tell: (message: FromChil
   return ends;
 }
 
-/** Data of another major version would be copied to the last byte, and then not start. */
+/** Fails early, since data of another major version would be copied completely and then fail to start. */
 async function checkVersion(client: Client, major: number): Promise<void> {
   const { rows } = await client.query<{ server_version_num: string }>("SHOW server_version_num");
   const source = Math.trunc(Number(rows[0]?.server_version_num) / 10_000);
   if (source === major) return;
   throw new CloneRefused(
-    `the source runs Postgres ${source}, and this node has Postgres ${major}: install Postgres ${source} here, or name its folder in postgres.bin_dir`,
+    `the source runs PostgreSQL ${source}, but this node has PostgreSQL ${major}. Hint: install PostgreSQL ` +
+      `${source} on this node, or set postgres.bin_dir to its directory.`,
   );
 }
 
-/** Makes the places of the clone, and looks for room on each of their disks. */
+/** Creates the clone's target directories and checks the free space on each of their disks. */
 function placesFor(start: StartBackup, announced: readonly Announced[]): readonly ClonePlace[] {
   const { places, keepFreeBytes, command, commandForLongPaths } = start;
   if (command !== commandForLongPaths && announced.some(({ path }) => Buffer.byteLength(path) > LINK_BYTES_MAX))
-    throw Object.assign(new Error("the path of a tablespace is too long for a link"), { code: LONG_PATHS });
+    throw Object.assign(new Error("a tablespace path is too long for a symbolic link in a tar archive"), {
+      code: LONG_PATHS,
+    });
   const tablespaces = announced.flatMap(({ oid, path }) => (oid === null ? [] : [{ oid, path }]));
   const made = makePlaces(places, tablespaces);
   const bytesOf = (link: string) => announced.find(({ oid }) => oid !== null && link.endsWith(`/${oid}`))?.bytes ?? 0;
@@ -114,7 +120,7 @@ function placesFor(start: StartBackup, announced: readonly Announced[]): readonl
   checkRoom(
     [
       { folder: dirname(places.cloneDir), bytes: base },
-      // How much WAL will follow is not known yet.
+      // The amount of WAL is not known yet.
       ...made.map(({ link, root }) => ({ folder: root, bytes: link === WAL_LINK ? 0 : bytesOf(link) })),
     ],
     keepFreeBytes,
@@ -122,18 +128,18 @@ function placesFor(start: StartBackup, announced: readonly Announced[]): readonl
   return made;
 }
 
-/** Postgres' answer if the slot exists, since another clone holds it. */
+/** Raised if the slot exists, which means that another clone holds it. */
 const SQLSTATE_DUPLICATE_OBJECT = "42710";
-/** A clone takes seconds at least, and the question costs the source no fork. */
+/** A clone takes at least seconds, and a retry reuses the connection, so it is cheap for the source. */
 const ASK_EVERY_MS = 500;
 
 /**
- * Takes one of these temporary slots of the source, or waits until one is free. So the source serves a limited number
- * of clones. Postgres gives each slot to one connection, also on a standby and behind a shut door, and drops it when
- * the connection ends.
+ * Acquires one of these temporary slots on the source, waiting until one is free. This limits the number of concurrent
+ * clones. A temporary slot belongs to one connection and is dropped when it closes. This also works on a standby and
+ * while client access is closed.
  *
- * The slot also keeps the WAL that the clone needs in the end: a throttled clone outlasts many checkpoints. If that WAL
- * grows beyond what a slot may keep, Postgres ends the connection, and the clone fails early.
+ * The slot also retains the WAL that the clone needs at the end, since a throttled clone can span many checkpoints. If
+ * that WAL exceeds the slot limit, PostgreSQL terminates the connection and the clone fails early.
  * https://www.postgresql.org/docs/current/protocol-replication.html
  */
 async function takeTurn(client: Client, turns: readonly string[], waits: () => void): Promise<void> {

@@ -1,6 +1,6 @@
 /**
- * The data directory that a clone replaced because its WAL was damaged. The sidecar never deletes it, and keeps at most one:
- * until an operator removes it, the node does not re-clone automatically again.
+ * Manages a data directory that a clone replaced because its WAL was damaged. The sidecar never deletes it and keeps at
+ * most one, so the node is not automatically recloned again until an operator removes it.
  */
 import { rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
@@ -11,7 +11,7 @@ import { readControlData } from "../data_directory/control_data.js";
 import { outsideParts } from "../data_directory/outside_parts.js";
 import { isTablespacesDir } from "./clone_marker.js";
 
-/** In the directory of a tablespace or of a linked pg_wal: the old contents. */
+/** The subdirectory of a tablespace or linked pg_wal that holds the old contents. */
 export const DAMAGED_PART = "quorate_damaged";
 
 const CHECK_EVERY_MS = 5_000;
@@ -20,7 +20,7 @@ export function damagedDirOf(dataDir: string): string {
   return `${dataDir}.damaged`;
 }
 
-/** The kept directories that exist. None of them is in use by the current data. */
+/** Returns the retained directories that exist. The current data uses none of them. */
 export async function keptDirectories(dataDir: string): Promise<string[]> {
   const damagedDir = damagedDirOf(dataDir);
   const inUse = (await outsideParts(dataDir)).map(({ path }) => path);
@@ -34,8 +34,9 @@ export async function keptDirectories(dataDir: string): Promise<string[]> {
 }
 
 /**
- * pg_rewind makes pg_wal equal to the source's, subdirectories included. So it must not run on a node that keeps data there, and
- * what is there afterwards is a copy of the source's, which must not pass for this node's own.
+ * pg_rewind makes pg_wal identical to the source's, including subdirectories. It therefore must not run on a node that
+ * retains damaged data there. Anything found there afterwards was copied from the source and must not be mistaken for
+ * this node's.
  */
 export async function guardKeptWal(dataDir: string, rewind: () => Promise<void>): Promise<void> {
   const kept = join(dataDir, "pg_wal", DAMAGED_PART);
@@ -57,7 +58,8 @@ export async function describeDamage(dataDir: string, detail: string): Promise<W
   const obstacle =
     kept.length === 0
       ? null
-      : `the data of an earlier re-clone is still kept; next: check the storage of this node, then move that data elsewhere or run \`${removal(kept)}\`, and the node re-clones`;
+      : "the damaged data from an earlier reclone still exists. Hint: check this node's storage, then move that " +
+        `data elsewhere or run \`${removal(kept)}\`. The node is then recloned automatically`;
   return { detail, systemIdentifier: String(systemIdentifier), obstacle };
 }
 
@@ -66,7 +68,7 @@ interface Reporting {
   readonly warn: (text: string, cause: unknown) => void;
 }
 
-/** Reports the kept directories in `quorate status` until they are gone. */
+/** Reports the retained directories in `quorate status` until they are removed. */
 export class DamagedDataWatch {
   private timer: NodeJS.Timeout | undefined;
 
@@ -81,7 +83,7 @@ export class DamagedDataWatch {
     if (this.closing.aborted) return;
     try {
       const kept = await keptDirectories(this.dataDir);
-      const text = `this node was re-cloned because of damaged WAL, and its old data is kept in ${kept.join(" and ")}`;
+      const text = `this node was recloned because of damaged WAL; its old data is kept in ${kept.join(" and ")}`;
       const next = `the cluster does not need this data. Find the cause of the damage, then run \`${removal(kept)}\``;
       this.options.troubles("damaged_data", kept.length === 0 ? [] : [{ code: "damaged_data_kept", text, next }]);
       if (kept.length === 0) return;

@@ -1,10 +1,10 @@
 /**
- * Exchanges the contents of a directory outside of the data directory: a tablespace's, or that of the WAL. The directory
- * itself stays, because it may be a mount point.
+ * Exchanges the contents of an external directory, that is, a tablespace or a linked pg_wal. The directory itself is
+ * not renamed, because it may be a mount point.
  *
- *     DIRECTORY/quorate_clone.*   the new contents, while they are copied
- *     DIRECTORY/quorate_incoming  the new contents, once the old ones are aside
- *     DIRECTORY/quorate_old       the old contents
+ * - `quorate_clone.*` holds the new contents while they are being copied.
+ * - `quorate_incoming` holds the new contents after the old ones have been moved away.
+ * - `quorate_old` holds the old contents.
  */
 import { mkdir, readdir, rename, rm, rmdir, symlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
@@ -19,7 +19,7 @@ const STAGED = "quorate_clone.";
 const INCOMING = "quorate_incoming";
 export const OLD_PART = "quorate_old";
 
-/** Each clone has a folder of its own, named after the directory that only this clone has. */
+/** Each clone has its own staging subdirectory, named after the random suffix of its tablespace directory. */
 export function stagedName(tablespacesDir: string): string {
   return `${STAGED}${tablespacesDir.slice(tablespacesDir.lastIndexOf(".") + 1)}`;
 }
@@ -28,13 +28,13 @@ export function isStaged(name: string): boolean {
   return name.startsWith(STAGED);
 }
 
-/** What belongs to Postgres: a disk has folders of its own, such as lost+found. */
+/** Whether the entry belongs to PostgreSQL. A mount point also has other entries, such as lost+found. */
 function isContent(link: string, name: string): boolean {
   if (link !== WAL_LINK) return holdsTablespace(name);
   return name !== "lost+found" && !name.startsWith("quorate_");
 }
 
-/** The directories whose contents a complete clone brings along. */
+/** Returns the external directories in which a complete clone has staged contents. */
 export async function stagedParts(cloneDir: string, tablespacesDir: string): Promise<OutsidePart[]> {
   const name = stagedName(tablespacesDir);
   const found: OutsidePart[] = [];
@@ -44,43 +44,44 @@ export async function stagedParts(cloneDir: string, tablespacesDir: string): Pro
   return found;
 }
 
-/** Removes what a clone has written outside of its directory. */
+/** Removes everything that a clone has written outside its own directory. */
 export async function discardStaged(cloneDir: string, tablespacesDir: string): Promise<void> {
   for (const { path } of await stagedParts(cloneDir, tablespacesDir))
     await rm(join(path, stagedName(tablespacesDir)), { recursive: true, force: true });
 }
 
 export interface Exchange {
-  /** The data directory that is replaced, where it lies now. */
+  /** The current location of the data directory that is being replaced. */
   readonly oldDir: string;
-  /** The name of the directory that takes the old contents. */
+  /** The name of the subdirectory that receives the old contents. */
   readonly oldPart: string;
   readonly part: OutsidePart;
-  /** The name of the folder with the new contents. */
+  /** The name of the subdirectory with the new contents. */
   readonly staged: string;
   readonly user: OsUser;
 }
 
 /**
- * @throws if the directory holds what is not the data that is replaced: old contents of an earlier exchange, which may be
- * the only copy, or a tablespace that another node has made since the clone began.
+ * @throws if the directory contains anything other than the data being replaced: the old contents from an earlier
+ * exchange, which may be the only copy, or a tablespace that another node created after the clone began.
  */
 export async function refuseStrangers(dataDir: string, { link, path }: OutsidePart, oldPart: string): Promise<void> {
   const names = await namesIn(path);
   if (names.includes(oldPart))
     throw new CodedError(
       "old_data_exists",
-      `${join(path, oldPart)} exists and may be the only copy of its data: move it away, or delete it`,
+      `${join(path, oldPart)} already exists and may be the only copy of its data. Hint: move it away or delete ` +
+        "it.",
     );
   const linked = (await outsideParts(dataDir)).some((part) => part.link === link && part.path === path);
   if (!linked && names.some((name) => isContent(link, name)))
     throw new CodedError(
       "tablespace_in_use",
-      `${path} holds data of another node since the clone began: give each node a directory of its own`,
+      `another node has written to ${path} since the clone began. Hint: give each node its own directory.`,
     );
 }
 
-/** Can be repeated after a crash at any step: the folders that exist show which step is next. */
+/** Safe to repeat after a crash at any step: the existing subdirectories determine the next step. */
 export async function exchange(options: Exchange): Promise<void> {
   const { part, staged } = options;
   const { path } = part;
@@ -97,8 +98,8 @@ export async function exchange(options: Exchange): Promise<void> {
 }
 
 /**
- * The link of the old data comes to lead to its old contents: started by hand, that data would else write into the new
- * ones.
+ * Moves the old contents away and repoints the old data directory's link to them. Otherwise that directory, if started
+ * manually, would write into the new contents.
  */
 async function moveAside({ oldDir, oldPart, part: { link, path }, user }: Exchange): Promise<void> {
   const old = join(path, oldPart);
@@ -118,13 +119,13 @@ async function replaceLink(link: string, target: string): Promise<void> {
   await syncDirectory(dirname(link));
 }
 
-/** Deletes the parts of replaced data that lie outside of it. Leaves directories that another data directory may use. */
+/** Deletes the external directories of replaced data, except those that another data directory may use. */
 export async function discardOldParts(oldDir: string): Promise<void> {
   for (const { path } of await outsideParts(oldDir)) {
     const parent = dirname(path);
     if (basename(path) !== OLD_PART && !isTablespacesDir(parent)) continue;
     await rm(path, { recursive: true, force: true });
-    // An earlier clone had all its tablespaces in one directory beside the data.
+    // An earlier clone kept all its tablespaces in one directory next to the data.
     if (isTablespacesDir(parent)) await removeIfEmpty(parent);
   }
 }

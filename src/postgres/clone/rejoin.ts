@@ -1,6 +1,6 @@
 /**
- * Swaps a complete clone into the place of the data, in steps that a crash cannot break. Also deletes the replaced data
- * when the core says so.
+ * Replaces the data directory with a complete clone in crash-safe steps, and deletes the replaced data when the core
+ * requests it.
  */
 
 import { readdir, readFile, rename, rm } from "node:fs/promises";
@@ -15,42 +15,47 @@ import { clearRewindMarker } from "../data_directory/data_dir.js";
 import { readCloneMarker, removeCloneMarker } from "./clone_marker.js";
 import { discardOldParts, exchange, OLD_PART, refuseStrangers, stagedName, stagedParts } from "./part_exchange.js";
 
-/** The three directories of a swap, all on one filesystem. */
+/** The three directories of a swap, which must be on one file system. */
 export interface SwapPlaces {
   readonly dataDir: string;
-  /** A clone whose marker says `complete`. */
+  /** A clone whose marker is `complete`. */
   readonly cloneDir: string;
-  /** Takes the old data. Must not exist. */
+  /** Receives the old data. Must not exist. */
   readonly oldDir: string;
-  /** Takes the old contents within each tablespace and a linked pg_wal. `OLD_PART` by default. */
+  /**
+   * The subdirectory that receives the old contents of each tablespace and of a linked pg_wal. Defaults to `OLD_PART`.
+   */
   readonly oldPart?: string;
 }
 
-/** The swap was refused, or the directories contradict its marker. No data was deleted. */
+/** The swap was refused, or the directories are inconsistent with its marker. No data was deleted. */
 export class SwapRefused extends Error {
   override readonly name = "SwapRefused";
 }
 
 /**
- * Puts the clone in the place of the data, which is kept in `oldDir`. Postgres must be stopped.
+ * Replaces the data directory with the clone, keeping the old data in `oldDir`. PostgreSQL must be stopped.
  *
- * The sidecar writes a marker, then renames two directories, and syncs each step before the next. So after a crash the
- * directories that exist show which step is next (`finishSwap`):
+ * The swap writes a marker and then renames two directories, syncing each step before the next. After a crash, the
+ * existing directories determine the next step (`finishSwap`):
  *
  *     marker   data    clone   old     next step
  *     yes      old     yes     no      move the data aside
  *     yes      no      yes     old     exchange the contents of tablespaces and linked WAL, then move the clone in
  *     yes      clone   no      old     remove the markers
  *
- * The core decides before the marker is written. So a swap with a marker is always finished, and never undone.
+ * The core has decided before the marker is written, so a swap with a marker is always completed, never undone.
  */
 export async function swap(places: SwapPlaces & { readonly user: OsUser }): Promise<void> {
   const { dataDir, cloneDir, oldDir, oldPart = OLD_PART, user } = resolved(places);
   if ((await readSwapMarker(dataDir)) !== null)
-    throw new SwapRefused(`a swap of ${dataDir} is not finished yet: finish it first`);
+    throw new SwapRefused(`an earlier swap of ${dataDir} with a clone is unfinished and must be completed first`);
   const clone = await readCloneMarker(cloneDir);
   if (clone.kind !== "complete" || !(await exists(cloneDir))) {
-    throw new SwapRefused(`${cloneDir} is no complete clone (${clone.kind}): clone again; the data stays where it is`);
+    throw new SwapRefused(
+      `${cloneDir} is not a complete clone (marker: ${clone.kind}). The data directory is unchanged, and the node ` +
+        "must be cloned again.",
+    );
   }
   if (await exists(oldDir)) throw inTheWay({ dataDir, oldDir });
   const hadData = await holdsAnything(dataDir);
@@ -61,18 +66,22 @@ export async function swap(places: SwapPlaces & { readonly user: OsUser }): Prom
   await finishSwap(dataDir, user);
 }
 
-/** Before a clone: a person may have moved the data aside to `oldDir`, which the swap would refuse after everything is copied. */
+/**
+ * Fails before a clone starts if an operator has moved the data to `oldDir`. The swap would refuse that only after
+ * everything has been copied.
+ */
 export async function refuseOnlyCopy({ dataDir, oldDir }: Pick<SwapPlaces, "dataDir" | "oldDir">): Promise<void> {
   if ((await exists(oldDir)) && !(await holdsAnything(dataDir))) throw inTheWay({ dataDir, oldDir });
 }
 
 function inTheWay({ dataDir, oldDir }: Pick<SwapPlaces, "dataDir" | "oldDir">): SwapRefused {
   return new SwapRefused(
-    `${oldDir} may be the only copy of its data, and a clone needs this name; next: mv ${shellWord(oldDir)} ${shellWord(`${dataDir}.kept`)}`,
+    `${oldDir} may be the only copy of its data, and the clone needs this path. Hint: run mv ` +
+      `${shellWord(oldDir)} ${shellWord(`${dataDir}.kept`)}`,
   );
 }
 
-/** Finishes a swap that a crash interrupted. Call it before any other code looks at `dataDir`. */
+/** Completes a swap that was interrupted by a crash. Must be called before anything else accesses `dataDir`. */
 export async function finishSwap(dataDir: string, user: OsUser): Promise<"nothing_to_do" | "finished"> {
   const data = resolve(dataDir);
   const intent = await readSwapMarker(data);
@@ -81,32 +90,33 @@ export async function finishSwap(dataDir: string, user: OsUser): Promise<"nothin
   if (await exists(cloneDir)) {
     if (hadData && !(await exists(oldDir))) await moveSynced(data, oldDir);
     for (const part of parts) await exchange({ oldDir, oldPart, part, staged, user });
-    // The rename replaces an empty directory, and fails at one that holds files.
+    // The rename replaces an empty directory and fails on a nonempty one.
     await moveSynced(cloneDir, data);
   }
   if (!(await exists(data)) || (hadData && !(await exists(oldDir)))) {
     throw new SwapRefused(
-      `a swap was interrupted, and ${data} or ${oldDir} has gone since: put it back, then remove ${swapMarkerPath(data)}`,
+      `could not complete an interrupted swap with a clone: ${data} or ${oldDir} is missing. Hint: restore the ` +
+        `directory, then remove ${swapMarkerPath(data)}.`,
     );
   }
   await removeCloneMarker(cloneDir);
-  // The remains of a rewind were moved aside with the old data.
+  // Any incomplete rewind was moved away with the old data.
   await clearRewindMarker(data);
   await rm(swapMarkerPath(data), { force: true });
   await syncDirectory(dirname(data));
   return "finished";
 }
 
-/** Deletes the data that a clone replaced. Refuses while a swap is pending, and if `oldDir` may be the only copy. */
+/** Deletes the data that a clone replaced. Refuses if a swap is pending or `oldDir` may be the only copy. */
 export async function discardOld(places: Pick<SwapPlaces, "dataDir" | "oldDir">): Promise<void> {
   const dataDir = resolve(places.dataDir);
   const oldDir = resolve(places.oldDir);
   if ((await readSwapMarker(dataDir)) !== null)
-    throw new SwapRefused(`a swap of ${dataDir} is not finished yet: finish it first`);
+    throw new SwapRefused(`an earlier swap of ${dataDir} with a clone is unfinished and must be completed first`);
   if (dataDir === oldDir || dataDir.startsWith(`${oldDir}/`))
-    throw new SwapRefused(`${oldDir} is or holds the data itself`);
+    throw new SwapRefused(`not removing ${oldDir}: it is or contains the data directory`);
   if (!(await holdsAnything(dataDir)))
-    throw new SwapRefused(`${dataDir} is empty: ${oldDir} may be the only copy, and is kept`);
+    throw new SwapRefused(`not removing ${oldDir}: it may be the only copy of the data, because ${dataDir} is empty`);
   await discardOldParts(oldDir);
   await rm(oldDir, { recursive: true, force: true });
   await syncDirectory(dirname(oldDir));
@@ -117,7 +127,7 @@ const INTENT = z.object({
   cloneDir: z.string().min(1),
   oldDir: z.string().min(1),
   hadData: z.boolean(),
-  // An earlier version wrote neither: its clones had all parts beside the data.
+  // Older markers lack these fields. Their clones kept all tablespaces next to the data directory.
   parts: z.array(PART).default([]),
   staged: z.string().default(""),
   oldPart: z.string().min(1).default(OLD_PART),
@@ -134,9 +144,12 @@ async function readSwapMarker(dataDir: string): Promise<Intent | null> {
     return INTENT.parse(JSON.parse(await readFile(path, "utf8")));
   } catch (cause) {
     if (hasCode(cause, "ENOENT")) return null;
-    throw new SwapRefused(`${path} cannot be read: look at the directories beside it, then remove it by hand`, {
-      cause,
-    });
+    throw new SwapRefused(
+      `could not read swap marker ${path}. Hint: inspect the directories next to it, then remove it manually.`,
+      {
+        cause,
+      },
+    );
   }
 }
 
@@ -145,15 +158,26 @@ async function moveSynced(from: string, to: string): Promise<void> {
     await rename(from, to);
   } catch (cause) {
     if (hasCode(cause, "EXDEV"))
-      throw new SwapRefused(`${from} and ${to} are on different filesystems: put the clone beside the data`, { cause });
-    throw new SwapRefused(`cannot move ${from} to ${to}; nothing was deleted: clear the way, then start again`, {
-      cause,
-    });
+      throw new SwapRefused(
+        `could not rename ${from} to ${to}: they are on different file systems. Hint: keep the clone next to the ` +
+          "data directory.",
+        { cause },
+      );
+    throw new SwapRefused(
+      `could not rename ${from} to ${to}. Nothing was deleted. Hint: remove whatever prevents the rename, then ` +
+        "restart the sidecar.",
+      {
+        cause,
+      },
+    );
   }
   for (const parent of new Set([dirname(from), dirname(to)])) await syncDirectory(parent);
 }
 
-/** False also for a missing directory: before a first clone there is none, or an empty one that an operator made. */
+/**
+ * Also false for a missing directory. Before the first clone, the data directory is missing or was created empty by an
+ * operator.
+ */
 async function holdsAnything(path: string): Promise<boolean> {
   try {
     return (await readdir(path)).length > 0;

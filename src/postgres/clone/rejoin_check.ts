@@ -8,38 +8,46 @@ import { hasCode } from "../../platform/errors.js";
 import { readControlData } from "../data_directory/control_data.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 
-/** Folders of a disk that is mounted as pg_wal, and of a clone that took the place of older data there. */
+/**
+ * Subdirectories of pg_wal that prevent a rewind: those of a mounted file system, and those left by a swap with a
+ * clone.
+ */
 const IN_WAY_OF_REWIND = /^(lost\+found|quorate_.*)$/;
 
-/** Data grows slowly, and the size only has to tell much data from little. */
+/** Data grows slowly, and the size only needs to distinguish large from small. */
 const LOOK_AGAIN_MS = 60_000;
-/** A change of the data by this part of what is enough is worth counting it again. */
+/** The data is measured again when free space changes by `enoughBytes` divided by this. */
 const CHANGE_PART = 32;
-/** Other programs may free as much room on the disk as the data takes, and a disk may store it in less. */
+/**
+ * Free space can miss growth: other processes may free as much as the data gains, and the file system may compress it.
+ */
 const COUNT_AGAIN_MS = 3_600_000;
-/** A count looks at each file: 200,000 keep a core busy for ten seconds. So it rests this many times longer than it took. */
+/**
+ * Measuring stats every file, which takes a core ten seconds for 200,000 files. The pause after it is this many times
+ * its duration.
+ */
 const RESTS = 200;
 
 /**
- * Finds out whether this node could be rewound or cloned if it had diverged. An election waits for the answer, so what
- * takes long is done beforehand.
+ * Determines whether this node could be rewound or cloned if it had diverged. An election waits for the result, so slow
+ * work is done in advance.
  */
 export class RejoinCheck {
   private bytes: number | null = null;
   private lookedMs = Number.NEGATIVE_INFINITY;
   private countedMs = Number.NEGATIVE_INFINITY;
-  /** The room that the disk had at the last count. */
+  /** The free disk space at the last measurement. */
   private freeBytes = 0;
 
-  /** @param enoughBytes counting ends at this size: the core needs to know no more. */
+  /** @param enoughBytes measuring stops at this size, because the core does not distinguish larger ones. */
   constructor(
     private readonly start: Pick<SafeStartOptions, "binaries" | "dataDir">,
     private readonly enoughBytes: number,
   ) {}
 
   /**
-   * Counts the data in the background, at most once a minute. That takes a call for each file, and the free room of the
-   * disk tells by one whether the data can have changed much.
+   * Measures the data in the background, at most once a minute. That takes one system call per file, so it is skipped
+   * if the free disk space, which takes a single call, has hardly changed.
    */
   async count(): Promise<void> {
     const nowMs = performance.now();
@@ -54,20 +62,22 @@ export class RejoinCheck {
     this.lookedMs = nowMs + Math.max(0, (performance.now() - nowMs) * RESTS - LOOK_AGAIN_MS);
   }
 
-  /** The options of a node that stands still at this position. */
+  /** Returns the rejoin options of a node that has stopped replication at this position. */
   async at(position: Position): Promise<RejoinOptions> {
-    // An error here must not keep the node from answering a recruitment.
-    const noRewind = await this.obstacle(position).catch((error: unknown) => `its data cannot be checked: ${error}`);
+    // An error here must not prevent the node from responding to recruitment.
+    const noRewind = await this.obstacle(position).catch(
+      (error: unknown) => `could not inspect the data directory: ${error}`,
+    );
     return { bytes: this.bytes, noRewind, noClone: this.noClone() };
   }
 
-  /** Judges by the size that was counted. For larger data the clone itself checks the room. */
+  /** Based on the measured size. For larger data, the clone checks the free space itself. */
   private noClone(): string | null {
     if (this.bytes === null) return null;
     try {
       return obstacleTo(dirname(this.start.dataDir), this.bytes, KEEP_FREE_BYTES);
     } catch {
-      // The disk may have room although it cannot be asked. The clone itself checks it again.
+      // The disk may have space even though the query failed. The clone checks again.
       return null;
     }
   }
@@ -79,19 +89,22 @@ export class RejoinCheck {
       () => true,
       () => false,
     );
-    if (!installed) return `there is no pg_rewind in ${binaries.binDir}`;
-    // pg_rewind would recreate the source's tablespace links, and two nodes of one host would share a directory.
-    if ((await readdir(join(dataDir, "pg_tblspc"))).length > 0) return "its data has tablespaces";
+    if (!installed) return `pg_rewind is not installed in ${binaries.binDir}`;
+    // pg_rewind would recreate the source's tablespace links, and two nodes on one host would then share a directory.
+    if ((await readdir(join(dataDir, "pg_tblspc"))).length > 0) return "the data directory has tablespaces";
     const strange = (await readdir(join(dataDir, "pg_wal"))).find((name) => IN_WAY_OF_REWIND.test(name));
-    if (strange !== undefined) return `pg_rewind would have to read and remove ${strange} in its pg_wal`;
+    if (strange !== undefined) return `pg_rewind would have to read and remove pg_wal/${strange}`;
     const { checkpointTimeline } = await readControlData(dataDir);
     if (checkpointTimeline < timeline)
-      return `its last checkpoint is on timeline ${checkpointTimeline}, and its log ends on ${timeline}`;
+      return `the last checkpoint is on timeline ${checkpointTimeline}, but the WAL ends on timeline ${timeline}`;
     return null;
   }
 }
 
-/** The size of all files below a directory, up to about `enough`. Ignores links, and files that vanish meanwhile. */
+/**
+ * Returns the total size of the files in a directory tree, stopping at about `enough`. Ignores links and concurrently
+ * removed files.
+ */
 export async function bytesBelow(directory: string, enough: number): Promise<number> {
   let total = 0;
   const folders = [directory];
@@ -106,7 +119,7 @@ export async function bytesBelow(directory: string, enough: number): Promise<num
   return total;
 }
 
-/** Zero for a directory that does not exist. */
+/** Returns zero if the directory does not exist. */
 async function freeBytesAt(directory: string): Promise<number> {
   const { bfree, bsize } = await statfs(directory).catch(gone({ bfree: 0, bsize: 0 }));
   return bfree * bsize;

@@ -1,9 +1,9 @@
 /**
  * Runs pg_rewind on a stopped data directory: docs/development/postgres.md#pg_rewind
  *
- * A durable marker exists from before the first change until Postgres has started on the result and is consistent.
- * pg_rewind copies the source's WAL as it was when it looked, and the copied pages may need later WAL. So this first
- * start streams from the source, under a name and through a slot that no commit counts.
+ * A durable marker exists from before the first change until PostgreSQL has started and reached consistency. The pages
+ * that pg_rewind copies may need later WAL than it copied, so this first start streams from the source, under a name
+ * and slot that count for no commit.
  */
 
 import { spawn } from "node:child_process";
@@ -42,37 +42,45 @@ export interface RewindOptions {
   readonly term: Term;
   readonly source: Source;
   readonly start: SafeStartOptions;
-  /** Starts Postgres as a standby that receives by these settings, until it is consistent. */
+  /** Starts PostgreSQL as a standby that streams with these settings, and resolves once it is consistent. */
   readonly startReceiving: (settings: Readonly<Record<string, string>>) => Promise<unknown>;
-  /** Aborts the rewind. Its remains are no log, and only a clone replaces them. */
+  /** Aborts the rewind. The directory then has no valid position, and only a clone can replace it. */
   readonly signal: AbortSignal;
   readonly onProgress: (told: Told) => void;
-  /** A line that pg_rewind printed. */
+  /** Receives each line of pg_rewind's output. */
   readonly said: (line: string) => void;
 }
 
 const CONNECT_TIMEOUT_S = 5;
-/** While Postgres waits for WAL, the sidecar asks the source so often. After so many failures in a row it gives up. */
+/**
+ * While PostgreSQL waits for WAL, the source is checked at this interval. The rewind fails after `LOOKS_MISSED_MAX`
+ * consecutive failures.
+ */
 const LOOK_MS = 1_000;
 const LOOKS_MISSED_MAX = 5;
-/** Catches a hang, and does not bound the work. If the source's host vanishes, the connection notices. */
+/**
+ * Only a guard against hangs, not a limit on the work. Loss of the source host is detected by the connection itself.
+ */
 const PROGRAM_DEADLINE_MS = 6 * 3_600_000;
-/** How many lines of pg_rewind an error message shows. */
+/** The number of pg_rewind output lines to include in an error message. */
 const LINES_SHOWN = 4;
-/** In kB, as https://www.postgresql.org/docs/current/app-pgrewind.html prints it with --progress. */
+/** The output of --progress, in kB: https://www.postgresql.org/docs/current/app-pgrewind.html */
 const PROGRESS = /^\s*(\d+)\/(\d+) kB \(\d{1,3}%\) copied/;
 const NOTHING_DONE = /no rewind required/;
 
-/** @throws if the rewind fails. If the marker exists by then, the directory is no log any more. */
+/**
+ * @throws if the rewind fails. If the marker has been written by then, the directory no longer has a valid position.
+ */
 export async function rewind(options: RewindOptions): Promise<void> {
   const { start, term } = options;
   const { state } = await readControlData(start.dataDir);
   if (state !== "shut down" && state !== "shut down in recovery")
-    throw new Error(`Postgres was not stopped cleanly before its rewind: it is ${JSON.stringify(state)}`);
-  // Only a tablespace that this node lacks can be there. pg_rewind would write to the path that it has on the source.
+    throw new Error(`could not rewind: PostgreSQL was not shut down cleanly (state ${JSON.stringify(state)})`);
+  // This node has no tablespaces, so any on the source are new. pg_rewind would write to their paths on the source.
   const seen = await checkSource(options.source, term);
-  if (seen.has_tablespaces) throw new Error("the source of the rewind has made a tablespace since this node diverged");
-  // The programs of Postgres take the way that has just led there.
+  if (seen.has_tablespaces)
+    throw new Error("could not rewind: a tablespace was created on the source after this node diverged");
+  // Make pg_rewind and the walreceiver use the address that just worked.
   const source = { ...options.source, place: seen.place };
   await guardKeptWal(start.dataDir, async () => {
     await markRewindBegun(start.dataDir, start.user, `${source.name} of ${source.place.host} under term ${term}`);
@@ -83,7 +91,7 @@ export async function rewind(options: RewindOptions): Promise<void> {
   await clearRewindMarker(start.dataDir);
 }
 
-/** What pg_rewind needs on its source without a superuser: https://www.postgresql.org/docs/current/app-pgrewind.html */
+/** The functions that a non-superuser needs on the source: https://www.postgresql.org/docs/current/app-pgrewind.html */
 const REWIND_FUNCTIONS = [
   "pg_catalog.pg_ls_dir(text, boolean, boolean)",
   "pg_catalog.pg_stat_file(text, boolean)",
@@ -94,7 +102,10 @@ const REWIND_FUNCTIONS = [
 const REWIND_GRANTED =
   "select bool_and(has_function_privilege($1, f, 'execute')) as granted from unnest($2::text[]) as f";
 
-/** Runs on the leader. The replication role may stream all data anyway, so it may read the files for pg_rewind too. */
+/**
+ * Runs on the leader. The replication role can already stream all data, so file access for pg_rewind exposes nothing
+ * more.
+ */
 export async function letRewindFrom(session: SqlRunner, replicationUser: string): Promise<void> {
   const { granted } = await oneRow<{ granted: boolean }>(session, REWIND_GRANTED, [replicationUser, REWIND_FUNCTIONS]);
   if (granted) return;
@@ -105,13 +116,16 @@ export async function letRewindFrom(session: SqlRunner, replicationUser: string)
 
 type SourceCheckpointRow = { timeline: number; in_recovery: boolean; has_tablespaces: boolean };
 
-/** The timeline by which pg_rewind judges its source (docs/development/postgres.md#trap-8). */
+/** The timeline that pg_rewind attributes to its source (docs/development/postgres.md#trap-8). */
 const SOURCE_CHECKPOINT = `
   select timeline_id as timeline, pg_is_in_recovery() as in_recovery,
     exists (select from pg_tablespace where spcname not in ('pg_default', 'pg_global')) as has_tablespaces
   from pg_control_checkpoint()`;
 
-/** @throws until the source leads this term and has checkpointed in it: before that pg_rewind does nothing. */
+/**
+ * @throws unless the source is the leader of this term and has completed a checkpoint in it. Before that, pg_rewind
+ * does nothing.
+ */
 async function checkSource(
   { place, credentials, replicationUser, name }: Source,
   term: Term,
@@ -134,14 +148,17 @@ async function checkSource(
     const { rows } = await client.query<SourceCheckpointRow>(SOURCE_CHECKPOINT);
     const row = rows[0];
     if (row === undefined || row.in_recovery || BigInt(row.timeline) !== term)
-      throw new Error(`the source of the rewind does not lead term ${term}, or has not made a checkpoint in it`);
+      throw new Error(
+        `could not rewind: the source is not the leader of term ${term}, or has not completed a checkpoint in that ` +
+          "term",
+      );
     return { ...row, place: reached };
   } finally {
     await client.end();
   }
 }
 
-/** `--no-ensure-shutdown`: otherwise pg_rewind may start a single-user Postgres, which writes. */
+/** Without `--no-ensure-shutdown`, pg_rewind may start a single-user server, which writes WAL. */
 async function runProgram({ source, start, signal, onProgress, said }: RewindOptions): Promise<void> {
   const { place, credentials, replicationUser, name } = source;
   const program = join(start.binaries.binDir, "pg_rewind");
@@ -155,7 +172,7 @@ async function runProgram({ source, start, signal, onProgress, said }: RewindOpt
     ...scramOnly(start.binaries.major),
   });
   const args = ["--target-pgdata", start.dataDir, "--source-server", server, "--no-ensure-shutdown", "--progress"];
-  // pg_rewind has no option that limits its rate.
+  // pg_rewind has no rate limit option.
   const [first, ...rest] = await withLowDiskPriority(program, args);
   const child = spawn(first, rest, {
     ...spawnIdentity(start.user),
@@ -182,18 +199,22 @@ async function runProgram({ source, start, signal, onProgress, said }: RewindOpt
     said(line);
   };
   for (const stream of [child.stdout, child.stderr]) createInterface({ input: stream }).on("line", hear);
-  // Null: the process succeeded.
+  // Null if the process succeeded.
   const ended = await new Promise<string | null>((done, fail) => {
-    child.once("error", (cause) => fail(new Error(`cannot run ${program}`, { cause })));
+    child.once("error", (cause) => fail(new Error(`could not run ${program}`, { cause })));
     child.once("close", (code, signal) => done(code === 0 ? null : (signal ?? `exit code ${code}`)));
   });
   const shown = lines.slice(-LINES_SHOWN).join(" | ");
-  if (ended !== null) throw new Error(`pg_rewind ended with ${ended}: ${shown}`);
-  // This node has diverged, so a rewind is required, whatever pg_rewind says.
-  if (lines.some((line) => NOTHING_DONE.test(line))) throw new Error(`pg_rewind did nothing: ${shown}`);
+  if (ended !== null) throw new Error(`pg_rewind failed with ${ended}: ${shown}`);
+  // This node has diverged, so a rewind is required even if pg_rewind reports otherwise.
+  if (lines.some((line) => NOTHING_DONE.test(line)))
+    throw new Error(`pg_rewind made no changes although this node has diverged: ${shown}`);
 }
 
-/** Starts Postgres until it is consistent. Fences it if the source is gone: the start would wait until its deadline. */
+/**
+ * Runs PostgreSQL until it is consistent. Fences it if the source is lost, since the start would otherwise wait until
+ * its deadline.
+ */
 async function untilConsistent({ self, term, source, start, startReceiving }: RewindOptions): Promise<void> {
   const { place, credentials, replicationUser, name } = source;
   const over = new AbortController();
@@ -238,12 +259,12 @@ async function watchSource(
   }
 }
 
-/** At nice 10 the program yields to Postgres, and still runs on an idle machine. */
+/** At nice 10, pg_rewind yields to PostgreSQL but runs at full speed on an idle host. */
 const NICENESS = 10;
-/** The lowest priority of the ordinary class: in the idle class it could wait for ever. `-t` ignores a refusal. */
+/** The lowest best-effort priority; the idle class could starve. `-t` ignores a failure to set it. */
 const IONICE = ["-t", "-c", "2", "-n", "7"];
 
-/** The command line of a program at a low disk priority. Unchanged if `ionice` is not installed. */
+/** Prefixes a command with `ionice`, if that is installed. */
 async function withLowDiskPriority(program: string, args: readonly string[]): Promise<[string, ...string[]]> {
   for (const folder of (process.env.PATH ?? "").split(delimiter)) {
     const ionice = join(folder, "ionice");
@@ -252,13 +273,13 @@ async function withLowDiskPriority(program: string, args: readonly string[]): Pr
   return [program, ...args];
 }
 
-/** Lowers the processor priority of a running process. Reports a refusal to `said`. */
+/** Lowers the CPU priority of a running process, and logs a failure to do so. */
 function lowerPriority(pid: number | undefined, said: (line: string) => void): void {
   if (pid === undefined) return;
   try {
     setPriority(pid, NICENESS);
   } catch (error) {
-    said(`pg_rewind runs at normal priority: ${explain(error)}`);
+    said(`could not lower the priority of pg_rewind: ${explain(error)}`);
   }
 }
 

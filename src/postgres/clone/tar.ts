@@ -1,7 +1,7 @@
 /**
- * Reads the tar archives of BASE_BACKUP as their bytes arrive. It is synchronous: an asynchronous reader was four times
- * slower. It hands each chunk to the sink at once and never keeps it, because `pg` reuses the buffer. It copies only
- * the parts of a header that is split between chunks.
+ * Parses the tar archives of BASE_BACKUP as they arrive. The parser is synchronous, because an asynchronous one was
+ * four times slower. Each chunk is passed to the sink immediately and never retained, because `pg` reuses its buffer.
+ * Only headers, which may be split across chunks, are copied.
  */
 export interface TarSink {
   directory(name: string): void;
@@ -30,7 +30,7 @@ export class TarReader {
   readonly #sink: TarSink;
   readonly #header = Buffer.alloc(BLOCK_BYTES);
   #headerBytes = 0;
-  /** What is left of the current file. Padding to whole blocks follows it. */
+  /** The remaining bytes of the current file, excluding the padding to a block boundary. */
   #fileBytesLeft = 0;
   #paddingLeft = 0;
   #inFile = false;
@@ -48,10 +48,10 @@ export class TarReader {
     }
   }
 
-  /** @throws TarDamaged if the archive ends in the middle of something. */
+  /** @throws TarDamaged if the archive ends within an entry. */
   end(): void {
     if (this.#inFile || this.#paddingLeft > 0 || this.#headerBytes > 0)
-      throw new TarDamaged("an archive was cut short");
+      throw new TarDamaged("tar archive is truncated");
   }
 
   #readFile(bytes: Buffer): number {
@@ -79,7 +79,7 @@ export class TarReader {
     this.#headerBytes += taken;
     if (this.#headerBytes < BLOCK_BYTES) return taken;
     this.#headerBytes = 0;
-    // Two blocks of zeros end an archive; Postgres sends them or not, according to its version.
+    // An archive ends with two zero blocks, which only some PostgreSQL versions send.
     if (!this.#header.every((byte) => byte === 0)) this.#startEntry(this.#header);
     return taken;
   }
@@ -92,7 +92,7 @@ export class TarReader {
     if (type === TYPE_DIRECTORY) this.#sink.directory(name);
     else if (type === TYPE_LINK) this.#sink.link(name, text(header, 157, NAME_BYTES));
     else if (type === TYPE_FILE || type === TYPE_FILE_OLD) this.#startFile(name, sizeBytes);
-    else throw new TarDamaged(`entry ${name} has type ${JSON.stringify(type)}, which Postgres never sends`);
+    else throw new TarDamaged(`tar entry ${name} has unexpected type ${JSON.stringify(type)}`);
   }
 
   #startFile(name: string, sizeBytes: number): void {
@@ -104,11 +104,11 @@ export class TarReader {
   }
 }
 
-/** Removes the slash at the end of a directory's name. Refuses a name that leads out of the target directory. */
+/** Removes the trailing slash of a directory name. Rejects a name that escapes the target directory. */
 function safeName(raw: string): string {
   const parts = raw.split("/").filter((part) => part !== "" && part !== ".");
   if (raw.startsWith("/") || parts.includes(".."))
-    throw new TarDamaged(`entry ${JSON.stringify(raw)} leads out of the directory`);
+    throw new TarDamaged(`tar entry ${JSON.stringify(raw)} points outside the target directory`);
   return parts.join("/");
 }
 
@@ -118,15 +118,15 @@ function text(header: Buffer, at: number, bytes: number): string {
   return field.toString("utf8", 0, end < 0 ? bytes : end);
 }
 
-/** Octal digits. A number that is too large for them is binary, big-endian, and marked by the top bit. */
+/** Parses octal digits. A value too large for them is stored as big-endian binary, indicated by the top bit. */
 function number(header: Buffer, at: number, bytes: number): number {
   if (((header[at] ?? 0) & 0x80) !== 0) {
     const value = header.readBigUInt64BE(at + bytes - 8);
-    if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw new TarDamaged(`an entry of ${value} bytes`);
+    if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw new TarDamaged(`tar entry is too large: ${value} bytes`);
     return Number(value);
   }
   const digits = text(header, at, bytes).trim();
-  if (!/^[0-7]+$/.test(digits)) throw new TarDamaged(`${JSON.stringify(digits)} is no number`);
+  if (!/^[0-7]+$/.test(digits)) throw new TarDamaged(`tar header contains invalid number ${JSON.stringify(digits)}`);
   return Number.parseInt(digits, 8);
 }
 
@@ -135,5 +135,5 @@ function verifyChecksum(header: Buffer): void {
   for (let at = 0; at < BLOCK_BYTES; at++) {
     if (at < CHECKSUM_AT || at >= CHECKSUM_AT + CHECKSUM_BYTES) sum += header[at] ?? 0;
   }
-  if (number(header, CHECKSUM_AT, CHECKSUM_BYTES) !== sum) throw new TarDamaged("the checksum of an entry is wrong");
+  if (number(header, CHECKSUM_AT, CHECKSUM_BYTES) !== sum) throw new TarDamaged("tar header has an incorrect checksum");
 }

@@ -4,37 +4,40 @@ import { writeFileDurably } from "../../platform/durable_files.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 
-/** A setting of postgresql.auto.conf; null removes it. */
+/** Parameter values for postgresql.auto.conf. Null removes a parameter. */
 export type AutoConfChanges = Readonly<Record<string, string | null>>;
 
 const FILE = "postgresql.auto.conf";
 const ASSIGNMENT = /^\s*([A-Za-z_][A-Za-z0-9_.]*)\s*(?:=\s*|\s)(.*)$/;
-/** The settings that the sidecar itself keeps in this file. All others are from ALTER SYSTEM, or written by hand. */
+/** The parameters that the sidecar manages in this file. All others come from ALTER SYSTEM or manual edits. */
 export const OURS: ReadonlySet<string> = new Set([
   ...["primary_conninfo", "primary_slot_name", "synchronous_standby_names", "archive_command"],
   ...["wal_receiver_timeout", "wal_retrieve_retry_interval", "synchronized_standby_slots"],
 ]);
-/** Begins a line that Postgres refuses, so that it is a comment. ALTER SYSTEM drops all comments. */
+/** The prefix that comments out a line that PostgreSQL rejects. ALTER SYSTEM drops all comments. */
 const REFUSED = "# refused by Postgres: ";
 
-/** The last change of each file: one that read the file before another wrote it would take that back. */
+/** The latest change to each file. Changes are serialized, so that one cannot overwrite another with stale contents. */
 const changing = new Map<string, Promise<unknown>>();
 
 /**
- * Rewrites postgresql.auto.conf (temp, fsync, rename), and keeps the lines of other names. The sidecar uses this file
- * because Postgres reads it last: it beats every other file. A power cut may leave the old text or the new one, since a
- * safe start writes the file again.
+ * Rewrites postgresql.auto.conf (temporary file, fsync, rename), preserving other parameters. The sidecar uses this
+ * file because it overrides all other configuration files. A power failure may leave either version, which is harmless
+ * because a safe start rewrites the file.
  */
 export async function writeAutoConf(dataDir: string, changes: AutoConfChanges, user: OsUser): Promise<void> {
   await rewrite(dataDir, user, (text) => applyChanges(text, changes));
 }
 
-/** The lines that are not from the sidecar, also those that `setRefusedLines` has put aside. */
+/** Returns the lines that the sidecar does not manage, including those that `setRefusedLines` has commented out. */
 export async function readForeignLines(dataDir: string): Promise<readonly string[]> {
   return (await readText(join(dataDir, FILE))).split("\n").flatMap((line) => foreign(line) ?? []);
 }
 
-/** Turns exactly these lines into comments, and earlier such comments back into lines. Returns whether any changed. */
+/**
+ * Comments out exactly these lines, and restores any others that were commented out earlier. Returns whether the file
+ * changed.
+ */
 export function setRefusedLines(dataDir: string, refused: readonly string[], user: OsUser): Promise<boolean> {
   return rewrite(dataDir, user, (text) => markRefused(text, new Set(refused)));
 }
@@ -66,18 +69,18 @@ async function rewrite(dataDir: string, user: OsUser, edit: (text: string) => st
     return after !== before;
   };
   const changed = (changing.get(path) ?? Promise.resolve(false)).then(change, change);
-  // The next change finds the text in memory. If it cannot be read now, that change says why.
+  // Cache the text for the next change. If it is unreadable, that change reports the error.
   const ready = () => presentText(path).catch(() => "");
   changing.set(path, changed.then(ready, ready));
   return changed;
 }
 
-/** What each file said when it was last read, and by what a later change shows. */
+/** The last contents read from each file, with a fingerprint that detects later changes. */
 const texts = new Map<string, { readonly mark: string; readonly text: string }>();
 
-/** A failover waits for each change of the file, and one look at its times is quicker than to read it. */
+/** A failover waits for each change to the file, and a stat is faster than a read. */
 async function presentText(path: string): Promise<string> {
-  // Taken before the text: a change in between then shows the next time.
+  // Take the fingerprint first, so that a concurrent change is detected next time.
   const mark = await markOf(path);
   const known = texts.get(path);
   if (mark !== null && known?.mark === mark) return known.text;
@@ -86,7 +89,7 @@ async function presentText(path: string): Promise<string> {
   return text;
 }
 
-/** Null: there is no such file. */
+/** Returns null if the file does not exist. */
 async function markOf(path: string): Promise<string | null> {
   try {
     const { ino, size, mtimeNs, ctimeNs } = await stat(path, { bigint: true });
@@ -97,7 +100,7 @@ async function markOf(path: string): Promise<string | null> {
   }
 }
 
-/** The settings in postgresql.auto.conf. The last line of a name wins, as in Postgres. */
+/** Returns the parameters in postgresql.auto.conf. As in PostgreSQL, the last assignment takes precedence. */
 export async function readAutoConf(dataDir: string): Promise<Record<string, string>> {
   return parseAutoConf(await readText(join(dataDir, FILE)));
 }
@@ -109,7 +112,7 @@ async function readText(path: string): Promise<string> {
   });
 }
 
-/** Removes every line of a changed name, and adds the new values at the end. */
+/** Removes all lines of the changed parameters and appends their new values. */
 export function applyChanges(text: string, changes: AutoConfChanges): string {
   const changed = new Map(Object.entries(changes).map(([name, value]) => [name.toLowerCase(), value]));
   const kept = text.split("\n").filter((line) => !changed.has(ASSIGNMENT.exec(asSaid(line))?.[1]?.toLowerCase() ?? ""));
@@ -133,7 +136,7 @@ function quote(name: string, value: string): string {
   if (/[\n\r\0]/.test(value))
     throw new CodedError(
       "multiline_value",
-      `${name} in ${FILE}: a value has to fit on one line; remove the line break`,
+      `the value of ${name} in ${FILE} must be a single line. Hint: remove the line break.`,
     );
   return `'${value.replaceAll("\\", "\\\\").replaceAll("'", "''")}'`;
 }

@@ -31,15 +31,15 @@ export interface ControlData {
   readonly minRecoveryTimeline: Term;
   readonly walSegmentBytes: number;
   readonly dataChecksums: boolean;
-  /** WAL of this level cannot be replayed by a standby. */
+  /** True for wal_level = minimal, which a standby cannot replay. */
   readonly walLevelMinimal: boolean;
-  /** Settings of the primary that wrote the WAL; a standby with less of one of them refuses to start. */
+  /** Parameters of the primary that wrote the WAL. A standby with a lower value for any of them refuses to start. */
   readonly primarySettings: Readonly<Record<string, number>>;
 }
 
 /**
- * Offsets in ControlFileData (src/include/catalog/pg_control.h). 15 and 16 share version 1300. 17 put wal_level into
- * padding of the checkpoint, and 18 one boolean before the nonce, so that only the checksum moved.
+ * Offsets in ControlFileData (src/include/catalog/pg_control.h). PostgreSQL 15 and 16 share version 1300. 17 added
+ * wal_level in the checkpoint's padding, and 18 added a boolean before the nonce, so only the checksum has moved.
  */
 const OFFSET = {
   systemIdentifier: 0,
@@ -68,7 +68,7 @@ const CRC_OFFSET: Readonly<Record<number, number>> = { 1300: 288, 1700: 288, 180
 const READ_ATTEMPTS = 5;
 const RETRY_PAUSE_MS = 5;
 
-/** Works while Postgres runs: a read during a write fails the checksum, and is repeated. */
+/** Safe while PostgreSQL is running: a torn read fails the checksum and is retried. */
 export async function readControlData(dataDir: string): Promise<ControlData> {
   const path = join(dataDir, "global", "pg_control");
   for (let attempt = 1; ; attempt++) {
@@ -89,18 +89,18 @@ export function parseControlData(bytes: Buffer): ControlData {
   if (crcAt === undefined || bytes.length < crcAt + 4) {
     throw new CodedError(
       "unsupported_control_version",
-      `control data has version ${version}, and the sidecar knows ${Object.keys(CRC_OFFSET).join(", ")}; use data of Postgres 15 to 18`,
+      `unsupported pg_control version ${version} (supported: ${Object.keys(CRC_OFFSET).join(", ")}). Hint: use a ` +
+        "data directory of PostgreSQL 15 to 18.",
     );
   }
   if (crc32c(bytes.subarray(0, crcAt)) !== bytes.readUInt32LE(crcAt)) {
     throw new CodedError(
       "control_checksum_mismatch",
-      "the checksum of the control data is wrong; the directory is damaged, clone it again",
+      "incorrect checksum in pg_control: the data directory is damaged. Hint: clone the node again.",
     );
   }
   const state = STATES[bytes.readUInt32LE(OFFSET.state)];
-  if (state === undefined)
-    throw new Error(`unknown database state ${bytes.readUInt32LE(OFFSET.state)} in the control data`);
+  if (state === undefined) throw new Error(`unknown database state ${bytes.readUInt32LE(OFFSET.state)} in pg_control`);
   return {
     systemIdentifier: bytes.readBigUInt64LE(OFFSET.systemIdentifier),
     controlVersion: version,

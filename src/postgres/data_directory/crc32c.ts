@@ -1,6 +1,8 @@
 const POLYNOMIAL_REVERSED = 0x82f63b78;
 
-/** Eight tables of 256 entries (slicing-by-8): a start checks megabytes of WAL, and one byte at a time is too slow. */
+/**
+ * Eight tables of 256 entries (slicing-by-8). A start verifies megabytes of WAL, for which a bytewise loop is too slow.
+ */
 const TABLE = buildTable();
 
 function buildTable(): Uint32Array {
@@ -17,14 +19,14 @@ function buildTable(): Uint32Array {
   return table;
 }
 
-/** The compiler cannot know that an index is in range, and a check in this loop would cost half its speed. */
+/** The compiler cannot prove that the index is in range, and a runtime check would halve the loop's speed. */
 function at(values: Uint8Array | Uint32Array, index: number): number {
   return values[index] as number;
 }
 
 /**
- * CRC-32C (Castagnoli), as Postgres computes it for WAL and pg_control.
- * `crc` is the result of the bytes before, so that a record's parts can be added one after another.
+ * CRC-32C (Castagnoli), as used by PostgreSQL for WAL and pg_control. Pass the previous result as `crc` to checksum
+ * data in several parts.
  */
 export function crc32c(bytes: Uint8Array, crc = 0): number {
   let state = ~crc;

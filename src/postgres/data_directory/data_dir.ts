@@ -5,38 +5,47 @@ import { CodedError, hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { linkTarget, WAL_LINK } from "./outside_parts.js";
 
-/** Whether a directory is a Postgres data directory. */
+/** Whether a directory is a PostgreSQL data directory. */
 export async function holdsData(dataDir: string): Promise<boolean> {
   return access(join(dataDir, "PG_VERSION")).then(
     () => true,
-    // Any other error does not prove that the data is gone.
+    // No other error proves that the data is missing.
     (error: unknown) => !hasCode(error, "ENOENT"),
   );
 }
 
-/** As `holdsData`, before the first start. @throws if the directory holds files that are no Postgres data. */
+/**
+ * Like `holdsData`, for use before the first start.
+ * @throws if the directory contains files but is not a data directory.
+ */
 export async function holdsDataOrNothing(dataDir: string): Promise<boolean> {
   const entries: string[] = await readdir(dataDir).catch((error: unknown) => {
     if (hasCode(error, "ENOENT")) return [];
     throw error;
   });
-  // A link for the WAL is all that the administrator has prepared: the first clone keeps it.
+  // The administrator has only prepared a pg_wal link, which the first clone preserves.
   if (entries.length === 1 && (await linkTarget(join(dataDir, WAL_LINK))) !== null) return false;
   const present = entries.includes("PG_VERSION");
   if (!present && (await isMountPoint(dataDir)))
     throw new Error(
-      `${dataDir} is a mount point, and the sidecar makes this folder itself: mount the disk one folder higher`,
+      `${dataDir} is a mount point, but the sidecar must create the data directory itself. Hint: mount the disk ` +
+        "on the parent directory.",
     );
   if (!present && entries.length > 0) {
     throw new CodedError(
       "not_a_data_directory",
-      `${dataDir} holds files that are no Postgres data (${entries.slice(0, 3).join(", ")}); set data_dir elsewhere, or move these files away`,
+      `${dataDir} is not empty and is not a PostgreSQL data directory (contains ` +
+        `${entries.slice(0, 3).join(", ")}). Hint: change data_dir, or move these files away.`,
     );
   }
   return present;
 }
 
-/** Where the data lies. A clone grows beside it, and must be on the same disk. @throws if a link leads nowhere. */
+/**
+ * Resolves a symbolic link to the data directory, because a clone is created next to it and must be on the same file
+ * system.
+ * @throws if the link is dangling.
+ */
 export async function realDataDir(path: string): Promise<string> {
   const target = await linkTarget(path);
   if (target === null) return path;
@@ -45,21 +54,22 @@ export async function realDataDir(path: string): Promise<string> {
   } catch (cause) {
     throw new CodedError(
       "dangling_link",
-      `${path} leads to ${target}, which is missing: mount its disk, or remove the link`,
+      `${path} is a symbolic link to ${target}, which does not exist. Hint: mount its disk, or remove the link.`,
       { cause },
     );
   }
 }
 
-/** A mount point cannot be renamed, so no clone can take its place. */
+/** A mount point cannot be renamed, so a clone cannot replace it. */
 export async function isMountPoint(path: string): Promise<boolean> {
   const mounts = await readFile("/proc/self/mountinfo", "utf8").catch(() => "");
   return mounts.split("\n").some((line) => line.split(" ")[4]?.replaceAll("\\040", " ") === path);
 }
 
 /**
- * The marker of a rewind that has begun. While it exists the directory is no log, and Postgres is started on it only to
- * end the rewind. The marker lies beside the directory, because pg_rewind removes files that its source does not have.
+ * The marker of a rewind in progress. While it exists, the directory has no valid position, and PostgreSQL is started
+ * only to complete the rewind. It is outside the data directory because pg_rewind removes files that the source does
+ * not have.
  */
 export function rewindMarkerPath(dataDir: string): string {
   return `${resolve(dataDir)}.rewind`;
@@ -75,7 +85,7 @@ export async function isRewindIncomplete(dataDir: string): Promise<boolean> {
   );
 }
 
-/** @param from the source and the term, for an operator who reads the file. */
+/** @param from a description of the source and term, for operators who read the file. */
 export async function markRewindBegun(dataDir: string, user: OsUser, from: string): Promise<void> {
   await writeFileDurably({ path: rewindMarkerPath(dataDir), content: `${from}\n`, user });
 }

@@ -12,25 +12,28 @@ import { segmentName } from "./segment_name.js";
 export interface FirstSegmentOptions {
   readonly dataDir: string;
   readonly timeline: Term;
-  /** Where it begins, and this node's log ends. */
+  /** The switch point, where this node's WAL ends. */
   readonly begins: Lsn;
   readonly user: OsUser;
 }
 
-/** Postgres removes files that begin like this when it starts. */
+/** PostgreSQL removes files with this prefix at startup. */
 const TEMPORARY = "xlogtemp.quorate";
-/** The disk must have room for so many segments: Postgres would panic if it could not fill the file. */
+/**
+ * Free space is required for this many segments, because PostgreSQL would panic if it could not fill the sparse file.
+ */
 const ROOM_FOR = 8;
 
 /**
- * Makes the first segment of a new timeline, as a file without blocks. Without it the walreceiver writes and syncs a whole
- * segment of zeros before it takes the leader's first record, and commits wait for that.
+ * Precreates the first segment of a new timeline as a sparse file. Otherwise the walreceiver writes and syncs a whole
+ * segment of zeros before it accepts the leader's first record, and commits wait for that.
  *
- * Only for a log that ends exactly where the timeline begins. One that lacks a part of the segment needs it from the old
- * timeline, and Postgres ends once it has opened a file of the new one before: docs/development/postgres.md#trap-3
+ * Valid only if the WAL ends exactly at the switch point. A standby that still needs part of the segment from the old
+ * timeline exits once it has opened the new timeline's file: docs/development/postgres.md#trap-3
  *
- * An existing file stays as it is. If no record of the timeline ever arrives, the next start deletes the file
- * (`normalize.ts`). @returns whether it was made.
+ * An existing file is left unchanged. If no record of the timeline ever arrives, the next start deletes the file
+ * (`normalize.ts`).
+ * @returns whether the file was created.
  */
 export async function makeFirstSegment({ dataDir, timeline, begins, user }: FirstSegmentOptions): Promise<boolean> {
   const wal = join(dataDir, "pg_wal");

@@ -1,4 +1,4 @@
-/** Reads and writes timeline history files, which say where each timeline branched off its parent. */
+/** Reads and writes timeline history files, which record where each timeline forked from its parent. */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Ancestor, type History, historyFault } from "../../core/log/history.js";
@@ -6,19 +6,19 @@ import { formatLsn, type Lsn, parseLsn } from "../../core/log/lsn.js";
 import { TERM_MAX, type Term } from "../../core/log/position.js";
 import { hasCode } from "../../platform/errors.js";
 
-/** The content of a timeline history file. Bytes that are no history give `refused`, and never an exception. */
+/** The contents of a timeline history file. Invalid contents yield `refused`, never an exception. */
 export type HistoryFile =
   | { readonly kind: "history"; readonly history: History }
-  /** A file without a parent line: one that `placeholders.ts` made, or an empty one. Postgres ignores it too. */
+  /** A file without a parent line: empty, or written by `placeholders.ts`. PostgreSQL ignores it too. */
   | { readonly kind: "placeholder" }
   | { readonly kind: "missing" }
   | { readonly kind: "refused"; readonly reason: string };
 
 const TIMELINE_FIRST: Term = 1n;
 const NAME = /^([0-9A-F]{8})\.history$/;
-/** Postgres reads `%u\t%X/%X` and takes any white space for the tab; what follows is a reason for people. */
+/** PostgreSQL reads `%u\t%X/%X` and accepts any whitespace for the tab. The rest is a human-readable reason. */
 const PARENT_LINE = /^\s*(\d{1,10})\s+([0-9A-Fa-f]{1,8}\/[0-9A-Fa-f]{1,8})(?:\s.*)?$/;
-/** Some 60,000 ancestors: more than any cluster has, and few enough not to stall the sidecar. */
+/** About 60,000 ancestors: more than any cluster has, and few enough not to stall the sidecar. */
 const FILE_BYTES_MAX = 4 * 1024 * 1024;
 const QUOTE_CHARS_MAX = 60;
 
@@ -27,7 +27,7 @@ export function historyFileName(timeline: Term): string {
   return `${timeline.toString(16).toUpperCase().padStart(8, "0")}.history`;
 }
 
-/** The timeline whose history file has this name; undefined: it is another file. */
+/** Returns the timeline of a history file name, or undefined for any other name. */
 export function timelineOfHistoryFile(name: string): Term | undefined {
   const match = NAME.exec(name);
   return match === null ? undefined : BigInt(`0x${match[1]}`);
@@ -35,18 +35,18 @@ export function timelineOfHistoryFile(name: string): Term | undefined {
 
 export function parseHistoryFile(timeline: Term, bytes: Uint8Array): HistoryFile {
   const file = historyFileName(timeline);
-  if (bytes.length > FILE_BYTES_MAX) return refused(file, `it has ${bytes.length} bytes`);
+  if (bytes.length > FILE_BYTES_MAX) return refused(file, `the file is too large (${bytes.length} bytes)`);
   const text = Buffer.from(bytes).toString("latin1");
   const ancestors: Ancestor[] = [];
   for (const line of text.split("\n")) {
     if (isComment(line)) continue;
     const ancestor = parseParentLine(line);
-    if (ancestor === undefined) return refused(file, `no parent timeline in line ${quote(line)}`);
+    if (ancestor === undefined) return refused(file, `invalid line ${quote(line)}`);
     ancestors.push(ancestor);
   }
   if (ancestors.length === 0) return { kind: "placeholder" };
-  // Postgres ends every line with a newline. A last line that was cut short could hold half an LSN.
-  if (!text.endsWith("\n")) return refused(file, "its last line is cut short");
+  // PostgreSQL ends every line with a newline. A truncated last line could contain a partial LSN.
+  if (!text.endsWith("\n")) return refused(file, "the last line is truncated");
   const history: History = { timeline, ancestors };
   const fault = historyFault(history);
   return fault === undefined ? { kind: "history", history } : refused(file, fault);
@@ -66,14 +66,14 @@ function parseParentLine(line: string): Ancestor | undefined {
 }
 
 function refused(file: string, why: string): HistoryFile {
-  return { kind: "refused", reason: `timeline history file ${file} cannot be used: ${why}; clone this node again` };
+  return { kind: "refused", reason: `invalid timeline history file ${file}: ${why}. Hint: clone this node again.` };
 }
 
 function quote(line: string): string {
   return JSON.stringify(line.length > QUOTE_CHARS_MAX ? `${line.slice(0, QUOTE_CHARS_MAX)}...` : line);
 }
 
-/** The history up to the timeline on which this byte was written. */
+/** Truncates the history to the timeline on which this LSN was written. */
 export function historyAt(history: History, at: Lsn): History {
   const index = history.ancestors.findIndex(({ end }) => at < end);
   const ancestor = history.ancestors[index];
@@ -82,14 +82,14 @@ export function historyAt(history: History, at: Lsn): History {
     : { timeline: ancestor.timeline, ancestors: history.ancestors.slice(0, index) };
 }
 
-/** The text that Postgres writes for this history. */
+/** Formats the history as PostgreSQL would write it. */
 export function formatHistoryFile(history: History): string {
   return history.ancestors
     .map(({ timeline, end }) => `${timeline}\t${formatLsn(end)}\tno recovery target specified\n`)
     .join("\n");
 }
 
-/** Timeline 1 has no file and no ancestors, so the answer is always `history`. */
+/** Timeline 1 has no file and no ancestors, so its result is always `history`. */
 export async function readHistory(dataDir: string, timeline: Term): Promise<HistoryFile> {
   if (timeline === TIMELINE_FIRST) return { kind: "history", history: { timeline, ancestors: [] } };
   const file = historyFileName(timeline);
@@ -99,12 +99,12 @@ export async function readHistory(dataDir: string, timeline: Term): Promise<Hist
     if (hasCode(error, "ENOENT")) return { kind: "missing" };
     return {
       kind: "refused",
-      reason: `timeline history file ${file} cannot be read: ${String(error)}; check its owner`,
+      reason: `could not read timeline history file ${file}: ${String(error)}. Hint: check the file's owner.`,
     };
   }
 }
 
-/** The timelines above `held` with a history file in pg_wal that is no placeholder, in ascending order. */
+/** Returns the timelines above `held` that have a real history file in pg_wal, in ascending order. */
 export async function realHistoriesAbove(dataDir: string, held: Term): Promise<readonly Term[]> {
   const names = await readdir(join(dataDir, "pg_wal"));
   const above = names
@@ -115,7 +115,7 @@ export async function realHistoriesAbove(dataDir: string, held: Term): Promise<r
   const found: Term[] = [];
   for (const timeline of above) {
     const { kind } = await readHistory(dataDir, timeline);
-    // A damaged file counts too: it may be the history of a real timeline.
+    // A damaged file also counts, since it may belong to a real timeline.
     if (kind === "history" || kind === "refused") found.push(timeline);
   }
   return found;
@@ -127,14 +127,14 @@ export interface TimelineFile {
 }
 
 /**
- * The history files below a timeline that the archive may lack. A recovery to the timeline `latest` counts upwards until
- * a file is missing, so there has to be one for each number: docs/development/postgres.md#latest
+ * Generates the history files of lower timelines that the archive may lack. Recovery to timeline `latest` counts up
+ * until a file is missing, so every number needs one: docs/development/postgres.md#latest
  *
- * For a number that no leader used, the file says what Postgres would have written if it had branched off where the next
- * used one did. So it is valid for every tool, and all later leaders write the same text: the history of an established
- * leader is part of theirs. The file of an ancestor is missing here if this node was cloned after that term.
+ * The file for an unused number describes a timeline that forks where the next used one does. It is therefore valid for
+ * every tool, and all later leaders generate the same text, because an established leader's history is a prefix of
+ * theirs. A real ancestor's file is missing locally if this node was cloned after that term.
  *
- * @param present whether pg_wal has the real file of an ancestor, which Postgres archives itself.
+ * @param present whether pg_wal contains an ancestor's real file, which PostgreSQL archives itself.
  */
 export function timelineFiles(history: History, present: (name: string) => boolean): readonly TimelineFile[] {
   const used = new Set(history.ancestors.map(({ timeline }) => timeline));

@@ -1,4 +1,6 @@
-/** Finds the end of a standby's log in its WAL files, without waiting for replay: docs/development/postgres.md#replay-lag */
+/**
+ * Finds the end of a standby's WAL from its files, without waiting for replay: docs/development/postgres.md#replay-lag
+ */
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { History } from "../../core/log/history.js";
@@ -15,19 +17,22 @@ import { continuedBytes, PAGE_HEADER_LONG_BYTES, WalWalk } from "./wal_walk.js";
 const READ_BYTES = 2 ** 20;
 const PAGE = BigInt(PAGE_BYTES);
 const PAGE_TIMELINE_OFFSET = 4;
-/** So many pages before the last one hold a whole record, unless the records are very long. */
+/** This many pages before the last one contain a complete record, unless records are very long. */
 const TAIL_PAGES = 32n;
 
 export interface LogEndOptions {
-  /** The result is null unless the last segment is at least so many beyond the replayed one. */
+  /** Return null unless the last segment is at least this many segments ahead of replay. */
   readonly segmentsAhead?: bigint;
-  /** The last segment was written since PostgreSQL started, so no power cut has torn it. Only its last pages are read. */
+  /**
+   * True if the last segment was written since PostgreSQL started and so cannot have been torn by a power failure. Only
+   * its last pages are then read.
+   */
   readonly isIntact?: boolean;
 }
 
 /**
- * The end of the last whole record; null: the files do not show it. No WAL may be arriving if the result is to be final. It
- * reads two segments at most, and more only for a longer record.
+ * Returns the end of the last complete record, or null if it cannot be determined from the files. The result is final
+ * only if no WAL is arriving. Reads at most two segments, unless a record is longer.
  *
  * @param replayed a timeline that the node holds, and an LSN that it has replayed.
  */
@@ -58,10 +63,11 @@ async function endInLastPages(files: WalFiles, segment: bigint): Promise<Lsn | n
 }
 
 async function endInSegments(files: WalFiles, last: bigint): Promise<Lsn | null> {
-  // A record that fills the rest of the log is partial, however long it is.
+  // Skip segments in which no record starts. A record that extends to the end of the WAL is partial, however long it
+  // is.
   const top = await files.withRecordStart(last);
   if (top === null) return null;
-  // The last segment may be torn. The record that reaches into it is checked from its start.
+  // The last segment may be torn, so verify the record that continues into it from its start.
   let from: bigint | null = (await files.withRecordStart(top - 1n)) ?? top;
   for (; from !== null; from = await files.withRecordStart(from - 1n)) {
     const lsn = await files.walk(from * files.segmentBytes, top);
@@ -70,7 +76,7 @@ async function endInSegments(files: WalFiles, last: bigint): Promise<Lsn | null>
   return null;
 }
 
-/** The segments of one history, by number. */
+/** The segments of one timeline history, by number. */
 class WalFiles {
   private constructor(
     private readonly directory: string,
@@ -92,7 +98,10 @@ class WalFiles {
     return (await this.lastWritten(first * segmentBytes, beyond * segmentBytes, segmentBytes)) / segmentBytes;
   }
 
-  /** WAL is written in order, and recycled files follow it. So a binary search finds the last segment or page. */
+  /**
+   * Finds the last written segment or page by binary search. WAL is written in order, and only recycled files follow
+   * it.
+   */
   async lastWritten(from: Lsn, before: Lsn, step: bigint): Promise<Lsn> {
     let [written, unwritten] = [from / step, before / step];
     while (unwritten - written > 1n) {
@@ -103,7 +112,7 @@ class WalFiles {
     return written * step;
   }
 
-  /** The last segment up to this one in which a record starts; null: it has been removed. */
+  /** Returns the last segment up to this one in which a record starts, or null if that segment has been removed. */
   async withRecordStart(upTo: bigint): Promise<bigint | null> {
     for (let number = upTo; number > 0n; number--) {
       const page = await this.header(number * this.segmentBytes);
@@ -113,7 +122,10 @@ class WalFiles {
     return null;
   }
 
-  /** The end of the last record with a valid checksum; null: there is none. @param from the start of a record or a segment. */
+  /**
+   * Returns the end of the last record with a valid checksum, or null if there is none.
+   * @param from the start of a record or a segment.
+   */
   async walk(from: Lsn, lastSegment: bigint): Promise<Lsn | null> {
     const walk = new WalWalk({
       from,
@@ -131,7 +143,10 @@ class WalFiles {
     return walk.end;
   }
 
-  /** Null: this history has not written the page. A recycled file may have the right address from another timeline. */
+  /**
+   * Returns null if the page was not written in this history. A recycled file may have the right address but another
+   * timeline.
+   */
   async header(address: Lsn) {
     const bytes = await this.read(address, Buffer.alloc(PAGE_HEADER_LONG_BYTES));
     const header = pageHeader(bytes, 0, { magic: null, address, beginsSegment: address % this.segmentBytes === 0n });
@@ -139,7 +154,10 @@ class WalFiles {
     return header !== null && BigInt(bytes.readUInt32LE(PAGE_TIMELINE_OFFSET)) === timeline ? { header, bytes } : null;
   }
 
-  /** Reads up to the end of a segment, from the file of the timeline on which it ends. A missing file reads as empty. */
+  /**
+   * Reads at most to the end of a segment, from the file of the timeline on which the segment ends. A missing file
+   * reads as empty.
+   */
   private async read(lsn: Lsn, into: Buffer): Promise<Buffer> {
     const number = lsn / this.segmentBytes;
     const { timeline } = historyAt(this.history, (number + 1n) * this.segmentBytes - 1n);

@@ -15,11 +15,11 @@ import type { WalSlice } from "./wal_records.js";
 import { holdsRecordAt } from "./wal_records.js";
 
 export interface NormalizeReport {
-  /** The newest timeline that this directory really holds. */
+  /** The newest timeline that this directory actually holds. */
   readonly timeline: Term;
   /** Files deleted from pg_wal and pg_wal/archive_status, relative to pg_wal. */
   readonly deleted: readonly string[];
-  /** Nothing was looked at: a fresh clone's backup_label rules. */
+  /** Set if nothing was checked, because a fresh clone's backup_label determines recovery. */
   readonly skipped: "backup_label" | null;
 }
 
@@ -27,20 +27,20 @@ const HISTORY_NAME = /^([0-9A-F]{8})\.history$/;
 const SEGMENT_NAME = /^([0-9A-F]{8})[0-9A-F]{16}(?:\.partial)?$/;
 const STATUS_SUFFIX = /\.(?:ready|done)$/;
 
-/** The first record of a timeline (end of recovery, a checkpoint, a changed parameter) is far smaller. */
+/** The first record of a timeline (end of recovery, a checkpoint or a parameter change) is far smaller. */
 const FIRST_RECORD_BYTES_MAX = 64 * 1024;
 
 /**
  * Deletes the files of timelines that a *stopped* data directory does not hold.
  *
- * A follower that changes to a new timeline fetches its history, and receives the segment of the switch point again
- * from its start. A crash in between leaves a torn segment. Postgres would prefer it to the whole one of the old
- * timeline, and WAL that was acknowledged would be gone: docs/development/postgres.md#trap-2. Placeholders above the node's own
- * timeline must go too: with them Postgres waits for WAL that no node has.
+ * A follower that switches timelines fetches the new history file and receives the switch segment again from its start.
+ * A crash in between leaves an incomplete segment. PostgreSQL would prefer it to the complete segment of the old
+ * timeline, and acknowledged WAL would be lost: docs/development/postgres.md#trap-2. Placeholders above the node's
+ * timeline are deleted too, because they make PostgreSQL wait for WAL that no node has.
  */
 export async function normalize(dataDir: string): Promise<NormalizeReport> {
   if (listByDataDir(dataDir).length > 0)
-    throw new Error(`${dataDir} cannot be normalized while Postgres runs on it; fence it first`);
+    throw new Error(`could not normalize ${dataDir}: PostgreSQL is still running and must be fenced first`);
   const control = await readControlData(dataDir);
   const timeline =
     control.checkpointTimeline > control.minRecoveryTimeline ? control.checkpointTimeline : control.minRecoveryTimeline;
@@ -50,7 +50,7 @@ export async function normalize(dataDir: string): Promise<NormalizeReport> {
   return { timeline: held, deleted: await deleteAbove(walDir, held), skipped: null };
 }
 
-/** The newest timeline of which a record is here, and that continues the one that was replayed. */
+/** Returns the newest timeline that continues the replayed one and has at least one local record. */
 export async function newestTimeline(dataDir: string, replayed: Term): Promise<Term> {
   return newestHeld({ walDir: join(dataDir, "pg_wal"), control: await readControlData(dataDir), replayed });
 }
@@ -58,7 +58,7 @@ export async function newestTimeline(dataDir: string, replayed: Term): Promise<T
 interface WalDirectory {
   readonly walDir: string;
   readonly control: ControlData;
-  /** The timeline that Postgres has replayed, by its control data. */
+  /** The timeline that PostgreSQL has replayed, according to pg_control. */
   readonly replayed: Term;
 }
 
@@ -73,7 +73,7 @@ async function newestHeld(wal: WalDirectory): Promise<Term> {
   return wal.replayed;
 }
 
-/** Whether a record of the timeline is here, and the timeline continues the one that was replayed. */
+/** Whether the timeline continues the replayed one and has at least one local record. */
 async function holds(wal: WalDirectory, timeline: Term): Promise<boolean> {
   const ancestors = parseAncestors(await readFile(join(wal.walDir, `${hex(timeline)}.history`), "utf8"));
   const parent = ancestors?.at(-1);
@@ -82,7 +82,7 @@ async function holds(wal: WalDirectory, timeline: Term): Promise<boolean> {
   return slice !== null && holdsRecordAt(slice, parent.end);
 }
 
-/** A timeline that branched off before the replayed position is another branch: Postgres would not start on it. */
+/** A timeline that forked before the replayed position has diverged, and PostgreSQL would not start on it. */
 function continues(ancestors: readonly Ancestor[], { control, replayed }: WalDirectory): boolean {
   const branch = ancestors.find((ancestor) => ancestor.timeline === replayed);
   if (branch === undefined) return false;
@@ -90,7 +90,10 @@ function continues(ancestors: readonly Ancestor[], { control, replayed }: WalDir
   return control.minRecoveryTimeline !== replayed || control.minRecoveryLsn <= branch.end;
 }
 
-/** The timeline's WAL from the start of the segment with `lsn` to a little after `lsn`; null: there is none. */
+/**
+ * Reads the timeline's WAL from the start of the segment containing `lsn` to shortly after `lsn`. Returns null if the
+ * segment is missing.
+ */
 async function readSlice(wal: WalDirectory, timeline: Term, lsn: Lsn): Promise<WalSlice | null> {
   const segmentBytes = wal.control.walSegmentBytes;
   const size = BigInt(segmentBytes);
@@ -151,7 +154,7 @@ function timelineOf(name: string, pattern: RegExp): Term | null {
   return digits === undefined ? null : BigInt(`0x${digits}`);
 }
 
-/** Parents in a history file, oldest first; empty for a placeholder, null if a line is broken. */
+/** Returns the ancestors in a history file, oldest first. Empty for a placeholder, and null if a line is malformed. */
 function parseAncestors(text: string): Ancestor[] | null {
   const ancestors: Ancestor[] = [];
   for (const line of text.split("\n")) {

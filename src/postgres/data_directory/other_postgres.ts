@@ -3,17 +3,17 @@ import { dirname, isAbsolute, join } from "node:path";
 import { CodedError, hasCode } from "../../platform/errors.js";
 
 const PROC = "/proc";
-/** As the kernel: a path with more links leads nowhere. */
+/** The kernel's limit on symbolic links in one path. */
 const LINKS_MAX = 40;
 
-/** Identifies a directory, however its path is spelled. */
+/** Identifies a directory regardless of the path used to reach it. */
 export function directoryKey({ dev, ino }: Pick<Stats, "dev" | "ino">): string {
   return `${dev}:${ino}`;
 }
 
 /**
- * The tablespace directories of every Postgres that runs on this machine, except the one of `dataDir`. Processes that
- * this user may not look at are left out: their tablespaces are closed to it as well.
+ * Returns the tablespace directories of all servers running on this host, except that of `dataDir`. Processes that this
+ * user cannot inspect are skipped, since their tablespaces are inaccessible to it as well.
  */
 export function tablespacesOfOthers(dataDir: string | null): ReadonlySet<string> {
   const own = dataDir === null ? null : keyAt(dataDir);
@@ -35,14 +35,14 @@ export function tablespacesOfOthers(dataDir: string | null): ReadonlySet<string>
 
 function isPostgres(pid: string): boolean {
   try {
-    // It has the name of the link by which it was started, and `exe` is closed to other users.
+    // `comm` is the name of the link through which the process was started. `exe` is not readable by other users.
     return /^(postgres|postmaster)$/.test(readFileSync(join(PROC, pid, "comm"), "latin1").trim());
   } catch {
     return false;
   }
 }
 
-/** Null: there is no such directory, or this user may not look. */
+/** Returns null if the directory does not exist or is inaccessible. */
 export function keyAt(path: string): string | null {
   try {
     return directoryKey(statSync(path));
@@ -52,8 +52,8 @@ export function keyAt(path: string): string | null {
 }
 
 /**
- * Where a link of another process leads. That process may be in a container: there the same path is on another disk, and
- * this process would find its own directory below it.
+ * Resolves a link as another process would. If that process is in a container, the same path may be on another disk,
+ * and resolving it here would wrongly find this node's own directory.
  */
 function keyOfLink(root: string, link: string): string | null {
   try {
@@ -64,7 +64,10 @@ function keyOfLink(root: string, link: string): string | null {
   }
 }
 
-/** Follows an absolute path below another root. The kernel would look up links on the way in the root of this process. */
+/**
+ * Resolves an absolute path under another root. The kernel would resolve intermediate links against this process's
+ * root.
+ */
 export function resolveIn(root: string, path: string, linksLeft = LINKS_MAX): string {
   const names = path.split("/");
   let at = "";
@@ -79,14 +82,14 @@ export function resolveIn(root: string, path: string, linksLeft = LINKS_MAX): st
       at = `${at}/${name}`;
       continue;
     }
-    if (linksLeft === 0) throw new CodedError("too_many_links", `${path} has too many links`);
+    if (linksLeft === 0) throw new CodedError("too_many_links", `too many levels of symbolic links in ${path}`);
     const rest = names.slice(index + 1).join("/");
     return resolveIn(root, `${isAbsolute(target) ? "" : at}/${target}/${rest}`, linksLeft - 1);
   }
   return at;
 }
 
-/** Null: this is no link. */
+/** Returns null if the path is not a symbolic link. */
 function targetOf(path: string): string | null {
   try {
     return readlinkSync(path);

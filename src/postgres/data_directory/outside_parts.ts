@@ -1,4 +1,6 @@
-/** The parts of a data directory that lie outside of it, on disks that the administrator chose. */
+/**
+ * Lists a data directory's external directories: tablespaces and a linked pg_wal, on disks chosen by the administrator.
+ */
 import { lstat, readdir, readlink } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { hasCode } from "../../platform/errors.js";
@@ -6,11 +8,11 @@ import { hasCode } from "../../platform/errors.js";
 export const WAL_LINK = "pg_wal";
 const TABLESPACE_LINKS = "pg_tblspc";
 
-/** A link in the data directory, and the directory that it leads to. */
+/** A symbolic link in the data directory, and its target. */
 export interface OutsidePart {
-  /** `pg_wal`, or `pg_tblspc/OID`. */
+  /** `pg_wal` or `pg_tblspc/OID`. */
   readonly link: string;
-  /** Absolute. */
+  /** An absolute path. */
   readonly path: string;
 }
 
@@ -18,22 +20,24 @@ export function tablespaceLink(oid: string): string {
   return join(TABLESPACE_LINKS, oid);
 }
 
-/** The linked WAL directory and the tablespaces. Empty for a directory that does not exist. */
+/** Returns the linked WAL directory and the tablespaces. Empty if the data directory does not exist. */
 export async function outsideParts(dataDir: string): Promise<OutsidePart[]> {
   const tablespaces = (await namesIn(join(dataDir, TABLESPACE_LINKS))).map(tablespaceLink);
   const parts = await Promise.all([WAL_LINK, ...tablespaces].map((link) => partOf(dataDir, link)));
   return parts.filter((part) => part !== null);
 }
 
-/** Null: this is no link. From 15 on Postgres can also keep a tablespace inside `pg_tblspc`. */
+/**
+ * Returns null if the entry is not a link. Since version 15, a tablespace can also be a directory inside `pg_tblspc`.
+ */
 async function partOf(dataDir: string, link: string): Promise<OutsidePart | null> {
   const target = await linkTarget(join(dataDir, link));
   return target === null ? null : { link, path: resolve(dataDir, dirname(link), target) };
 }
 
 /**
- * Other links of the data directory, such as `log` or `postgresql.conf`, as name and target. Postgres leaves them out of
- * its base backups.
+ * Returns the data directory's other links, such as `log` or `postgresql.conf`, as a map from name to target. Base
+ * backups omit them.
  */
 export async function otherLinks(dataDir: string): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>();
@@ -44,7 +48,7 @@ export async function otherLinks(dataDir: string): Promise<ReadonlyMap<string, s
   return found;
 }
 
-/** Null if the path is no link, or does not exist. */
+/** Returns null if the path does not exist or is not a symbolic link. */
 export async function linkTarget(path: string): Promise<string | null> {
   try {
     return (await lstat(path)).isSymbolicLink() ? await readlink(path) : null;

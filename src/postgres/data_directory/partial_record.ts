@@ -1,9 +1,9 @@
 /**
- * A record of which only a part is there. It begins where the last whole record ends, and counts for nothing: no commit
+ * Handles a partial record, which begins at the end of the last complete record. It can be discarded, because no commit
  * in it was ever acknowledged.
  *
- * Postgres asks for the page that holds the rest. If the part fills its segment, that page is in the next one, and no other
- * timeline goes on there: docs/development/postgres.md#trap-26
+ * PostgreSQL requests the page with the rest of the record. If the partial record extends to the end of its segment,
+ * that page is in the next segment, where no other timeline continues: docs/development/postgres.md#trap-26
  */
 import { constants } from "node:fs";
 import { open, readdir, rename, rm } from "node:fs/promises";
@@ -20,14 +20,14 @@ import { emptyPage, PAGE_BYTES, pageHeader, RECORD_HEADER_BYTES, recordBytesIn }
 
 export interface LogEnd {
   readonly dataDir: string;
-  /** Where the last whole record ends. */
+  /** The end of the last complete record. */
   readonly position: Position;
 }
 
-/** A part of a record that fills its segment: the page with the rest is in the next one. */
+/** A partial record that extends to the end of its segment, so that its next page is in a later segment. */
 interface LongPart {
   readonly timeline: Term;
-  /** The page that Postgres asks for. */
+  /** The page that PostgreSQL requests. */
   readonly missing: Lsn;
 }
 
@@ -36,20 +36,20 @@ interface Wal {
   readonly segmentBytes: bigint;
 }
 
-/** Pages are read in blocks of this size, of which every segment has a whole number. */
+/** The read size, which divides every possible segment size. */
 const BLOCK_BYTES = 256 * 1024;
 const PREVIOUS_RECORD_OFFSET = 8;
 /** PostgreSQL removes files with this prefix when it starts. */
 const TEMPORARY = "xlogtemp.quorate_page";
 
-/** Whether the part of a record fills its segment. */
+/** Whether there is a partial record that extends to the end of its segment. */
 export async function hasPartialRecord(end: LogEnd): Promise<boolean> {
   return (await longParts(await walOf(end), end)).length > 0;
 }
 
 /**
- * Throws such a part away. Postgres must not run. If WAL lies behind it, a damaged page may only look like the end of a part:
- * then all stays, and a clone will take its place.
+ * Discards such a partial record. PostgreSQL must be stopped. If WAL follows it, the record may only appear partial
+ * because of a damaged page. In that case nothing is changed, and a clone will replace the data.
  */
 export async function cutPartialRecord(end: LogEnd): Promise<void> {
   const wal = await walOf(end);
@@ -68,9 +68,10 @@ export async function cutPartialRecord(end: LogEnd): Promise<void> {
 }
 
 /**
- * Makes a running standby stop waiting for the rest of a partial record, on a timeline that ends at this position. The page
- * that it waits for gets a valid header without the flag for a continued record. PostgreSQL then returns to the start of the
- * record, where it finds the next timeline. The page lies beyond the end of the log, so it holds no WAL and is never archived.
+ * Makes a running standby stop waiting for the rest of a partial record, on a timeline that ends at this position. The
+ * awaited page is given a valid header without the continuation flag. PostgreSQL then returns to the start of the
+ * record, where it finds the next timeline. The page is beyond the end of WAL, so it contains no records and is never
+ * archived.
  */
 export async function abortPartialRecord(end: LogEnd, user: OsUser): Promise<void> {
   const wal = await walOf(end);
@@ -81,7 +82,7 @@ export async function abortPartialRecord(end: LogEnd, user: OsUser): Promise<voi
   const offset = Number(missing % wal.segmentBytes);
   const page = emptyPage(first, { timeline, address: missing, beginsSegment: offset === 0 });
   const path = pathOf(wal, timeline, missing / wal.segmentBytes);
-  // PostgreSQL ends with a PANIC if it finds a file that it cannot read.
+  // PostgreSQL panics on a segment that it cannot read, so create a new one under a temporary name.
   const target = (await exists(path)) ? path : join(wal.directory, TEMPORARY);
   const handle = await open(target, constants.O_WRONLY | constants.O_CREAT, 0o600);
   try {
@@ -95,7 +96,7 @@ export async function abortPartialRecord(end: LogEnd, user: OsUser): Promise<voi
   if (target !== path) await rename(target, path);
 }
 
-/** Looks at the pages after the missing one, and at the beginning of each later segment. */
+/** Checks the pages after the missing one, and the first page of each later segment. */
 async function hasWalBehind(wal: Wal, timeline: Term, missing: Lsn): Promise<boolean> {
   const pageOf = pagesOf(wal, timeline);
   const isThere = async (address: Lsn) => headerAt(wal, address, await pageOf(address)) !== null;
@@ -121,7 +122,7 @@ async function walOf({ dataDir }: LogEnd): Promise<Wal> {
   return { directory: join(dataDir, "pg_wal"), segmentBytes: BigInt(walSegmentBytes) };
 }
 
-/** Looks on the timeline of the last whole record, and on those that may continue it. */
+/** Searches the timeline of the last complete record, and those that may continue it. */
 async function longParts(wal: Wal, { position }: LogEnd): Promise<LongPart[]> {
   const first = position.lsn / wal.segmentBytes;
   const parts: LongPart[] = [];
@@ -135,8 +136,8 @@ async function longParts(wal: Wal, { position }: LogEnd): Promise<LongPart[]> {
 }
 
 /**
- * The page with the rest of the record that begins at `lsn`; null: no record begins there, or it is whole. It believes what
- * Postgres does: the length at the head of the record, and what each page says of the rest.
+ * Returns the first missing page of the record at `lsn`, or null if no record starts there or it is complete. Like
+ * PostgreSQL, it trusts the length in the record header and the remaining length in each page header.
  */
 async function missingPage(wal: Wal, timeline: Term, lsn: Lsn): Promise<Lsn | null> {
   const pageOf = pagesOf(wal, timeline);
@@ -152,7 +153,8 @@ async function missingPage(wal: Wal, timeline: Term, lsn: Lsn): Promise<Lsn | nu
     else left -= PAGE_BYTES - header.headerBytes;
     if (left <= 0) return null;
     address += BigInt(PAGE_BYTES);
-    // A record may have a gigabyte. A segment is complete if the next one continues the record.
+    // A record can be a gigabyte long, so skip whole segments. A segment is complete if the next one continues the
+    // record.
     while (address % wal.segmentBytes === 0n) {
       const next = address + wal.segmentBytes;
       const after = headerAt(wal, next, await pageOf(next));
@@ -162,17 +164,23 @@ async function missingPage(wal: Wal, timeline: Term, lsn: Lsn): Promise<Lsn | nu
   }
 }
 
-/** How many bytes of the record are behind its first page; 0: it has none there, or is no record that follows this log. */
+/**
+ * Returns how many bytes of the record follow its first page. Not positive if it fits on that page or does not continue
+ * this WAL.
+ */
 function behindFirstPage(page: Buffer, at: number, lsn: Lsn): number {
   const length = page.readUInt32LE(at);
   const here = PAGE_BYTES - at;
   if (length < RECORD_HEADER_BYTES) return 0;
-  // A recycled file may hold an old record here, which names another one as the one before.
+  // A recycled file may contain a stale record here, which its back link reveals.
   const follows = here < RECORD_HEADER_BYTES || page.readBigUInt64LE(at + PREVIOUS_RECORD_OFFSET) < lsn;
   return follows ? length - here : 0;
 }
 
-/** Reads the pages of a timeline, in any order; quick in ascending order. Null: there is no such file. */
+/**
+ * Returns a page reader for a timeline. Any order works, but ascending order is fastest. It yields null for a missing
+ * segment.
+ */
 function pagesOf(wal: Wal, timeline: Term): (address: Lsn) => Promise<Buffer | null> {
   let block: { readonly from: Lsn; readonly bytes: Buffer | null } | null = null;
   return async (address) => {
@@ -200,8 +208,8 @@ async function readBlock(wal: Wal, timeline: Term, from: Lsn): Promise<Buffer | 
 }
 
 /**
- * Without the head of the record Postgres reads no further. Without a sync: if the part is there again after a power cut, the
- * next standstill finds it again.
+ * Erases the record header, so that PostgreSQL reads no further. No sync is needed: if the record reappears after a
+ * power failure, it is found again the next time replication is stopped.
  */
 async function zeroPageFrom(path: string, from: number): Promise<void> {
   const handle = await open(path, "r+");

@@ -9,31 +9,32 @@ import { historyFileName } from "./history_file.js";
 
 export interface PlaceholderOptions {
   readonly dataDir: string;
-  /** The timeline of this node's last record; numbers up to it are left alone. */
+  /** The timeline of this node's last record. Numbers up to and including it are not touched. */
   readonly held: Term;
-  /** The timeline that the next promotion has to choose. Every number in between gets a file. */
+  /** The timeline that the next promotion must choose. Every number in between gets a placeholder. */
   readonly term: Term;
   readonly user: OsUser;
 }
 
-/** A comment without a parent line: Postgres counts the number as taken, and learns nothing else from the file. */
+/** A comment without a parent line. PostgreSQL treats the number as used and otherwise ignores the file. */
 const CONTENT = "# gap\n";
 const SOURCE = "quorate_gap.tmp";
-/** On ext4 a file has at most 65,000 names. Elections reuse a term while they can, so gaps are far smaller. */
+/** ext4 allows 65,000 hard links per file. Elections reuse a term when they can, so real gaps are far smaller. */
 const GAP_MAX = 50_000n;
 
 /**
- * Makes the next promotion choose timeline `term`: docs/development/postgres.md#choosing-the-timeline. Postgres counts upwards from
- * its own timeline to the first number without a history file. Existing files stay, and placeholders are never removed
- * from a running node. Returns how many were made.
+ * Makes the next promotion choose timeline `term`: docs/development/postgres.md#choosing-the-timeline. PostgreSQL
+ * counts up from its own timeline to the first number without a history file. Existing files are kept, and placeholders
+ * are never removed from a running node. Returns the number of files created.
  */
 export async function writePlaceholders({ dataDir, held, term, user }: PlaceholderOptions): Promise<number> {
-  assert(term > held, `a promotion to timeline ${term} from timeline ${held} goes back`);
+  assert(term > held, `promotion to timeline ${term} must be above the current timeline ${held}`);
   const gap = term - held - 1n;
   if (gap === 0n) return 0;
   if (gap > GAP_MAX)
     throw new Error(
-      `${gap} terms have passed since timeline ${held}, more than the ${GAP_MAX} that this node can skip; clone it`,
+      `${gap} terms have passed since timeline ${held}, but a node can skip at most ${GAP_MAX}. Hint: clone this ` +
+        "node again.",
     );
   const wal = join(dataDir, "pg_wal");
   const source = join(wal, SOURCE);
@@ -59,7 +60,7 @@ async function writeSource(path: string, user: OsUser): Promise<void> {
   }
 }
 
-/** Links the one file under another name: a file for each of thousands of numbers would cost an fsync each. */
+/** Uses hard links, because thousands of separate files would each need an fsync. */
 async function linkUnlessThere(source: string, target: string): Promise<boolean> {
   try {
     await link(source, target);

@@ -4,14 +4,14 @@ import { hasCode } from "../../platform/errors.js";
 import type { ProcessId } from "../../platform/proc_table.js";
 import { listByDataDir } from "../../platform/proc_table.js";
 
-/** The content of postmaster.pid, from one read: Postgres rewrites the file line by line. */
+/** The contents of postmaster.pid, taken from a single read because PostgreSQL updates the file line by line. */
 export interface PostmasterPid {
   readonly pid: number;
   readonly port: number | null;
   readonly socketDir: string | null;
-  /** Status line: `starting`, `stopping`, `ready`, `standby`; null if not written yet. */
+  /** The status line (`starting`, `stopping`, `ready` or `standby`), or null if it has not been written yet. */
   readonly status: string | null;
-  /** SysV shared memory segment, if it has one. */
+  /** The ID of the System V shared memory segment, if any. */
   readonly shmId: number | null;
 }
 
@@ -26,10 +26,10 @@ export async function readPostmasterPid(dataDir: string): Promise<PostmasterPid 
   }
 }
 
-/** Null: Postgres has created the file and has not written its process id yet. */
+/** Returns null if PostgreSQL has created the file but not yet written its PID. */
 export function parsePostmasterPid(text: string): PostmasterPid | null {
   const lines = text.split("\n").map((line) => line.trim());
-  // A standalone backend writes its number negated.
+  // A standalone backend writes its PID negated.
   const pid = Math.abs(Number(lines[0]));
   if (!Number.isSafeInteger(pid) || pid === 0) return null;
   return {
@@ -45,7 +45,10 @@ function count(text: string | undefined): number | null {
   return text !== undefined && /^\d+$/.test(text) ? Number(text) : null;
 }
 
-/** The postmaster of this data directory, if it runs. A stale postmaster.pid may name another process. */
+/**
+ * Returns the running postmaster of this data directory, if any. A stale postmaster.pid may refer to an unrelated
+ * process.
+ */
 export async function findPostmaster(dataDir: string): Promise<ProcessId | null> {
   const named = await readPostmasterPid(dataDir);
   if (named === null) return null;

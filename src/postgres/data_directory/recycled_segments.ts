@@ -8,7 +8,7 @@ import { type Segment, segmentName, segmentOf } from "./segment_name.js";
 
 export interface RecycledOptions {
   readonly dataDir: string;
-  /** The timeline of the promotion. */
+  /** The timeline that the promotion will create. */
   readonly term: Term;
   /** The switch point, where the node's last record ends. */
   readonly end: Lsn;
@@ -16,13 +16,13 @@ export interface RecycledOptions {
 }
 
 /**
- * Renames recycled segments, which lie beyond the end of the log, to the names that the new timeline needs.
+ * Renames recycled segments, which are beyond the end of WAL, to the names that the new timeline needs.
  *
- * A promotion does the same before it takes writes, with three fsyncs for each segment: 35 ms for ten of them. Here one
- * fsync does for all, so that no new WAL lies under an old name after a power cut. The segments hold no WAL of this
- * node. If the promotion does not happen, the next start deletes them (`normalize.ts`).
+ * A promotion does the same before accepting writes, with three fsyncs per segment (35 ms for ten). Here a single fsync
+ * ensures that no new WAL is found under an old name after a power failure. The segments contain no valid WAL. If the
+ * promotion does not happen, the next start deletes them (`normalize.ts`).
  *
- * @returns how many were renamed.
+ * @returns the number of renamed segments.
  */
 export async function renameRecycled({ dataDir, term, end, segmentBytes }: RecycledOptions): Promise<number> {
   const wal = join(dataDir, "pg_wal");
@@ -35,14 +35,14 @@ export async function renameRecycled({ dataDir, term, end, segmentBytes }: Recyc
   for (const segment of beyond) {
     if (await awaitsArchiving(wal, segment, segmentBytes)) continue;
     const next = { timeline: term, number: last + 1n + taken };
-    // A checkpoint that ends just now may have removed the segment.
+    // A concurrent checkpoint may have removed the segment.
     if (await renameIfThere(wal, segment, next, segmentBytes)) taken++;
   }
   if (taken > 0n) await syncDirectory(wal);
   return Number(taken);
 }
 
-/** A segment that waits for the archiver must keep its name. */
+/** A segment that is waiting to be archived must keep its name. */
 function awaitsArchiving(wal: string, segment: Segment, segmentBytes: bigint): Promise<boolean> {
   return access(join(wal, "archive_status", `${segmentName(segment, segmentBytes)}.ready`)).then(
     () => true,

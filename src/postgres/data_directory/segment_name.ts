@@ -1,21 +1,21 @@
 import type { Term } from "../../core/log/position.js";
 
-/** A whole segment in pg_wal. */
+/** The name of a complete segment in pg_wal. */
 const SEGMENT = /^([0-9A-F]{8})([0-9A-F]{8})([0-9A-F]{8})$/;
 
 export interface Segment {
   readonly timeline: Term;
-  /** Counted from the beginning of the log. */
+  /** Counted from LSN 0. */
   readonly number: bigint;
 }
 
-/** Postgres writes a segment's number as two halves that meet at 4 GB. */
+/** PostgreSQL splits the segment number into two halves at 4 GB boundaries. */
 export function segmentName({ timeline, number }: Segment, segmentBytes: bigint): string {
   const perFile = 0x1_0000_0000n / segmentBytes;
   return `${hex(timeline)}${hex(number / perFile)}${hex(number % perFile)}`;
 }
 
-/** Null: the name is not that of a whole segment. */
+/** Returns null if the name is not that of a complete segment. */
 export function segmentOf(name: string, segmentBytes: bigint): Segment | null {
   const [, timeline = "", high = "", low = ""] = SEGMENT.exec(name) ?? [];
   if (timeline === "") return null;

@@ -1,7 +1,7 @@
 /**
- * Checks whether a stopped data directory lacks WAL that PostgreSQL needs to become consistent. It reads pg_control and
- * pg_wal, never the server log, so the result does not depend on lc_messages. Errors such as EACCES and EIO are no evidence
- * of damage, and are thrown.
+ * Checks whether a stopped data directory lacks WAL that PostgreSQL needs to reach consistency. It reads pg_control and
+ * pg_wal, never the server log, so the result does not depend on lc_messages. Errors such as EACCES and EIO are not
+ * evidence of damage, and are thrown.
  */
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -12,7 +12,7 @@ import { WAL_LINK } from "./outside_parts.js";
 import { segmentOf } from "./segment_name.js";
 import { endOfRecordAt, PAGE_BYTES, pageHeader } from "./wal_records.js";
 
-/** PostgreSQL did not start, and the files show that it never will. */
+/** PostgreSQL failed to start, and the files show that it cannot succeed. */
 export class DamagedWal extends Error {
   override readonly name = "DamagedWal";
 
@@ -24,7 +24,10 @@ export class DamagedWal extends Error {
   }
 }
 
-/** Recovery reads this record first. Returns what is wrong; null: the record is valid. */
+/**
+ * Checks the checkpoint record, which recovery reads first. Returns a description of the damage, or null if the record
+ * is valid.
+ */
 export async function checkpointDamage(dataDir: string): Promise<string | null> {
   const wal = await walOf(dataDir);
   if (wal === null) return null;
@@ -36,7 +39,7 @@ export async function checkpointDamage(dataDir: string): Promise<string | null> 
   const following = await wal.pagesAt(firstPage + BigInt(PAGE_BYTES));
   for (const page of await wal.pagesAt(firstPage)) {
     const bytes = Buffer.alloc(offset + 2 * PAGE_BYTES);
-    // The reader takes the magic number from the beginning of the slice.
+    // The record reader takes the magic number from the start of the slice.
     page.copy(bytes, 0, 0, 2);
     page.copy(bytes, offset);
     for (const next of following.length > 0 ? following : [null]) {
@@ -48,8 +51,8 @@ export async function checkpointDamage(dataDir: string): Promise<string | null> 
 }
 
 /**
- * Checks the WAL from the redo point to the checkpoint or the minimum recovery point, whichever is later: both ends, and the
- * first page of each segment in between. Returns what is wrong; null: these pages exist.
+ * Checks the WAL from the redo point to the checkpoint or the minimum recovery point, whichever is later: both ends,
+ * and the first page of each segment in between. Returns a description of the damage, or null if these pages exist.
  */
 export async function recoveryRangeDamage(dataDir: string): Promise<string | null> {
   const wal = await walOf(dataDir);
@@ -59,7 +62,7 @@ export async function recoveryRangeDamage(dataDir: string): Promise<string | nul
   const end = minRecoveryLsn > checkpointLsn ? minRecoveryLsn : checkpointLsn;
   const pages = [pageOf(redoLsn)];
   for (let lsn = redoLsn - (redoLsn % size) + size; lsn < end; lsn += size) pages.push(lsn);
-  // After a segment switch the rest of the segment holds zeros.
+  // After a segment switch, the rest of the segment contains zeros.
   if (end % size !== 0n) pages.push(pageOf(end - 1n));
   for (const lsn of pages) {
     if ((await wal.pagesAt(lsn)).length === 0)
@@ -72,7 +75,10 @@ function pageOf(lsn: Lsn): Lsn {
   return lsn - (lsn % BigInt(PAGE_BYTES));
 }
 
-/** Null with a backup_label: recovery then begins at the label's checkpoint, not at that of pg_control. */
+/**
+ * Returns null if there is a backup_label, because recovery then starts at the label's checkpoint instead of
+ * pg_control's.
+ */
 async function walOf(dataDir: string) {
   if (await exists(join(dataDir, "backup_label"))) return null;
   const control = await readControlData(dataDir);
@@ -83,7 +89,10 @@ async function walOf(dataDir: string) {
     const number = segmentOf(name, size)?.number;
     if (number !== undefined) files.set(number, [...(files.get(number) ?? []), join(walDir, name)]);
   }
-  /** The pages with a valid header for this address. Any timeline counts: in doubt the WAL is not damaged. */
+  /**
+   * Returns the pages with a valid header for this address. Any timeline is accepted, so that damage is reported only
+   * when certain.
+   */
   const pagesAt = async (address: Lsn): Promise<Buffer[]> => {
     const offset = Number(address % size);
     const pages = await Promise.all((files.get(address / size) ?? []).map((path) => readPage(path, offset)));
@@ -92,7 +101,7 @@ async function walOf(dataDir: string) {
   return { control, pagesAt };
 }
 
-/** Empty if the file ends before the page does. */
+/** Returns an empty buffer if the file ends before the end of the page. */
 async function readPage(path: string, offset: number): Promise<Buffer> {
   const handle = await open(path, "r");
   try {

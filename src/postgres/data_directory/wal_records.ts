@@ -1,11 +1,13 @@
 import type { Lsn } from "../../core/log/lsn.js";
 import { crc32c } from "./crc32c.js";
 
-/*
- * The part of the WAL format (access/xlogrecord.h, access/xlog_internal.h) that it takes to read and check records.
- * Page: magic u16, info u16, timeline u32, address u64, bytes left of a record from the page before u32, padding;
- *   the first page of a segment goes on with system identifier u64, segment size u32, page size u32.
- * Record: length u32, xid u32, address of the record before u64, info u8, resource manager u8, padding, CRC u32.
+/**
+ * The subset of the WAL format (access/xlogrecord.h, access/xlog_internal.h) that is needed to read and verify records.
+ *
+ * Page header: magic u16, info u16, timeline u32, address u64, remaining length of a continued record u32, padding. The
+ * first page of a segment adds system identifier u64, segment size u32, page size u32.
+ *
+ * Record header: length u32, xid u32, LSN of the previous record u64, info u8, resource manager u8, padding, CRC u32.
  */
 export const PAGE_BYTES = 8192;
 const PAGE_HEADER_BYTES = 24;
@@ -18,16 +20,16 @@ const RMGR_XLOG = 0;
 const INFO_SWITCH = 0x40;
 const INFO_MASK = 0xf0;
 
-/** WAL from the start of a segment on. */
+/** A range of WAL that begins at a segment boundary. */
 export interface WalSlice {
   readonly bytes: Buffer;
-  /** Where the slice begins: the first byte of a segment. */
+  /** The LSN of the first byte. */
   readonly start: Lsn;
   readonly segmentBytes: number;
 }
 
 interface PageExpected {
-  /** Null: that of any version. */
+  /** Null accepts the magic number of any version. */
   readonly magic: number | null;
   readonly address: Lsn;
   readonly beginsSegment: boolean;
@@ -40,16 +42,17 @@ interface Page {
 }
 
 interface WalRecord {
-  /** Offset of its header, after the page header if it is the first record of a page. */
+  /** The offset of the record header. For the first record on a page, this is after the page header. */
   readonly at: number;
   readonly previous: Lsn;
-  /** Offset of the record after it (before a page header). */
+  /** The offset of the next record, before any page header. */
   readonly end: number;
 }
 
 /**
- * Whether the slice holds unbroken records up to `lsn`, and one more that begins there. It checks all earlier records
- * of the segment too: after an interrupted receiver, or in a recycled file, a valid record may follow a hole.
+ * Whether the slice contains contiguous valid records up to `lsn`, and one that starts there. All earlier records of
+ * the segment are verified, because a valid record may follow a hole after an interrupted walreceiver or in a recycled
+ * file.
  */
 export function holdsRecordAt(slice: WalSlice, lsn: Lsn): boolean {
   const target = Number(lsn - slice.start);
@@ -66,20 +69,23 @@ export function holdsRecordAt(slice: WalSlice, lsn: Lsn): boolean {
   return record !== null && follows(slice, record, last);
 }
 
-/** Where the record that begins at `lsn` ends; null: there is no whole one. */
+/** Returns the end of the record that starts at `lsn`, or null if there is no complete record. */
 export function endOfRecordAt(slice: WalSlice, lsn: Lsn): Lsn | null {
   const record = readRecord(slice, Number(lsn - slice.start));
   return record === null ? null : slice.start + BigInt(record.end);
 }
 
-/** A record names the address of the previous one. For the slice's first record any lower address will do. */
+/** Checks the record's back link. For the first record of the slice, any lower LSN is accepted. */
 function follows(slice: WalSlice, record: WalRecord, last: WalRecord | null): boolean {
   return last === null
     ? record.previous < slice.start + BigInt(record.at)
     : record.previous === slice.start + BigInt(last.at);
 }
 
-/** Null: another page stands there, or none. A recycled file still holds pages of its former segment. */
+/**
+ * Returns null if the expected page is not at this offset. A recycled file still contains the pages of its former
+ * segment.
+ */
 export function pageHeader(bytes: Buffer, offset: number, expected: PageExpected): Page | null {
   if (offset + PAGE_HEADER_LONG_BYTES > bytes.length) return null;
   const magic = bytes.readUInt16LE(offset);
@@ -95,7 +101,10 @@ export function pageHeader(bytes: Buffer, offset: number, expected: PageExpected
   };
 }
 
-/** A valid page that continues no record and starts none. @param segmentStart the start of any segment of the same log. */
+/**
+ * Builds a valid page that neither continues nor starts a record.
+ * @param segmentStart the first bytes of any segment of the same cluster.
+ */
 export function emptyPage(
   segmentStart: Buffer,
   at: Omit<PageExpected, "magic"> & { readonly timeline: bigint },
@@ -109,7 +118,7 @@ export function emptyPage(
   return page;
 }
 
-/** The bytes of a segment without its page headers. */
+/** The size of a segment, excluding its page headers. */
 export function recordBytesIn(segmentBytes: bigint): number {
   const pages = Number(segmentBytes) / PAGE_BYTES;
   return pages * (PAGE_BYTES - PAGE_HEADER_BYTES) - (PAGE_HEADER_LONG_BYTES - PAGE_HEADER_BYTES);
@@ -121,7 +130,7 @@ function readPage({ bytes, start, segmentBytes }: WalSlice, offset: number): Pag
   return pageHeader(bytes, offset, { magic: bytes.readUInt16LE(0), address: start + BigInt(offset), beginsSegment });
 }
 
-/** Offset of the first record that begins in the slice; null if there is none. */
+/** Returns the offset of the first record that starts in the slice, or null if there is none. */
 function firstRecord(slice: WalSlice): number | null {
   for (let pageAt = 0; pageAt < slice.bytes.length; pageAt += PAGE_BYTES) {
     const page = readPage(slice, pageAt);
@@ -132,12 +141,15 @@ function firstRecord(slice: WalSlice): number | null {
   return null;
 }
 
-/** Counted from the start of the page. It lies beyond the page if a record of an earlier page fills this one. */
+/** Relative to the start of the page. The result is beyond the page if a continued record fills it. */
 export function firstRecordOffset({ headerBytes, continues, remainingBytes }: Page): number {
   return headerBytes + (continues ? align(remainingBytes) : 0);
 }
 
-/** The record at the offset, or after the page header there; null: it is incomplete, or its CRC is wrong. */
+/**
+ * Reads the record at this offset, skipping a page header. Returns null if the record is incomplete or its CRC is
+ * wrong.
+ */
 function readRecord(slice: WalSlice, offset: number): WalRecord | null {
   let pageAt = offset - (offset % PAGE_BYTES);
   const first = readPage(slice, pageAt);
@@ -170,7 +182,7 @@ function checksumHolds(record: Buffer): boolean {
   return crc32c(record.subarray(0, RECORD_CRC_OFFSET), data) === record.readUInt32LE(RECORD_CRC_OFFSET);
 }
 
-/** The offset after a record. A segment switch fills the rest of its segment. */
+/** Returns the offset after a record. A segment switch record extends to the end of its segment. */
 function endOf(slice: WalSlice, record: Buffer, from: number): number {
   const isSwitch = record.readUInt8(17) === RMGR_XLOG && (record.readUInt8(16) & INFO_MASK) === INFO_SWITCH;
   return isSwitch ? Math.ceil(from / slice.segmentBytes) * slice.segmentBytes : align(from);

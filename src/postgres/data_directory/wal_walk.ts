@@ -1,6 +1,6 @@
 /**
- * Walks from record to record as WAL comes in: where the last whole record ends, and what the records say of the rules.
- * `wal_records.ts` has the format.
+ * An incremental WAL parser. It tracks the end of the last complete record and reports records that affect rulesets.
+ * See `wal_records.ts` for the format.
  */
 import type { Lsn } from "../../core/log/lsn.js";
 import { crc32c } from "./crc32c.js";
@@ -9,7 +9,7 @@ import { PAGE_BYTES, RECORD_HEADER_BYTES } from "./wal_records.js";
 const PAGE_HEADER_BYTES = 24;
 export const PAGE_HEADER_LONG_BYTES = 40;
 const PAGE_CONTINUES = 0x0001;
-/** A primary crashed within a record, and goes on behind it. */
+/** Set if a primary crashed while writing a record and overwrote its continuation. */
 const PAGE_OVERWRITES = 0x0008;
 const PREVIOUS_AT = 8;
 const CRC_AT = 20;
@@ -24,23 +24,23 @@ const INFO_MASK = 0xf0;
 const XACT_MASK = 0x70;
 const XACT_COMMIT = 0x00;
 const XACT_ABORT = 0x20;
-/** A message of the rules is far shorter. */
+/** A ruleset message is far shorter. */
 const KEPT_BYTES_MAX = 4 * 1024 * 1024;
 
-/** A record that may concern the rules. */
+/** A record that may affect the rulesets. */
 export type Told =
   | { readonly kind: "restore_point" | "message"; readonly xid: number; readonly end: Lsn; readonly body: Buffer }
   | { readonly kind: "commit" | "abort" | "timeline_begins"; readonly xid: number; readonly end: Lsn };
 
 export interface WalkOptions {
-  /** Where a record begins, or the first byte of a segment, also in the middle of a record. */
+  /** The start of a record, or the start of a segment, which may be in the middle of a record. */
   readonly from: Lsn;
   readonly segmentBytes: number;
-  /** Computes the checksums too: of bytes that were on a disk while the machine may have crashed. */
+  /** Whether to verify checksums. Needed for WAL read from disk, which a crash may have torn. */
   readonly checked: boolean;
   /**
-   * For recycled files, where old records with valid checksums follow the end of the log. A record counts only if it names the
-   * previous one by its LSN, so the first one of the walk does not count by itself.
+   * For recycled files, in which stale records with valid checksums follow the end of WAL. A record counts only if its
+   * back link matches the previous record, so the first record does not count on its own.
    */
   readonly chained?: boolean;
   readonly told: (record: Told) => void;
@@ -49,26 +49,26 @@ export interface WalkOptions {
 type Step = "page" | "skip" | "length" | "record" | "switch" | "broken";
 
 export class WalWalk {
-  /** The first byte of the segment in which the walk began. Offsets are counted from there. */
+  /** The start of the segment in which parsing began. All offsets are relative to it. */
   private readonly base: Lsn;
   private at: number;
   private step: Step = "length";
-  /** What goes on behind the page header. */
+  /** The step to resume after the page header. */
   private resume: Step = "length";
-  /** Headers may come in parts. The same memory takes each of them: a commit waits for this walk. */
+  /** Headers may arrive in pieces. The buffers are reused, because commits wait for this parser. */
   private readonly pageHead = Buffer.alloc(PAGE_HEADER_LONG_BYTES);
   private pageHeadBytes = 0;
   private readonly head = Buffer.alloc(RECORD_HEADER_BYTES);
   private headBytes = 0;
-  /** What is left of the page header, of the bytes to skip, or of the record. */
+  /** The remaining bytes to skip, or the remaining bytes of the record. */
   private left = 0;
-  /** Whether a record was left, into whose middle the walk began. */
+  /** True until the first page header shows whether parsing began in the middle of a record. */
   private isInside = false;
   private length = 0;
   private body: Buffer[] = [];
   private isKept = false;
   private crc = 0;
-  /** The end of a record that began before the walk: nothing says whether these bytes are right. */
+  /** The length of the tail of a record that began before the start position. These bytes cannot be verified. */
   unseenBytes = 0;
   private endsAt: number | null = null;
   private startsAt = 0;
@@ -82,13 +82,13 @@ export class WalWalk {
     this.isInside = this.at === 0;
   }
 
-  /** Behind the last whole record; null: none has come yet. */
+  /** The end of the last complete record, or null if there is none yet. */
   get end(): Lsn | null {
     if (this.endsAt === null || (this.options.chained === true && !this.isChained)) return null;
     return this.base + BigInt(this.endsAt);
   }
 
-  /** Takes the bytes that follow those before. @returns false once they are no WAL any more. */
+  /** Consumes the next bytes. @returns false once the input is no longer valid WAL. */
   push(bytes: Buffer): boolean {
     let from = 0;
     while (from < bytes.length && this.step !== "broken") from += this.take(bytes, from);
@@ -161,7 +161,7 @@ export class WalWalk {
       this.unseenBytes = remaining;
       this.step = "skip";
     } else if (this.step === "record" && (!continues || (info & PAGE_OVERWRITES) !== 0 || remaining !== this.left)) {
-      // The rest of this record never comes.
+      // The rest of this record was never written.
       this.step = "length";
       this.headBytes = 0;
     } else if (this.step === "skip" && !continues) this.step = "length";
@@ -172,7 +172,7 @@ export class WalWalk {
   private onLength(): void {
     const length = this.head.readUInt32LE(0);
     if (length < RECORD_HEADER_BYTES) {
-      // The walk may have begun within a switch record, which is a header alone. Zeros fill the rest of its segment.
+      // Parsing may have begun inside a switch record, which is only a header. Zeros fill the rest of its segment.
       const isSwitch = this.endsAt === null && this.unseenBytes > 0 && this.unseenBytes < RECORD_HEADER_BYTES;
       this.step = length === 0 && isSwitch && this.at < PAGE_BYTES ? "switch" : "broken";
       this.headBytes = 0;
@@ -197,7 +197,7 @@ export class WalWalk {
     if (taken > ofHead && (this.options.checked || this.isKept)) {
       const part = bytes.subarray(from + ofHead, from + taken);
       if (this.options.checked) this.crc = crc32c(part, this.crc);
-      // The memory of the socket is used again.
+      // Copy, because the socket's buffer is reused.
       if (this.isKept) this.body.push(Buffer.from(part));
     }
     if (this.left === 0) this.onRecord();
@@ -257,7 +257,7 @@ export class WalWalk {
   }
 }
 
-/** How far into a segment the record reaches that began before it, by the header of its first page. */
+/** Returns how far a continued record extends into a segment, according to the header of the segment's first page. */
 export function continuedBytes(page: Buffer): number {
   if ((page.readUInt16LE(2) & PAGE_CONTINUES) === 0) return 0;
   const bytes = PAGE_HEADER_LONG_BYTES + aligned(page.readUInt32LE(16));
@@ -265,7 +265,7 @@ export function continuedBytes(page: Buffer): number {
   return bytes + morePages * PAGE_HEADER_BYTES;
 }
 
-/** For a few bytes a loop is quicker than `Buffer.copy`. @returns how many they were. */
+/** For a few bytes, a loop is faster than `Buffer.copy`. @returns the number of bytes copied. */
 function copy(source: Buffer, from: number, bytes: number, target: Buffer, to: number): number {
   for (let i = 0; i < bytes; i++) target[to + i] = source[from + i] as number;
   return bytes;
@@ -276,7 +276,7 @@ const DATA_LONG = 254;
 const ORIGIN = 253;
 const TOP_XID = 252;
 
-/** What a record without blocks says, behind the headers of its parts; null: it has others. */
+/** Returns the main data of a record without block references, or null for any other record. */
 function mainData(body: Buffer): Buffer | null {
   for (let at = 0; at < body.length; ) {
     const id = body.readUInt8(at);

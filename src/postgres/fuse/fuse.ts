@@ -1,7 +1,8 @@
 /**
- * The fuse: a child process that stops Postgres if this sidecar dies, or hangs for longer than Postgres may go on
- * without it. The fuse also writes the restart record of a sidecar that dies. It outlives the sidecar, and the next
- * sidecar replaces it. docs/development/protocol.md#fencing-watchdog says when it fires, docs/development/postgres.md#fencing-watchdog how it is built.
+ * The fencing watchdog: a child process that stops PostgreSQL if this sidecar dies, or hangs for longer than PostgreSQL
+ * may run without it. It also writes the restart record when the sidecar dies. It outlives the sidecar, and the next
+ * sidecar replaces it. See docs/development/protocol.md#fencing-watchdog for when it fires, and
+ * docs/development/postgres.md#fencing-watchdog for the implementation.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { readFile } from "node:fs/promises";
@@ -20,23 +21,29 @@ export interface FuseOptions {
   readonly dataDir: string;
   readonly stateDir: string;
   readonly user: OsUser;
-  /** In ms since the boot of the machine. */
+  /** Milliseconds since boot. */
   readonly nowMs: () => number;
   readonly warn: (text: string, cause: unknown) => void;
 }
 
-/** A deadline that moves by less than this is not sent: each line wakes the fuse. */
+/** A deadline is sent only if it has advanced by at least this much, because each line wakes the watchdog. */
 const RENEW_EVERY_MS = 500;
-/** For a leader it is less: the next sidecar can use only as much of the lease as the fuse was told. */
+/**
+ * A leader renews more often, because the next sidecar can use only the part of the lease that the watchdog has
+ * received.
+ */
 const RENEW_LEASE_MS = 50;
-/** If a fuse cannot start, or ends without having fired, wait this long for the next one: bash or memory is missing. */
+/**
+ * The delay before a restart if the watchdog fails to start or exits without firing, for example for lack of bash or
+ * memory.
+ */
 const RESTART_PAUSE_MS = 5_000;
 
-const FIRED = "it fired, since the sidecar did not renew it in time";
+const FIRED = "it expired because the sidecar did not renew it in time";
 
-/** What the fuse was told last. */
+/** The values last sent to the watchdog. */
 interface Told {
-  /** In ms since the boot of the machine. */
+  /** Milliseconds since boot. */
   readonly untilMs: number;
   readonly graceMs: number;
   readonly left: FuseWord["left"];
@@ -60,8 +67,9 @@ export class Fuse {
   }
 
   /**
-   * Starts a fuse, and only then ends that of an earlier sidecar. If none can be started, it warns, and Postgres runs
-   * without one. @param word the first deadline and restart record.
+   * Starts a watchdog, and only then kills that of an earlier sidecar. If none can be started, it logs a warning and
+   * PostgreSQL runs without one.
+   * @param word the initial deadline and restart record.
    */
   static async start(options: FuseOptions, word: FuseWord): Promise<Fuse> {
     const fuse = new Fuse(options, HAS_PROC ? await bootId() : "", word);
@@ -71,12 +79,12 @@ export class Fuse {
     return fuse;
   }
 
-  /** Whether the fuse runs. Without it no process stops a Postgres whose sidecar has left. */
+  /** Whether the watchdog is running. Without it, nothing stops PostgreSQL after the sidecar has exited. */
   get running(): boolean {
     return this.child !== null && this.child.pid !== undefined && this.child.exitCode === null;
   }
 
-  /** Tells the fuse what holds from `nowMs` on: at once if the deadline is earlier or the record differs. */
+  /** Renews the deadline as of `nowMs`. An earlier deadline or a changed restart record is sent immediately. */
   renew({ allowanceMs, graceMs, left }: FuseWord, nowMs: number): void {
     if (this.over) return;
     const { told } = this;
@@ -85,13 +93,13 @@ export class Fuse {
     const untilMs = allowanceMs === null ? told.untilMs : nowMs + allowanceMs;
     const more = untilMs - told.untilMs;
     const worthMs = left === null ? RENEW_EVERY_MS : RENEW_LEASE_MS;
-    // Ignore a deadline that is earlier by less than a millisecond: a fence takes far longer.
+    // Ignore a deadline that is earlier by less than a millisecond, since fencing takes far longer.
     if (more > -1 && more < worthMs && graceMs === told.graceMs && sameTerm(left, told.left)) return;
     this.told = { untilMs, graceMs, left };
     this.say(this.words().join(" "));
   }
 
-  /** Returns whether another postmaster has been started or adopted. */
+  /** Returns whether a different postmaster has been started or adopted. */
   private updatePostmaster(): boolean {
     const before = this.postmaster;
     const known = knownPostmaster(this.options.dataDir);
@@ -99,20 +107,23 @@ export class Fuse {
     return this.postmaster !== before;
   }
 
-  /** A fuse that has fired is gone, but Postgres is started again, and its node may lead in a moment. */
+  /** A watchdog exits after firing, but PostgreSQL is then restarted and the node may soon become leader. */
   private startAgain(word: FuseWord & { readonly allowanceMs: number }, nowMs: number): void {
     if (nowMs < this.againAtMs) return;
     this.told = { untilMs: nowMs + word.allowanceMs, graceMs: word.graceMs, left: word.left };
     void this.begin();
   }
 
-  /** The sidecar leaves. @param untilMs when the fuse stops Postgres, in ms since the boot, suspensions included. */
+  /**
+   * Announces that the sidecar is exiting.
+   * @param untilMs when the watchdog stops PostgreSQL, in milliseconds since boot, including time spent suspended.
+   */
   leave(untilMs: number): void {
     this.over = true;
     this.say(`until ${Math.max(0, Math.floor(untilMs))}`);
   }
 
-  /** Ends the fuse: the sidecar has stopped Postgres itself. */
+  /** Stops the watchdog, after the sidecar has stopped PostgreSQL itself. */
   stop(): void {
     this.over = true;
     this.say("off");
@@ -127,7 +138,7 @@ export class Fuse {
   private say(line: string): void {
     const { child } = this;
     child?.stdin?.write(`${line}\n`);
-    // The pipe is full: the fuse has not read some 250 lines. It would act on old words, so replace it.
+    // The pipe is full, so the watchdog is about 250 lines behind. It would act on a stale deadline, so replace it.
     if ((child?.stdin?.writableLength ?? 0) > 0) child?.kill("SIGKILL");
   }
 
@@ -137,28 +148,29 @@ export class Fuse {
     const args = [...FUSE_ARGUMENTS, dataDir, restartRecordPath(stateDir), ...this.words(), this.postmaster];
     const child = spawn("bash", args, {
       detached: true,
-      // As Postgres' user the fuse may see and end its processes without any capability, and write into its folder.
+      // As the PostgreSQL user, the watchdog needs no capability to inspect and kill the server or to write the restart
+      // record.
       ...(user.drop ? { uid: user.uid, gid: user.gid } : {}),
       cwd: "/",
       env: programEnvironment(process.env),
       stdio: ["pipe", "ignore", "inherit"],
     });
     this.child = child;
-    // The exit event reports a fuse that has ended.
+    // The exit event reports a watchdog that has terminated.
     child.stdin?.on("error", () => undefined);
     child.once("error", (error) => this.lost(child, error.message));
     child.once("exit", (code, name) =>
-      this.lost(child, code === 0 ? FIRED : `it ended (${name ?? `exit code ${code}`})`),
+      this.lost(child, code === 0 ? FIRED : `it exited unexpectedly (${name ?? `exit code ${code}`})`),
     );
     child.unref();
-    // Node takes the pipe for a socket, and would not exit while it is open.
+    // Node.js treats the pipe as a socket, and would not exit while it is open.
     if (child.stdin !== null && "unref" in child.stdin && typeof child.stdin.unref === "function") child.stdin.unref();
     const identity = child.pid === undefined ? null : identify(child.pid);
     if (identity === null) return;
-    // List earlier fuses too until they are ended. If this sidecar dies before that, the next one ends them all.
+    // Also list earlier watchdogs that are not yet killed. If this sidecar dies first, the next one kills them all.
     const content = `${JSON.stringify([identity, ...before])}\n`;
     await writeFileDurably({ path: pathOf(stateDir), content, user, sync: "none" }).catch((error: unknown) =>
-      warn("cannot record the fuse: the next sidecar will not find it", error),
+      warn("could not record the PID of the fencing watchdog; the next sidecar will not find it", error),
     );
   }
 
@@ -167,7 +179,10 @@ export class Fuse {
     const { warn, nowMs } = this.options;
     this.child = null;
     this.againAtMs = cause === FIRED ? Number.NEGATIVE_INFINITY : nowMs() + RESTART_PAUSE_MS;
-    warn(`the fuse, which stops Postgres if this sidecar dies, is gone: ${cause}`, new Error(cause));
+    warn(
+      `the fencing watchdog, which stops PostgreSQL if this sidecar dies, is not running: ${cause}`,
+      new Error(cause),
+    );
   }
 }
 
@@ -180,7 +195,10 @@ function pathOf(stateDir: string): string {
   return join(stateDir, "fuse.json");
 }
 
-/** Whether the fuse of the previous sidecar still runs. It may yet write that sidecar's restart record. */
+/**
+ * Returns a check for whether the previous sidecar's watchdog is still running, and so may yet write the restart
+ * record.
+ */
 export async function previousFuse(stateDir: string): Promise<() => boolean> {
   const fuses = await readFuses(stateDir);
   return () => fuses.some(isRunning);
@@ -191,7 +209,7 @@ async function readFuses(stateDir: string): Promise<readonly ProcessId[]> {
     const value: unknown = JSON.parse(await readFile(pathOf(stateDir), "utf8"));
     return (Array.isArray(value) ? value : [value]).filter(isProcessId);
   } catch (error) {
-    // A missing or torn file names no fuse. One that is not in the list ends by itself, once it has fired.
+    // A missing or torn file lists no watchdog. An unlisted watchdog exits by itself after firing.
     if (error instanceof SyntaxError || hasCode(error, "ENOENT")) return [];
     throw error;
   }

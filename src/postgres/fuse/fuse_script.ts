@@ -1,26 +1,27 @@
 /**
- * The program of the fuse: a small bash script, since one sleeps beside every sidecar.
+ * The fencing watchdog, written in bash to keep it small, since one runs next to every sidecar.
  *
- * Each line on its standard input is `UNTIL GRACE RECORD`:
- * - UNTIL: Postgres may run until then without another line, in ms since the boot of the machine.
- * - GRACE: after that, a sidecar that still lives has so many ms to write first. It may have been frozen together with
- *   the fuse, or be stopping Postgres itself.
- * - RECORD: the restart record, `-` if there is none.
+ * Each line on standard input is `UNTIL GRACE RECORD`:
+ * - UNTIL: how long PostgreSQL may run without another line, in milliseconds since boot.
+ * - GRACE: the additional milliseconds that a live sidecar gets to renew. It may have been frozen together with the
+ *   watchdog, or be stopping PostgreSQL itself.
+ * - RECORD: the restart record, or `-` if there is none.
  *
- * `until MS` says that the sidecar leaves, and `off` that the fuse is no longer needed. If the input ends, the sidecar
- * is dead. The fuse then writes the record for the next sidecar, in the background: a hanging disk must not delay it.
+ * `until MS` announces that the sidecar is exiting, and `off` that the watchdog is no longer needed. End of input means
+ * that the sidecar has died. The watchdog then writes the record for the next sidecar, in the background so that a hung
+ * disk cannot delay fencing.
  *
- * `postmaster PID:START_TICKS` names the current postmaster. While that process exists, it and its children are found in
- * /proc alone, because the disk may have failed or may hang. Only afterwards are processes matched by their working
- * directory. The log line is written in the background for the same reason.
+ * `postmaster PID:START_TICKS` identifies the current postmaster. While that process exists, it and its children are
+ * found through /proc alone, because the disk may have failed or may hang. Only afterwards are processes matched by
+ * their working directory. The log line is written in the background for the same reason.
  *
- * When the time is over, the fuse stops Postgres as `fence` does: SIGQUIT, then SIGKILL to the children first, while
+ * At the deadline, the watchdog stops PostgreSQL as `fence` does: SIGQUIT, then SIGKILL, to the children first, while
  * the postmaster is frozen.
  *
- * The script compares times with /proc/uptime, so a suspension counts, and a changed wall clock does not. `read -t`
- * goes by the wall clock: it may end too early, and then keeps the part of the line that it has read. The fuse reads
- * its pipe to the end before it fires: if it was frozen itself, it first hears that its sidecar lives. It also stops
- * firing when it hears so, since the sidecar starts the next Postgres only after it has written.
+ * Time comes from /proc/uptime, which includes suspension and ignores wall clock changes. `read -t` uses the wall clock
+ * and may time out early, in which case the partial line is kept. The watchdog drains its pipe before firing, so if it
+ * was frozen itself, it first sees the latest renewal. New input also aborts fencing in progress, because the sidecar
+ * always writes before it starts the next server.
  */
 const FUSE_SCRIPT = `
 trap '' USR1
@@ -55,32 +56,32 @@ send() {
   shift
   for pid; do kill -"$name" "$pid" 2>/dev/null; done
 }
-sidecar_speaks() { [[ -z $gone ]] && read -r -t 0; }
+has_input() { [[ -z $gone ]] && read -r -t 0; }
 report() {
   local at
   TZ=UTC printf -v at '%(%Y-%m-%dT%H:%M:%S)T'
-  printf '{"level":"warn","time":"%s.%.3sZ","mark":"fuse_burnt","msg":"%s: the fuse stops Postgres in %s"}\\n' \\
+  printf '{"level":"warn","time":"%s.%.3sZ","mark":"fuse_burnt","msg":"%s: the fencing watchdog is stopping PostgreSQL in %s"}\\n' \\
     "$at" "\${EPOCHREALTIME#*[.,]}" "$1" "$data" >&2
 }
-# Returns if the sidecar writes meanwhile.
+# Returns without fencing if the sidecar sends another line.
 fire() {
   list
   (( \${#all[@]} )) || exit 0
-  sidecar_speaks && return
+  has_input && return
   send QUIT "\${roots[@]}"
   report "$1" &
-  for _ in {1..5}; do sidecar_speaks && return; nap 0.02; done
+  for _ in {1..5}; do has_input && return; nap 0.02; done
   for _ in {1..500}; do
     list
     (( \${#all[@]} )) || exit 0
-    sidecar_speaks && return
+    has_input && return
     send STOP "\${roots[@]}"
     send KILL "\${others[@]}" "\${roots[@]}"
     nap 0.02
   done
   exit 1
 }
-# /proc/uptime counts hundredths of a second. If it cannot be read any more, add the time that was waited.
+# /proc/uptime has a resolution of 10 ms. If it becomes unreadable, add the time spent waiting instead.
 read_uptime() {
   local up
   if { read -r up _ < /proc/uptime; } 2>/dev/null && [[ $up == *.?? ]]; then now=$(( 10#\${up/./}0 )); else (( now += slice )); fi
@@ -93,39 +94,38 @@ fire_at() {
 while :; do
   read_uptime
   slice=$(( until - now ))
-  if (( slice <= 0 )) && ! sidecar_speaks; then
+  if (( slice <= 0 )) && ! has_input; then
     if (( grace > 0 )); then
       until=$(( now + grace )) grace=0
       continue
     fi
-    fire "its sidecar has not prolonged the time that Postgres may run"
+    fire "the sidecar did not renew the deadline in time"
   fi
   (( slice < 1000 )) || slice=1000
   (( slice > 0 )) || slice=1
   printf -v left '%d.%03d' $(( slice / 1000 )) $(( slice % 1000 ))
   IFS= read -r -t "$left" line
-  heard=$?
+  read_status=$?
   line=$part$line part=
-  if (( heard > 128 )); then
+  if (( read_status > 128 )); then
     part=$line
     continue
   fi
-  if (( heard != 0 )); then
-    # The newline at the end tells the reader that the record is complete.
+  if (( read_status != 0 )); then
+    # The trailing newline marks the record as complete.
     [[ $record != - ]] && { printf '%s\\n' "$record" > "$record_file"; } 2>/dev/null &
-    fire_at "$until" "its sidecar is gone"
+    fire_at "$until" "the sidecar exited unexpectedly"
   fi
   [[ $line == off ]] && exit 0
   [[ $line == "postmaster "* ]] && { postmaster=\${line#postmaster }; continue; }
-  [[ $line == "until "* ]] && fire_at "\${line#until }" "its sidecar did not come back"
+  [[ $line == "until "* ]] && fire_at "\${line#until }" "the sidecar did not restart in time"
   until=\${line%% *} line=\${line#* }
   grace=\${line%% *} record=\${line#* }
 done
 `;
 
 /**
- * The arguments of bash before the data directory, the path of the record, the first line and the postmaster.
- * Neither BASH_ENV (`-p`)
- * nor ~/.bashrc (`--norc`) runs before the script: bash takes Node's pipe for a remote login, and would read ~/.bashrc.
+ * The bash arguments that precede the data directory, the record path, the first line and the postmaster. `-p` disables
+ * BASH_ENV. `--norc` disables ~/.bashrc, which bash would read because it mistakes the Node.js pipe for a remote login.
  */
 export const FUSE_ARGUMENTS: readonly string[] = ["--norc", "-p", "-c", FUSE_SCRIPT, "quorate-fuse"];

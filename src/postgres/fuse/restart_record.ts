@@ -1,8 +1,7 @@
 /**
- * The restart record: what a leader's sidecar leaves for the next one. It says until when the lease lets Postgres
- * serve, and which ruleset was decided last. A sidecar that is restarted on purpose writes it itself, the fuse of a
- * killed one does so in its place. The time counts from the boot of the machine, suspensions included. After another
- * boot the record is void.
+ * The restart record passes a leader's state to its next sidecar: the lease expiry and the last decided ruleset. The
+ * sidecar writes it on a planned restart, and the fencing watchdog writes it if the sidecar is killed. Times are
+ * measured from boot, including suspension, so the record is invalid after a reboot.
  */
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -19,13 +18,13 @@ export function restartRecordPath(stateDir: string): string {
   return join(stateDir, "postgres", "departure.json");
 }
 
-/** One line without blanks. */
+/** Formats the record as one line without spaces. */
 export function restartRecordText({ term, untilMs, settled }: RestartRecord, boot: string): string {
   const number = [`${settled.term}`, settled.subterm];
   return JSON.stringify({ boot_id: boot, term: `${term}`, until_ms: Math.floor(untilMs), settled: number });
 }
 
-/** @throws if it cannot be written: the next sidecar then knows of no lease. */
+/** @throws if the record cannot be written, in which case the next sidecar has no lease. */
 export async function writeRestartRecord(
   { stateDir, user }: Pick<SafeStartOptions, "stateDir" | "user">,
   left: RestartRecord,
@@ -35,18 +34,18 @@ export async function writeRestartRecord(
 }
 
 /**
- * Reads and removes the record: it describes one moment, and a sidecar that goes on has grants of its own.
+ * Reads and removes the record. It describes a single moment, and a running sidecar obtains its own lease grants.
  *
- * @param awaited whether the fuse may still write the record. It notices the death of its sidecar a little later than
- * the new sidecar does.
+ * @param awaited whether the watchdog may still write the record. It can detect the old sidecar's death slightly later
+ * than the new sidecar does.
  */
 export async function takeRestartRecord(stateDir: string, awaited: () => boolean): Promise<RestartRecord | null> {
   const path = restartRecordPath(stateDir);
   for (;;) {
-    // Ask before reading: a fuse that writes and ends in between is then still read.
+    // Check before reading, so that the record is not missed if the watchdog writes it and exits in between.
     const comes = awaited();
     const text = await readOrNull(path);
-    // A line without its newline is still being written.
+    // A line without a newline is still being written.
     if (text?.endsWith("\n") === true) {
       await rm(path);
       return parse(text, await bootId());
@@ -68,7 +67,7 @@ async function readOrNull(path: string): Promise<string | null> {
   }
 }
 
-/** Null: the record is damaged, or from another boot. */
+/** Returns null if the record is damaged or from another boot. */
 function parse(text: string, boot: string): RestartRecord | null {
   const { boot_id, term, until_ms, settled } = fieldsOf(text);
   if (boot_id !== boot || typeof until_ms !== "number" || !Array.isArray(settled)) return null;

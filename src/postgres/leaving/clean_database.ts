@@ -1,4 +1,4 @@
-/** Removes from a promoted Postgres what the sidecars made in it, and nothing of its users. */
+/** Removes the objects that the sidecars created from a promoted server, leaving user objects intact. */
 import { escapeIdentifier } from "pg";
 import { explain } from "../../platform/errors.js";
 import { FEED_ROLE, FEED_ROLE_COMMENT } from "../roles/feed_role.js";
@@ -7,30 +7,30 @@ import { SIDECAR_ROLE } from "../session/entrance.js";
 import { Session } from "../session/session.js";
 import { DATABASES, type DatabaseRow } from "../sql/databases.js";
 
-/** Another one that the configuration names may be older than Quorate. */
+/** Only the default role is dropped. A role with a configured name may predate Quorate. */
 const FOLLOWERS_ROLE = "quorate_replication";
 const LOCK_TIMEOUT_MS = 5_000;
 
 type RolePresentRow = { name: string };
 
-/** Which of the roles $1 exist, and $2 if it has the comment $3. */
+/** Selects the existing roles among $1, and $2 if it has the comment $3. */
 const ROLES_PRESENT = `
   select rolname::text as name from pg_roles
    where rolname = any ($1) or (rolname = $2 and shobj_description(oid, 'pg_authid') = $3)
    order by rolname`;
 
-/** Roles other than superusers by which a standby can log in. */
+/** Non-superuser roles that a standby can connect as. */
 const REPLICATION_ROLES =
   "select rolname::text as name from pg_roles where rolreplication and rolcanlogin and not rolsuper order by rolname";
 
 const DROP_SCHEMA = "drop schema if exists quorate cascade";
 
-/** What an administrator made while logged in as one of these roles stays. */
+/** Preserves objects that an administrator created while logged in as one of these roles. */
 function handOverObjects(roles: readonly string[], to: string): string {
   return `reassign owned by ${roles.map(escapeIdentifier).join(", ")} to ${escapeIdentifier(to)}`;
 }
 
-/** After `handOverObjects` these are rights alone. */
+/** After `handOverObjects`, this drops only privileges. */
 function dropRights(roles: readonly string[]): string {
   return `drop owned by ${roles.map(escapeIdentifier).join(", ")}`;
 }
@@ -40,12 +40,12 @@ function dropRoles(roles: readonly string[]): string {
 }
 
 export interface Cleaned {
-  /** The roles that are left for standbys. */
+  /** The remaining roles that standbys can use. */
   readonly roles: readonly string[];
   readonly refused: readonly Refused[];
 }
 
-/** What Postgres did not carry out: an event trigger, a lock or a closed database of a user is in the way. */
+/** A statement that failed because of an event trigger, a lock or a database that does not allow connections. */
 export interface Refused {
   readonly database: string;
   readonly statement: string;
@@ -53,12 +53,14 @@ export interface Refused {
 }
 
 /**
- * The node is out of its cluster by then, and only a Postgres that runs can be mended. So what is refused stays, and is told.
- * @throws if a session ends. Then it can be repeated.
+ * The node has already left its cluster, and repairs need a running server, so failed statements are reported instead
+ * of aborting.
+ * @throws if a session is lost, after which the cleanup can be repeated.
  */
 export async function cleanDatabase({ start, running }: Instance): Promise<Cleaned> {
   const { superuser } = start.hba;
-  // No quorum follows any more for which a commit could wait. The sidecar's own role cannot drop itself.
+  // Commit locally, because there is no quorum to wait for. Connect as the superuser, because the sidecar's role cannot
+  // drop itself.
   const open = (database: string) =>
     Session.open({
       socketDir: running.socketDir,
@@ -90,7 +92,7 @@ export async function cleanDatabase({ start, running }: Instance): Promise<Clean
       for (const { name } of await home.query<DatabaseRow>(DATABASES)) {
         const there = await open(name);
         try {
-          // It would drop what was not handed over.
+          // DROP OWNED would drop any objects that were not reassigned.
           if (await isDone(there, handOverObjects(roles, superuser))) await isDone(there, dropRights(roles));
         } finally {
           await there.close();
@@ -98,7 +100,7 @@ export async function cleanDatabase({ start, running }: Instance): Promise<Clean
       }
       await isDone(home, dropRoles(roles));
     }
-    // The stop after it has little to write.
+    // Shortens the shutdown that follows.
     await home.query("checkpoint");
     const standbys = await home.query<RolePresentRow>(REPLICATION_ROLES);
     return { roles: standbys.map(({ name }) => name), refused };

@@ -1,4 +1,7 @@
-/** Writes the files by which a stopped Postgres is started without Quorate. Of each file that changes, a copy is kept. */
+/**
+ * Writes the configuration files with which a stopped server can start without Quorate. Every changed file is backed
+ * up.
+ */
 import { existsSync } from "node:fs";
 import {
   access,
@@ -28,23 +31,23 @@ export interface PlainFilesOptions {
   readonly dataDir: string;
   readonly binaries: Binaries;
   readonly user: OsUser;
-  /** All that must stand in `postgresql.conf`. */
+  /** The parameters to write to `postgresql.conf`. */
   readonly settings: Readonly<Record<string, string>>;
-  /** The lines of `pg_hba.conf` for clients that come by TCP. */
+  /** The `pg_hba.conf` lines for TCP connections. */
   readonly hba: readonly string[];
-  /** How a standby connects to its primary; null: it is none, or the administrator writes that. */
+  /** The `primary_conninfo` for a standby. Null for a primary, or if the administrator will set it. */
   readonly conninfo: string | null;
-  /** Files of Debian's layout that only root may write, opened while this process was root. */
+  /** Files in Debian's layout that only root can write, opened before this process dropped its privileges. */
   readonly ofRoot: ReadonlyMap<string, FileHandle>;
 }
 
 export interface PlainFiles {
   readonly config: UsualConfig;
-  /** Copies of what stood there before. */
+  /** The backups of the previous files. */
   readonly kept: readonly string[];
-  /** Settings of the old files that Quorate did not use, and that hold again. */
+  /** Parameters in the old files that Quorate ignored and that now take effect again. */
   readonly revived: readonly string[];
-  /** Why Postgres refuses these files; null: it takes them. */
+  /** PostgreSQL's error for the new files, or null if it accepts them. */
   readonly refused: string | null;
 }
 
@@ -63,17 +66,17 @@ export async function writePlainFiles(options: PlainFilesOptions): Promise<Plain
   const before = await partsOf(config.folder);
   const names = before.flatMap(({ from, name }) => (from === "own" ? [name] : []));
   const settings = { ...leftOver(names), ...options.settings };
-  // The old file may name another one. If it is damaged, Postgres says so below.
+  // The old configuration may set hba_file. If it is invalid, the final check reports that.
   const hbaFile = await shownSetting(place, "hba_file").catch(() => join(config.folder, "pg_hba.conf"));
   await write(join(config.folder, "postgresql.conf"), (text) => withSettings(text, settings));
   await write(hbaFile, (text) => hbaText(text, hba));
   const startConf = join(config.folder, "start.conf");
-  // Without this file Debian starts the Postgres as well.
+  // If this file does not exist, Debian starts the server anyway.
   if (config.debian !== null && existsSync(startConf))
     await write(startConf, (text) => text.replace(/^\s*disabled\b.*$/m, "auto"));
   const autoConf = join(dataDir, "postgresql.auto.conf");
   kept.push(...(await keepCopy(autoConf)));
-  // This file beats the others. Tools that restore from an archive write into it, too.
+  // This file overrides the others, and restore tools also write to it.
   const restored = leftOver(Object.keys(await readAutoConf(dataDir)));
   const gone = Object.fromEntries([...OURS, ...Object.keys({ ...settings, ...restored })].map((name) => [name, null]));
   await writeAutoConf(dataDir, { ...gone, ...(conninfo === null ? {} : { primary_conninfo: conninfo }) }, user);
@@ -86,7 +89,7 @@ export async function writePlainFiles(options: PlainFilesOptions): Promise<Plain
   };
 }
 
-/** Debian's tools write these, and nothing of Quorate stands for them. */
+/** Parameters written by Debian's tools that have no Quorate equivalent. */
 const OF_THE_LAYOUT: ReadonlySet<string> = new Set([
   ...["data_directory", "hba_file", "ident_file", "external_pid_file", "unix_socket_directories", "cluster_name"],
   ...[
@@ -99,7 +102,7 @@ const OF_THE_LAYOUT: ReadonlySet<string> = new Set([
   ],
 ]);
 
-/** Keeps the mode. Returns the copy of the old text; null: there was none, or it stays as it is. */
+/** Preserves the file mode. Returns the path of the backup, or null if the file is new or unchanged. */
 async function replaceFile(named: string, edit: (text: string) => string): Promise<string | null> {
   const path = await realpath(named).catch(() => named);
   const before = await readFile(path, "utf8").catch((error: unknown) => {
@@ -124,7 +127,10 @@ async function replaceFile(named: string, edit: (text: string) => string): Promi
   return copies[0] ?? null;
 }
 
-/** The file, if this user may make no other one beside it; null: it can be replaced. */
+/**
+ * Opens the file for editing in place if this user cannot write to its directory. Returns null if the file can be
+ * replaced.
+ */
 async function openIfAlone(path: string): Promise<FileHandle | null> {
   return access(dirname(path), constants.W_OK).then(
     () => null,
@@ -132,7 +138,7 @@ async function openIfAlone(path: string): Promise<FileHandle | null> {
   );
 }
 
-/** In place. The copy of the old text goes to the data, under the name `copied` and a time. */
+/** Edits the file in place. The backup is written to the data directory, as `copied` with a timestamp suffix. */
 async function rewrite(file: FileHandle, copied: string, edit: (text: string) => string): Promise<string | null> {
   try {
     const before = await file.readFile("utf8");

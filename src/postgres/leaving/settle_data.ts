@@ -1,6 +1,7 @@
 /**
- * The last start of a node's data by Quorate, behind a shut door: it shows where the log ends, and removes what belongs to
- * the sidecars. A plain primary begins a timeline of its own, so that no log of the others can pass for its own.
+ * Starts a node's server under Quorate for the last time, with client access closed, to find the end of WAL and remove
+ * the sidecars' objects. A standalone primary starts a new timeline, so that the other nodes' WAL cannot be mistaken
+ * for its own.
  */
 import type { Position } from "../../core/log/position.js";
 import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
@@ -20,7 +21,10 @@ import { type Cleaned, cleanDatabase } from "./clean_database.js";
 const STILL_WITHIN_MS = 60_000;
 const PROMOTED_WITHIN_MS = 60_000;
 
-/** On the command line of each start by the sidecar. With less, this Postgres or its standbys may not start. */
+/**
+ * Parameters that the sidecar passes on the command line. With lower values, this server or its standbys may fail to
+ * start.
+ */
 const CARRIED = [
   ...["max_connections", "max_worker_processes", "max_wal_senders", "max_prepared_transactions"],
   ...["max_locks_per_transaction", "max_replication_slots", "wal_level", "wal_keep_size"],
@@ -30,14 +34,14 @@ export interface Stood {
   readonly instance: Instance;
   readonly position: Position;
   readonly records: readonly RulesetRecord[];
-  /** What has to stand in `postgresql.conf` from now on. */
+  /** The parameters that `postgresql.conf` must contain from now on. */
   readonly settings: Readonly<Record<string, string>>;
 }
 
-/** The settings $1, with their units. */
+/** Selects the parameters in $1, with units. */
 const SETTINGS_SHOWN = "select name, current_setting(name) as value from pg_settings where name = any ($1)";
 
-/** On failure no Postgres is left running. */
+/** Leaves no server running on failure. */
 export async function startOnce(start: SafeStartOptions, warn: (text: string, cause: unknown) => void): Promise<Stood> {
   const accepted = new AcceptedSettings(start, { warn, tell: () => undefined, mended: () => undefined });
   const instance = await startAccepted(accepted, start, warn, new AbortController().signal);
@@ -53,7 +57,10 @@ export async function startOnce(start: SafeStartOptions, warn: (text: string, ca
   }
 }
 
-/** A superuser could make Postgres answer anything, and these values may go into files of root's. */
+/**
+ * Validates the values, because a superuser can make the server return anything and they may be written to files owned
+ * by root.
+ */
 export function carriedOf(shown: readonly { name: string; value: string }[]): Record<string, string> {
   const carried = shown.filter(({ name, value }) => CARRIED.includes(name) && /^\w+$/.test(value));
   return Object.fromEntries(carried.map(({ name, value }) => [name, value]));
@@ -70,16 +77,16 @@ function plainSettings(
     listen_addresses: listenAddresses.join(","),
     ...own,
     ...shown,
-    // pg_rewind needs it where there are no checksums.
+    // Required by pg_rewind if data checksums are off.
     wal_log_hints: "on",
     archive_mode: command === null ? "off" : "on",
     archive_command: command ?? "",
-    // With the names of nodes that are no more, every commit would wait for ever.
+    // If the former members stayed listed, every commit would wait forever.
     synchronous_standby_names: "",
   };
 }
 
-/** Postgres is stopped cleanly by then. */
+/** PostgreSQL has been shut down cleanly when this is returned. */
 export interface Ended extends Cleaned {
   readonly timeline: bigint;
 }
@@ -102,7 +109,7 @@ export async function endAsPrimary({ instance, position }: Stood): Promise<Ended
       permitted: Promise.resolve(),
       deadlineMs: PROMOTED_WITHIN_MS,
       keepPids: [session.backendPid, observer.backendPid],
-      // It was never opened.
+      // Client access was never opened.
       shutDoor: async () => undefined,
     });
     if (outcome.kind !== "promoted") throw new Error(outcome.reason);
@@ -120,7 +127,7 @@ export async function endAsStandby({ instance, position }: Stood): Promise<Ended
     await keepSlots(instance.session, []);
     await instance.session.query("checkpoint");
     await stopCleanly(instance, "shut down in recovery");
-    // The roles come with the log of the primary.
+    // The roles are replicated from the primary.
     return { timeline: position.timeline, roles: [], refused: [] };
   } catch (error) {
     await instance.fence();
@@ -131,5 +138,5 @@ export async function endAsStandby({ instance, position }: Stood): Promise<Ended
 async function stopCleanly(instance: Instance, wanted: string): Promise<void> {
   await instance.stop();
   const { state } = await readControlData(instance.start.dataDir);
-  if (state !== wanted) throw new Error(`Postgres did not stop cleanly (${state})`);
+  if (state !== wanted) throw new Error(`PostgreSQL did not shut down cleanly (state "${state}")`);
 }

@@ -10,7 +10,7 @@ import type { Lifetime } from "./lifetime.js";
 
 const DEADLINE_MS = 5_000;
 
-/** Whether clients may enter the running Postgres, and by which lines. */
+/** Controls whether the running server accepts client connections, and under which hba lines. */
 export class Door {
   private door: "open" | "shut" = "shut";
   private readonly hba: AcceptedHba;
@@ -29,22 +29,22 @@ export class Door {
     });
   }
 
-  /** It counts as open before the first client can enter, and as shut only when that is proven. */
+  /** Becomes open before the first client can connect, and closed only once that has been verified. */
   get now(): "open" | "shut" {
     return this.door;
   }
 
-  /** For a Postgres that was found. */
+  /** Sets the state of a server that the sidecar has reattached to. */
   adopt(door: "open" | "shut"): void {
     this.door = door;
   }
 
-  /** The operator's lines that Postgres takes. */
+  /** Returns the lines of `postgres.hba` that PostgreSQL accepts. */
   userLines(instance: Instance): Promise<readonly string[]> {
     return this.hba.settle(instance, this.options.start.hba.userLines ?? []);
   }
 
-  /** @param first runs when the door counts as open, and before a client can enter. */
+  /** @param first runs after the state has become open, but before any client can connect. */
   async open(instance: Instance, userLines: readonly string[], first: () => Promise<void>): Promise<void> {
     const common = this.optionsFor(instance);
     this.door = "open";
@@ -59,7 +59,7 @@ export class Door {
     this.door = "shut";
   }
 
-  /** Shuts the door of a leader that hands over. Its followers stream on. */
+  /** Closes client access on a leader during a switchover. Its followers keep streaming. */
   async drain(deadlineMs: number): Promise<void> {
     const instance = this.lifetime.present();
     const { session, observer } = instance;
@@ -67,7 +67,10 @@ export class Door {
     this.door = "shut";
   }
 
-  /** For a Postgres that was found with an open door: the operator may have changed the lines meanwhile. */
+  /**
+   * After reattaching to a server that accepts clients, applies any changes that the operator has made to
+   * `postgres.hba`.
+   */
   async renew(): Promise<void> {
     const { instance } = this.lifetime;
     if (instance === null || this.door === "shut") return;
@@ -82,16 +85,17 @@ export class Door {
   }
 }
 
-/** Sessions whose commit is in the leader's log and waits for its quorum. */
+/** Sessions whose commit is in the leader's WAL and is waiting for a quorum. */
 const SYNC_WAITERS = "select pid from pg_stat_activity where wait_event_type = 'IPC' and wait_event = 'SyncRep'";
 
 /**
- * Shuts the door of a leader that hands over. Followers stream on. A session whose commit waits for its quorum is ended
- * only when the commit has it: ended before, the session would stop waiting and show its row. If a commit begins to
- * wait between the look and the signal, its row shows a moment early, and only to sessions that are being ended too.
+ * Closes client access on a leader during a switchover. Followers keep streaming. A session with a waiting commit is
+ * terminated only after the commit has a quorum, since termination would end the wait and make the commit visible. A
+ * commit that starts waiting between the check and the signal becomes visible slightly early, but only to sessions that
+ * are also being terminated.
  *
- * If a cleaner has removed the socket, no probe can prove the door shut. Then this rejects with the door still open, and
- * the election begins at once instead of at the deadline.
+ * If a temporary file cleaner has removed the socket, no probe can verify that access is closed. This function then
+ * rejects with access still open, so that the election starts immediately instead of at the deadline.
  */
 export async function drain(options: Omit<ShutOptions, "waitingForQuorum" | "walsenders">): Promise<void> {
   const { host, port } = options.target;

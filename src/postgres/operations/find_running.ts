@@ -1,6 +1,7 @@
 /**
- * Looks at the Postgres that runs when the sidecar starts, and tells the core what it is. It changes nothing, and
- * reports only what it has seen. A Postgres that does not show everything in time is ended and started safely.
+ * Inspects a server that is already running when the sidecar starts, and describes it to the core. It changes nothing
+ * and reports only what it has observed. A server that cannot be fully inspected in time is fenced and restarted with a
+ * safe start.
  */
 
 import type { History } from "../../core/log/history.js";
@@ -29,7 +30,7 @@ import { FLUSH_LSN, type FlushLsnRow, IN_RECOVERY, type InRecoveryRow } from "..
 import { RULESET_LOCK } from "../sql/ruleset_schema.js";
 import { sendersOf, standbyFlushLsn } from "../watch/observer.js";
 
-/** A Postgres that an earlier sidecar of this node started. This sidecar leaves it as it is until the core decides. */
+/** A server started by an earlier sidecar of this node. It is left untouched until the core has decided on it. */
 export interface FoundInstance {
   readonly instance: Instance;
   readonly facts: FoundPostgres;
@@ -37,16 +38,19 @@ export interface FoundInstance {
 
 type FindOptions = Pick<LocalPostgresOptions, "self" | "start" | "idAt" | "warn">;
 
-/** A Postgres that does not show what it is within this time is ended. */
+/** A server that cannot be inspected within this time is fenced. */
 const DEADLINE_MS = 5_000;
-/** The previous sidecar's fuse may notice that sidecar's death so much later than this sidecar does. */
+/** How much later than this sidecar the previous watchdog may detect the previous sidecar's death. */
 const FUSE_WRITES_MS = 300;
 
-/** The Postgres that runs in this directory, if it is ours and shows what it is. Null: none runs, or it must end. */
+/**
+ * Returns the server running in the data directory if it is this node's and could be inspected. Returns null if none is
+ * running or it must be fenced.
+ */
 export async function findRunning(options: FindOptions): Promise<FoundInstance | null> {
   const found = await findInTime(options);
   if (typeof found !== "string") return found;
-  options.warn(`the Postgres that runs here is stopped and started safely: ${found}`, found);
+  options.warn(`could not reattach to the running PostgreSQL server, so it will be restarted: ${found}`, found);
   return null;
 }
 
@@ -58,25 +62,26 @@ async function findInTime(options: FindOptions): Promise<FoundInstance | string 
   const looked = Instance.attach({ start, superuser: start.hba.superuser, warn: options.warn }, postmaster).then(
     async (instance) => {
       const found = await lookAt(instance, options).catch((error: unknown) => explain(error));
-      // After the deadline this Postgres is being ended: keep no session on it.
+      // After the deadline the server is being fenced, so close the sessions.
       if (late || typeof found === "string") await instance.leave();
       return found;
     },
   );
   return withTimeout(looked.catch(explain), DEADLINE_MS, () => {
     late = true;
-    return `it did not answer within ${DEADLINE_MS} ms`;
+    return `the server did not respond within ${DEADLINE_MS} ms`;
   });
 }
 
 async function lookAt(instance: Instance, options: FindOptions): Promise<FoundInstance | string> {
   const { session, running } = instance;
   const door = await instance.entrance.probe();
-  if (door.kind === "unknown") return `its door is neither open nor shut: ${door.reason}`;
+  if (door.kind === "unknown")
+    return `could not determine whether the server accepts client connections: ${door.reason}`;
   const identity = await controlOf(instance).identify();
   const { in_recovery } = await oneRow<InRecoveryRow>(session, IN_RECOVERY);
   if (!in_recovery && door.kind === "open" && !(await archivesAsWanted(instance, options)))
-    return "it does not archive yet, or by another command";
+    return "the server is not archiving yet, or uses a different archive_command";
   const left = await restartRecord(options, in_recovery);
   const seen = in_recovery ? await standby(instance, options) : await primary(instance, identity, left);
   if (typeof seen === "string") return seen;
@@ -88,7 +93,7 @@ async function lookAt(instance: Instance, options: FindOptions): Promise<FoundIn
   return { instance, facts: { ...common, ...rest } };
 }
 
-/** What the previous sidecar recorded of the leader's lease and rules. A standby needs no such record. */
+/** Returns the lease and ruleset that the previous sidecar recorded as leader. A standby needs no such record. */
 async function restartRecord({ start }: FindOptions, isStandby: boolean): Promise<RestartRecord | null> {
   const burns = await previousFuse(start.stateDir);
   const deadline = deadlineAfter(FUSE_WRITES_MS);
@@ -96,7 +101,7 @@ async function restartRecord({ start }: FindOptions, isStandby: boolean): Promis
   return isStandby ? null : left;
 }
 
-/** The `archive_command` in force. Empty if `archive_mode` is off: Postgres itself would answer `(disabled)`. */
+/** The effective `archive_command`. Empty if `archive_mode` is off, where PostgreSQL itself would show `(disabled)`. */
 const ARCHIVE_COMMAND = `
 SELECT CASE current_setting('archive_mode') WHEN 'off' THEN '' ELSE current_setting('archive_command') END AS archive_command`;
 
@@ -119,8 +124,8 @@ async function primary(
 ): Promise<Seen | string> {
   const { session } = instance;
   let rulesets: readonly RulesetRecord[] | string = [];
-  // The previous sidecar may have been writing a record. Writers hold this lock: once it is ours, the record is there
-  // or will never be.
+  // The previous sidecar may have been writing a ruleset record. Writers hold this lock, so once it is acquired, that
+  // record has either committed or never will.
   await localTransaction(session, async () => {
     await session.query(RULESET_LOCK);
     rulesets = await recordsOf(instance);
@@ -131,7 +136,7 @@ async function primary(
   return { timeline, flushLsn, rulesets, as: { kind: "primary", syncStandbyNames: names, senders, left } };
 }
 
-/** The connection string that the walreceiver uses, without its password, and the one that is configured now. */
+/** The walreceiver's connection string, without the password, and the currently configured one. */
 const RECEIVER_CONNINFO = `
   select current_setting('primary_conninfo') as setting,
          (select conninfo from pg_stat_wal_receiver) as receiver`;
@@ -142,14 +147,15 @@ async function standby(instance: Instance, { self, idAt }: FindOptions): Promise
   const view = await observeStandby(session);
   const timeline = view.walreceiver?.receivedTimeline ?? null;
   if (receiver === null || view.walreceiver?.status !== "streaming" || timeline === null)
-    return "it streams from no leader";
+    return "the standby is not streaming from a leader";
   const name = settingOf(receiver, "application_name");
   const [node, term] = name?.split("@") ?? [];
   if (node !== self || !/^\d+$/.test(term ?? "") || settingOf(setting, "application_name") !== name)
-    return `it streams as ${name}, but its settings say ${settingOf(setting, "application_name")}`;
+    return `the standby is streaming as ${name}, but primary_conninfo specifies ${settingOf(setting, "application_name")}`;
   const place = { host: hostIn(settingOf(receiver, "host") ?? ""), port: Number(settingOf(receiver, "port")) };
   const leader = idAt(place);
-  if (leader === null) return `it streams from ${place.host}:${place.port}, which is no node of the configuration`;
+  if (leader === null)
+    return `the standby is streaming from ${place.host}:${place.port}, which is not a configured node`;
   const rulesets = await recordsOf(instance);
   if (typeof rulesets === "string") return rulesets;
   const as = { kind: "standby", leader, term: BigInt(term ?? 0) } as const;
@@ -158,12 +164,12 @@ async function standby(instance: Instance, { self, idAt }: FindOptions): Promise
 
 async function recordsOf({ session }: Instance): Promise<readonly RulesetRecord[] | string> {
   const read = await readRulesets(session);
-  if (read.kind === "damaged") return `its table of rulesets is damaged: ${read.reason}`;
+  if (read.kind === "damaged") return `the ruleset table is damaged: ${read.reason}`;
   return read.kind === "rows" ? read.rows : [];
 }
 
 async function historyOf(dataDir: string, timeline: Term): Promise<History | string> {
   const read = await readHistory(dataDir, timeline);
   if (read.kind === "history") return read.history;
-  return read.kind === "refused" ? read.reason : `it has no history of timeline ${timeline}`;
+  return read.kind === "refused" ? read.reason : `the history file of timeline ${timeline} is missing`;
 }

@@ -29,7 +29,7 @@ import type { Lifetime } from "./lifetime.js";
 import type { Names } from "./names.js";
 import type { ReplayBacklog } from "./replay_backlog.js";
 
-/** Replay may take long, and a failover waits for it: this deadline catches a hang, and does not bound the work. */
+/** Replay can take long, and a failover waits for it. This deadline only guards against hangs. */
 export const REVOKE_DEADLINE_MS = 600_000;
 
 type Upstream = Omit<ActionOf<"follow">, "kind" | "interimFrom">;
@@ -40,14 +40,14 @@ interface Still extends Omit<StoodStill, "names"> {
   readonly instance: Instance;
 }
 
-/** Lets Postgres stream from a leader, or brings it to a standstill. */
+/** Starts and stops streaming replication from a leader. */
 export class Following {
   readonly rejoinCheck: RejoinCheck;
-  /** The leader from which this node streams; null: it streams from none. */
+  /** The leader that this node streams from, or null. */
   followed: Upstream | null = null;
-  /** Where Postgres was told that this leader is. Null: by an earlier sidecar. */
+  /** The leader address last written to `primary_conninfo`. Null if an earlier sidecar wrote it. */
   private told: Place | null = null;
-  /** The last Postgres that failed to stand still. */
+  /** The last server on which stopping replication failed. */
   private restless: Instance | null = null;
 
   constructor(
@@ -82,7 +82,7 @@ export class Following {
     { leader, term, begins }: Upstream,
     place = this.sources.place(leader),
   ): Promise<void> {
-    // The interim receiver looks up the address and the password for each connection.
+    // The interim receiver looks up the address and password for each connection.
     if (this.backlog.receives) return;
     const { lifetime, sources } = this;
     const credentials = sources.credentials();
@@ -96,23 +96,29 @@ export class Following {
     this.told = place;
   }
 
-  /** Without it commits only wait a little longer. */
+  /** A failure only makes the first commits wait slightly longer. */
   private async makeFirstSegment(timeline: Term, begins: Lsn): Promise<void> {
     const { dataDir, user } = this.options.start;
     await makeFirstSegment({ dataDir, timeline, begins, user }).catch((error: unknown) =>
-      this.options.warn(`the first segment of timeline ${timeline} is not prepared`, error),
+      this.options.warn(`could not precreate the first WAL segment of timeline ${timeline}`, error),
     );
   }
 
-  /** Postgres needs the new password for its next connection to the leader. Never rejects: the leader repeats it. */
+  /**
+   * Applies a changed password for the next connection to the leader. Never rejects, because the leader repeats the
+   * request.
+   */
   async logInAgain(): Promise<void> {
     if (this.followed === null) return;
     await this.startWalreceiver(this.followed).catch((error: unknown) =>
-      this.options.warn("Postgres has not got the new password of its leader", error),
+      this.options.warn("could not update the replication password in primary_conninfo", error),
     );
   }
 
-  /** This node may be at another place than Postgres was told. Never rejects: `UpstreamWatch` repeats it. */
+  /**
+   * Updates `primary_conninfo` if the followed node's address has changed. Never rejects, because `UpstreamWatch`
+   * retries.
+   */
   async redirect(node: NodeId, known: Place | null = null): Promise<void> {
     const { followed } = this;
     if (followed?.leader !== node) return;
@@ -120,11 +126,11 @@ export class Following {
       const place = known ?? this.sources.place(node);
       if (!isDeepStrictEqual(place, this.told)) await this.startWalreceiver(followed, place);
     } catch (error) {
-      this.options.warn(`Postgres was not told where ${node} is now`, error);
+      this.options.warn(`could not update the address of ${node} in primary_conninfo`, error);
     }
   }
 
-  /** Returns the position that was reached. After a cancellation that is any position, so the caller compares. */
+  /** Returns the position reached. After a cancellation it may be short of the target, so the caller must compare. */
   async catchUp({ source, term, position }: ActionOf<"catch_up">, signal: AbortSignal): Promise<RevokedFacts> {
     const { lifetime, sources } = this;
     const [place, credentials] = [sources.place(source), sources.credentials()];
@@ -140,7 +146,7 @@ export class Following {
     return this.revoke();
   }
 
-  /** Starts Postgres again once at the most: what a new start does not mend, another one does not either. */
+  /** Restarts PostgreSQL at most once, since a second restart would not fix what the first did not. */
   async revoke(revocation: Revocation = STAND_STILL): Promise<RevokedFacts> {
     const { lifetime, backlog } = this;
     const { dataDir } = this.options.start;
@@ -174,13 +180,13 @@ export class Following {
     return { facts, goesOn: Object.keys(beyond).length > 0, isUnread };
   }
 
-  /** The `synchronous_standby_names` that a promotion under the new term needs take the same reload. */
+  /** The same reload applies the `synchronous_standby_names` that a promotion in the new term would need. */
   private async standStill({ syncStandbyNames: wanted, followers, ...revocation }: Revocation): Promise<Still> {
     const { lifetime, names, backlog } = this;
-    // A start syncs what the interim receiver could not.
+    // A restart syncs any WAL that the interim receiver could not.
     if (!(await backlog.stop())) this.restless = lifetime.instance;
-    // Postgres may run although the sidecar has no session on it: end it before the start. One that did not stand still
-    // would fail at that again, for example because its socket was removed.
+    // PostgreSQL may be running even though the sidecar has no session on it, so fence before starting. A server on
+    // which stopping replication failed would fail again, for example because its socket was removed.
     if (lifetime.maybePrimary || lifetime.instance === null || lifetime.instance === this.restless)
       await lifetime.fence();
     const instance = lifetime.instance ?? (await lifetime.start());
@@ -199,18 +205,18 @@ export class Following {
     return { instance, ...end };
   }
 
-  /** Without its slot a follower that connects during the promotion tries again later. */
+  /** A follower that connects during the promotion and finds no slot retries later. */
   private async makeSlots({ observer }: Instance, followers: readonly NodeIdentity[]): Promise<void> {
     if (followers.length === 0) return;
     await ensureSlots(observer, followers).catch((error: unknown) =>
-      this.options.warn("followers may lack a slot", error),
+      this.options.warn("could not create replication slots for the followers", error),
     );
   }
 }
 
 /**
- * The settings by which a standby streams from the leader of a term. Its application name carries the term, so a leader
- * of another term never counts it. The slot is its own, so no second connection counts either.
+ * Returns the settings with which a standby streams from the leader of a term. The application name includes the term,
+ * so a leader of another term never counts it. The standby has its own slot, so it cannot be counted twice.
  */
 export function upstream(
   { self, incarnation, start }: LocalPostgresOptions,
@@ -225,7 +231,7 @@ export function upstream(
       password: replicationPassword,
       application_name: followerName(self, term),
       connect_timeout: "3",
-      // Streaming needs none: Postgres reads the leader's logical slots there, from version 17 on.
+      // Not needed for streaming. From version 17 on, PostgreSQL uses it to synchronize the leader's logical slots.
       ...(start.binaries.major >= 17 ? { dbname: "postgres" } : {}),
       options: walsenderOptions(start.userSettings),
       ...NOTICED_WHEN_GONE,

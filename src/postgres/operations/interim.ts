@@ -1,4 +1,4 @@
-/** Runs the interim receiver of a follower until its walreceiver can take over: docs/development/postgres.md#replay-lag */
+/** Runs a follower's interim receiver until its walreceiver can take over: docs/development/postgres.md#replay-lag */
 import { setTimeout as delay } from "node:timers/promises";
 import { formatLsn, type Lsn, maxLsn } from "../../core/log/lsn.js";
 import type { Position, Term } from "../../core/log/position.js";
@@ -15,11 +15,14 @@ import type { Instance } from "../server/instance.js";
 import { InterimReceiver } from "../wal_stream/interim_receiver.js";
 import { PgWalSink } from "../wal_stream/pg_wal_sink.js";
 
-/** Replay has caught up if it has reached what was flushed one check earlier. Commits wait for that rest at the handover. */
+/**
+ * Replay has caught up once it reaches what was flushed one check earlier. At the handover, commits wait for the
+ * remainder.
+ */
 const CHECK_MS = 250;
-/** The handover does not delay the first commits of a new leader. */
+/** Postpones the handover so that it does not delay a new leader's first commits. */
 const CHECKS_BEFORE_HANDOVER = 4;
-/** Replay is stuck if it waits for WAL during two such periods, although a whole record is there. */
+/** Replay is stuck if it waits for WAL for two such periods although a complete record is available. */
 const STUCK_MS = 2_500;
 
 export interface InterimStart {
@@ -29,7 +32,7 @@ export interface InterimStart {
   readonly from: Position;
 }
 
-/** The walreceiver can take over, or PostgreSQL has to be restarted. */
+/** Either the walreceiver can take over, or PostgreSQL must be restarted. */
 export type InterimOutcome = { readonly kind: "caught_up" } | { readonly kind: "failed"; readonly reason: string };
 
 export class Interim {
@@ -65,12 +68,12 @@ export class Interim {
     return this.sink.flushedTo;
   }
 
-  /** Set if the files may hold WAL that is not on disk. */
+  /** Set if the files may contain WAL that has not been flushed. */
   get failure(): Error | null {
     return this.receiver.failure;
   }
 
-  /** PostgreSQL shows nothing of this receiver. */
+  /** Adds this receiver's state to an observation, since no PostgreSQL view shows it. */
   shownIn(observation: Observation): Observation {
     const flushLsn = maxLsn(this.flushedTo, observation.replayLsn ?? this.flushedTo);
     return { ...observation, flushLsn, streaming: this.receiver.streaming, receiverBusy: this.sink.isWriting };
@@ -81,7 +84,7 @@ export class Interim {
     return this.receiver.end();
   }
 
-  /** Null: it was ended first. */
+  /** Returns null if the receiver was stopped first. */
   async outcome(): Promise<InterimOutcome | null> {
     const { signal } = this.ending;
     const isStuck = this.stuckCheck();
@@ -95,12 +98,15 @@ export class Interim {
       if (checks >= CHECKS_BEFORE_HANDOVER && replayLsn >= flushedBefore && this.isOnLeadersTimeline(replayLsn))
         return { kind: "caught_up" };
       if (await isStuck(replayLsn, startupWait === WAIT_NOTHING_TO_READ))
-        return { kind: "failed", reason: `WAL replay does not continue at ${formatLsn(replayLsn)}` };
+        return { kind: "failed", reason: `WAL replay is stuck at ${formatLsn(replayLsn)}` };
       flushedBefore = this.flushedTo;
     }
   }
 
-  /** Null: the query failed. Commits may depend on this receiver, so it continues for as long as PostgreSQL runs. */
+  /**
+   * Returns null if the query failed. Commits may depend on this receiver, so it continues for as long as PostgreSQL
+   * runs.
+   */
   private async replayState(): Promise<StandbyView | null> {
     try {
       return await despiteReplay(() => observeStandby(this.started.instance.observer));
@@ -111,7 +117,7 @@ export class Interim {
     }
   }
 
-  /** Before that a walreceiver could still ask for the rest of a partial record. */
+  /** Until then, a walreceiver could still request the rest of a partial record. */
   private isOnLeadersTimeline(replayLsn: Lsn): boolean {
     const { timeline, switchedAt } = this.sink;
     return timeline === this.started.term && (switchedAt === null || replayLsn > switchedAt);
@@ -124,7 +130,7 @@ export class Interim {
       if (lsn !== seen.lsn) seen = { lsn, sinceMs: performance.now(), hasMore: false };
       if (!waitsForWal || performance.now() - seen.sinceMs < STUCK_MS) return false;
       if (seen.hasMore) return true;
-      // Up to `from` the log is known to be whole.
+      // The WAL is known to be complete up to `from`.
       const end = lsn < from.lsn ? from : await endOfLog(instance.start.dataDir, { ...from, lsn });
       seen = { lsn, sinceMs: performance.now(), hasMore: end !== null && end.lsn > lsn };
       return false;

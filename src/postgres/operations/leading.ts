@@ -26,15 +26,18 @@ import type { Names } from "./names.js";
 const PROMOTE_DEADLINE_MS = 10_000;
 const FOLLOWERS_DEADLINE_MS = 5_000;
 
-/** Makes Postgres a leader, and does what only a leader needs. */
+/** Promotes PostgreSQL and performs the operations that only a leader needs. */
 export class Leading {
   private served: readonly NodeIdentity[] = [];
-  /** The history of the timeline that this node leads; null: it does not lead. */
+  /** The history of the timeline that this node leads, or null if it is not the leader. */
   private history: History | null = null;
-  /** Under way since the promotion: the settings of a standby leave postgresql.auto.conf. */
+  /** The removal of standby parameters from postgresql.auto.conf, started at promotion. */
   private droppingStandbySettings: Promise<void> | null = null;
   private readonly roles: RolesKeeper;
-  /** Under way: the record that makes the roles. Until then there are none to look after. */
+  /**
+   * True while the bootstrap record, which creates the roles, is being written. Until then there are no roles to
+   * maintain.
+   */
   private founding = false;
 
   constructor(
@@ -58,12 +61,12 @@ export class Leading {
     });
   }
 
-  /** The followers that get a slot while this node leads. */
+  /** The followers that get a slot while this node is the leader. */
   get followers(): readonly NodeIdentity[] {
     return this.served;
   }
 
-  /** The history of the timeline that this node leads; null: it does not lead, or is not established yet. */
+  /** The history of the timeline that this node leads, or null unless it is an established leader. */
   get leads(): History | null {
     return this.door.now === "open" ? this.history : null;
   }
@@ -73,7 +76,7 @@ export class Leading {
     this.history = as.kind === "primary" ? history : null;
   }
 
-  /** @param permitted resolves once the state file says that this promotion begins. */
+  /** @param permitted resolves once the start of this promotion is recorded in the state file. */
   async promote(
     action: ActionOf<"promote">,
     permitted: Promise<void>,
@@ -83,19 +86,21 @@ export class Leading {
     if (action.founding && isEmptyPosition(position)) position = await this.initCluster();
     let outcome = await this.tryPromote(action, position, permitted);
     if (outcome.kind === "refused" && outcome.code === "history_above") {
-      // A safe start removes the history files of timelines that this node never reached: docs/development/postgres.md#trap-4
+      // A safe start removes the history files of timelines that this node never reached:
+      // docs/development/postgres.md#trap-4
       await lifetime.fence();
       const { position: again } = await following.revoke();
       if (comparePositions(again, position) !== 0)
         throw new Error(
-          `after a safe start this node stands at ${formatPosition(again)}, not at ${formatPosition(position)}`,
+          `could not promote: the WAL position after a restart is ${formatPosition(again)}, expected ` +
+            `${formatPosition(position)}`,
         );
       outcome = await this.tryPromote(action, position, permitted);
     }
     if (outcome.kind !== "promoted") throw new Error(outcome.reason);
     this.nowLeads(action.syncStandbyNames, outcome.history);
-    this.options.timed("promote: names in force and door shut", outcome.namesMs);
-    this.options.timed("promote: out of recovery", outcome.recoveryMs);
+    this.options.timed("promote: synchronous standbys applied and client access closed", outcome.namesMs);
+    this.options.timed("promote: recovery ended", outcome.recoveryMs);
     return { history: outcome.history, systemIdentifier: await lifetime.present().systemIdentifier() };
   }
 
@@ -122,7 +127,7 @@ export class Leading {
       shutDoor: async () => {
         const fromMs = performance.now();
         if (door.now === "open") await door.shut("ours");
-        this.options.timed("promote: door shut", performance.now() - fromMs);
+        this.options.timed("promote: client access closed", performance.now() - fromMs);
       },
       permitted,
       deadlineMs: PROMOTE_DEADLINE_MS,
@@ -130,8 +135,9 @@ export class Leading {
   }
 
   /**
-   * Makes a new cluster. The core asks for it only when every node is empty, and never once data was adopted. So a directory that exists is one that
-   * this node founded before, and its log holds no ruleset: docs/development/protocol.md#bootstrap
+   * Creates a new cluster. The core requests this only if every node is empty, and never after data was adopted. An
+   * existing directory therefore comes from an earlier bootstrap attempt by this node, and contains no ruleset:
+   * docs/development/protocol.md#bootstrap
    */
   private async initCluster(): Promise<Position> {
     const { start, walSegmentSizeMb, localeWanted, troubles, warn } = this.options;
@@ -143,25 +149,25 @@ export class Leading {
     });
     troubles("letters", told);
     for (const { text } of told) warn(text, null);
-    if (aside !== null) warn(`a Postgres that this node did not make was moved to ${aside}`, null);
+    if (aside !== null) warn(`moved a data directory that this node did not create to ${aside}`, null);
     return (await this.following.revoke()).position;
   }
 
-  /** After a promotion, with these names in force. */
+  /** Called after a promotion, with this `synchronous_standby_names` in effect. */
   private nowLeads(syncStandbyNames: string, history: History): void {
     const { lifetime, names } = this;
     names.prove(syncStandbyNames);
     names.ownCopy.keep(lifetime.instance, syncStandbyNames);
     this.history = history;
-    // Clients wait for the door. The reload that opens it loads the file too, so the file is written before.
+    // Start writing now: the reload that opens client access also loads this file, and clients are waiting for it.
     this.droppingStandbySettings = this.dropStandbySettings();
-    // The next door waits for it, and reports its failure.
+    // Opening client access awaits this promise and reports its failure.
     this.droppingStandbySettings.catch(() => undefined);
   }
 
   private standbySettingsDropped(): Promise<void> {
     const dropping = this.droppingStandbySettings ?? this.dropStandbySettings();
-    // After a failure the next attempt writes them again.
+    // After a failure, the next attempt writes the file again.
     this.droppingStandbySettings = null;
     return dropping;
   }
@@ -178,14 +184,14 @@ export class Leading {
     const lsn = await writeRecord(session, action, start.hba, made).catch(async (cause: unknown) => {
       if (made === null) throw cause;
       const { reason, nextStep } = await refusalOf(session, cause);
-      throw new Error(`${reason}; next: ${nextStep}`, { cause });
+      throw new Error(`${reason}. Hint: ${nextStep}`, { cause });
     });
     this.founding = false;
     this.roles.lookSoon();
     return lsn;
   }
 
-  /** Also of a follower, which lets clients read. */
+  /** Also used on a follower, which accepts read-only clients. */
   async openDoor(): Promise<void> {
     const { lifetime, door } = this;
     const { start, timed } = this.options;
@@ -203,7 +209,7 @@ export class Leading {
     await serveOnly(this.lifetime.present().session, followers, FOLLOWERS_DEADLINE_MS);
   }
 
-  /** Uses the observer's session: a new connection would cost Postgres a fork in the middle of a failover. */
+  /** Uses the observer's session, because a new connection would cost a fork in the middle of a failover. */
   async writeWalHeartbeat(): Promise<void> {
     await this.lifetime.present().observer.query(WAL_MARK);
   }

@@ -14,13 +14,13 @@ import { type InTurn, SettingsLook } from "../watch/settings_look.js";
 import type { FoundInstance } from "./find_running.js";
 
 /**
- * Starts Postgres and ends it, and knows the one that runs. Emits `gone` if it ends although the sidecar did not end it,
- * `over` when nothing holds any more that was known of the last one, and `heard` as the one that runs does.
+ * Starts and stops PostgreSQL and tracks the running instance. Emits `gone` if the server exits unexpectedly, `over`
+ * when all state about the previous instance becomes invalid, and forwards `heard` from the running instance.
  */
 export class Lifetime extends EventEmitter<{ gone: [string]; over: []; heard: [boolean] }> {
   private running: Instance | null = null;
   private promoted = false;
-  /** Aborted when the sidecar stops: from then on no Postgres is started or promoted. */
+  /** Aborted when the sidecar stops. From then on, no server is started or promoted. */
   readonly closing = new AbortController();
   private lettingIn: Promise<void> = Promise.resolve();
   private readonly options: LocalPostgresOptions;
@@ -36,47 +36,52 @@ export class Lifetime extends EventEmitter<{ gone: [string]; over: []; heard: [b
       startHealthProbes({ ...options.health, warn: options.warn }, () => this.running, ending);
   }
 
-  /** The Postgres that runs; null: none does, or it has just ended. */
+  /** The running server, or null if none is running or it has just exited. */
   get instance(): Instance | null {
     return this.running;
   }
 
-  /** @throws if none runs. */
+  /** @throws if no server is running. */
   present(): Instance {
-    if (this.running === null) throw new Error("Postgres is not running");
+    if (this.running === null) throw new Error("PostgreSQL is not running");
     return this.running;
   }
 
-  /** True from the request for a promotion on: Postgres may be a primary, and is fenced before its next start. */
+  /**
+   * True once a promotion has been requested. The server may then be a primary, and is fenced before its next start.
+   */
   get maybePrimary(): boolean {
     return this.promoted;
   }
 
-  /** The Postgres that is to be promoted now. */
+  /** Returns the running server and marks it as a possible primary. */
   forPromotion(): Instance {
     const instance = this.present();
-    if (this.closing.signal.aborted) throw new Error("the sidecar is being stopped");
+    if (this.closing.signal.aborted) throw new Error("the sidecar is shutting down");
     this.promoted = true;
     return instance;
   }
 
-  /** Settles when an adopted Postgres lets this sidecar in. Operations wait, so as not to take this reload for theirs. */
+  /**
+   * Settles once a reattached server admits this sidecar. Operations wait for it, so that they do not mistake this
+   * reload for their own.
+   */
   get adopting(): Promise<void> {
     return this.lettingIn;
   }
 
-  /** Goes on with a Postgres that an earlier sidecar started, as the core has decided. */
+  /** Reattaches to a server that an earlier sidecar started, as decided by the core. */
   adopt({ instance, facts }: FoundInstance): void {
     this.promoted = facts.as.kind === "primary";
     this.watch(instance);
     this.lettingIn = letSidecarIn(instance).catch((error: unknown) =>
-      this.options.warn("the hba file of an earlier sidecar is still in force", error),
+      this.options.warn("could not update the hba file written by the previous sidecar", error),
     );
     void this.settings.look();
   }
 
   async start(start = this.options.start): Promise<Instance> {
-    if (this.closing.signal.aborted) throw new Error("the sidecar is being stopped");
+    if (this.closing.signal.aborted) throw new Error("the sidecar is shutting down");
     await this.options.fitPrograms?.(majorOfData(start.dataDir));
     const instance = await startAccepted(this.settings.accepted, start, this.options.warn, this.closing.signal);
     this.over();
@@ -96,31 +101,37 @@ export class Lifetime extends EventEmitter<{ gone: [string]; over: []; heard: [b
       this.running = null;
       this.emit("gone", reason);
     };
-    // A Postgres that was found may have ended before the core adopted it.
+    // A server found at startup may have exited before the core decided to keep it.
     if (instance.lost === null) instance.once("gone", gone);
     else gone(instance.lost);
   }
 
-  /** Its programs may have been removed while it runs. */
+  /** The binaries may have been removed while the server was running. */
   async couldStart(): Promise<boolean> {
     const { start, fitPrograms } = this.options;
     await fitPrograms?.(majorOfData(start.dataDir));
     return start.binaries.source !== "running";
   }
 
-  /** A clean stop. Processes that outlast its deadline are killed. @throws if Postgres could not be started again. */
+  /**
+   * Shuts down cleanly, and kills any processes left at the deadline. @throws if PostgreSQL could not be started again
+   * afterwards.
+   */
   async stop(): Promise<void> {
     if (!this.closing.signal.aborted && !(await this.couldStart()))
       throw new Error(
-        `its Postgres goes on: the programs of ${this.options.start.binaries.binDir} are gone, and none could start it`,
+        `not stopping PostgreSQL: the binaries in ${this.options.start.binaries.binDir} are missing, so it could ` +
+          "not be started again",
       );
     await this.stopCleanly().catch((error: unknown) =>
-      this.options.warn("Postgres did not stop cleanly, and is killed", error),
+      this.options.warn("PostgreSQL did not shut down cleanly and will be killed", error),
     );
     await this.fence();
   }
 
-  /** Stops Postgres cleanly, so that it frees its shared memory: a killed one leaks it if its directory is renamed. */
+  /**
+   * Stops PostgreSQL cleanly so that it frees its shared memory. A killed server leaks it if its directory is renamed.
+   */
   async stopCleanly(): Promise<void> {
     const { running } = this;
     this.running = null;
@@ -141,7 +152,10 @@ export class Lifetime extends EventEmitter<{ gone: [string]; over: []; heard: [b
     this.emit("over");
   }
 
-  /** On a standby this makes a restartpoint, so that the next start has little to replay. It restarts without one, too. */
+  /**
+   * On a standby this creates a restartpoint, so that the next start has little to replay. A failure does not prevent
+   * the restart.
+   */
   async checkpoint(): Promise<void> {
     const { start, warn } = this.options;
     if (this.promoted)
@@ -149,13 +163,14 @@ export class Lifetime extends EventEmitter<{ gone: [string]; over: []; heard: [b
         await checkpoint(session);
         await letRewindFrom(session, start.hba.replicationUser);
       });
-    // The core hears now what would keep Postgres from starting again.
+    // Report anything that would prevent the next start to the core now.
     await this.settings.accepted.settle(start, true);
-    const failed = (error: unknown) => warn("Postgres restarts without a restartpoint before", error);
+    const failed = (error: unknown) =>
+      warn("could not create a restartpoint; restarting PostgreSQL without one", error);
     await this.present().fresh(checkpoint).catch(failed);
   }
 
-  /** Ends our sessions; Postgres runs on. */
+  /** Closes the sidecar's sessions and leaves PostgreSQL running. */
   async leave(): Promise<void> {
     const { running } = this;
     this.running = null;

@@ -5,10 +5,10 @@ import type { Lifetime } from "./lifetime.js";
 
 const DEADLINE_MS = 5_000;
 
-/** The `synchronous_standby_names` of the running Postgres. */
+/** Manages `synchronous_standby_names` on the running server. */
 export class Names {
   private provenNames: string | null = null;
-  /** Reports this node's copy while the names ask for it. */
+  /** Acknowledges this node's own WAL while the setting lists it. */
   readonly ownCopy: OwnCopy;
 
   constructor(
@@ -22,7 +22,7 @@ export class Names {
     });
   }
 
-  /** The names that a connection showed which was opened after they were set. Null: others may be in force. */
+  /** The value shown by a connection opened after it was set. Null if a different value may be in effect. */
   get proven(): string | null {
     return this.provenNames;
   }

@@ -6,12 +6,12 @@ interface Waiting {
   readonly refuse: (why: Error) => void;
 }
 
-/** Promotions that are prepared, and wait until the state file says that they begin. */
+/** Holds prepared promotions until their start has been recorded in the state file. */
 export class Permits {
   private readonly waiting = new Map<OpId, Waiting>();
   private readonly ending: AbortSignal;
 
-  /** @param ending aborted when the sidecar stops: a promotion that went on waiting would hold that up. */
+  /** @param ending aborted when the sidecar stops, which a waiting promotion would otherwise block. */
   constructor(ending: AbortSignal) {
     this.ending = ending;
     ending.addEventListener("abort", () => {
@@ -20,13 +20,13 @@ export class Permits {
     });
   }
 
-  /** Resolves once `give` was called for this operation. */
+  /** Resolves once `give` has been called for this operation. */
   expect(op: OpId): Promise<void> {
     const permitted = new Promise<void>((permit, refuse) => {
       if (this.ending.aborted) refuse(stopping());
       else this.waiting.set(op, { permit, refuse });
     });
-    // The promotion hears of it when it has got so far.
+    // The promotion handles the rejection when it awaits the promise.
     permitted.catch(() => undefined);
     return permitted;
   }
@@ -38,5 +38,5 @@ export class Permits {
 }
 
 function stopping(): Error {
-  return new CodedError("shutting_down", "the sidecar is being stopped");
+  return new CodedError("shutting_down", "the sidecar is shutting down");
 }

@@ -11,16 +11,16 @@ import type { Sources } from "../session/sources.js";
 import { REVOKE_DEADLINE_MS } from "./following.js";
 import type { Lifetime } from "./lifetime.js";
 
-/** For so long a node tells of corrupt pages that its clone has met in another one. */
+/** How long a node reports corrupt pages that its clone found on another node. */
 const TELL_CORRUPT_MS = 24 * 3_600_000;
 
 /**
- * Brings the data of a node that has none, or has diverged, to its leader's: a clone grows beside it and takes its place,
- * or it is rewound. A new clone waits until a cancelled one has left the directory.
+ * Resynchronizes an empty or diverged node with its leader, by swapping in a clone or by rewinding. A new clone waits
+ * until any cancelled clone has been removed.
  */
 export class Rejoining {
   private job: CloneJob | null = null;
-  /** Settles when every cancelled clone is removed. */
+  /** Settles when all cancelled clones have been removed. */
   private ending: Promise<unknown> = Promise.resolve();
   private forgetting: NodeJS.Timeout | undefined;
   readonly places: { readonly dataDir: string; readonly cloneDir: string; readonly oldDir: string };
@@ -36,7 +36,10 @@ export class Rejoining {
     this.damagedData = new DamagedDataWatch(options, dataDir, lifetime.closing.signal);
   }
 
-  /** What the report of a failed operation tells about damaged WAL. Never rejects: the next start is diagnosed again. */
+  /**
+   * Returns the WAL damage details for the report of a failed operation. Never rejects, since the next start is
+   * diagnosed again.
+   */
   async damageOf(error: unknown): Promise<{ readonly walDamage?: WalDamage }> {
     if (!(error instanceof DamagedWal)) return {};
     try {
@@ -47,7 +50,10 @@ export class Rejoining {
     }
   }
 
-  /** Resolves when the clone has reported its end. Asks for the source only when a cancelled clone is gone. */
+  /**
+   * Resolves when the clone has reported its outcome. The source is resolved only after any cancelled clone has been
+   * removed.
+   */
   async clone(op: OpId, action: ActionOf<"clone">): Promise<void> {
     this.cancelClone();
     const before = this.ending;
@@ -67,18 +73,20 @@ export class Rejoining {
     this.job = job;
     await before;
     await job.run(async () => {
-      // Before a byte is copied.
+      // Fail before anything is copied.
       await refuseOnlyCopy(this.places);
-      // Postgres starts on no data of another version.
+      // PostgreSQL cannot start on data of another major version.
       await this.options.fitPrograms?.(this.options.versionOf?.(action.leader) ?? null);
       return this.sources.of(action, "clone");
     });
   }
 
-  /** Another source may give a whole copy, and then nothing else would tell of these pages. */
+  /** A clone from another source may succeed, and then nothing else would report these pages. */
   private tellCorrupt(text: string): void {
     const { troubles } = this.options;
-    const next = "let another node lead if that one does, and rebuild it; this notice ends after a day";
+    const next =
+      "if the corrupt node is the leader, switch over to another node; then rebuild the corrupt node. This warning " +
+      "clears after 24 hours";
     troubles("clone", [{ code: "corrupt_source", text, next }]);
     clearTimeout(this.forgetting);
     this.forgetting = setTimeout(() => troubles("clone", []), TELL_CORRUPT_MS).unref();
@@ -90,12 +98,12 @@ export class Rejoining {
     if (job !== null) this.ending = Promise.allSettled([this.ending, job.cancel()]);
   }
 
-  /** Puts the clone in the place of the data, once no cancelled clone is in its way. */
+  /** Replaces the data directory with the clone, after any cancelled clone has been removed. */
   async swap({ keepDamaged }: ActionOf<"swap">): Promise<void> {
     await this.ending;
     const hadData = await holdsData(this.places.dataDir);
     await this.lifetime.stopCleanly();
-    // The data that an earlier clone replaced can go: that swap put newer data in its place.
+    // The data that an earlier clone replaced is obsolete, since that swap installed newer data.
     if (hadData) await this.discardOld();
     const kept = keepDamaged === true ? { oldDir: damagedDirOf(this.places.dataDir), oldPart: DAMAGED_PART } : {};
     await swap({ ...this.places, ...kept, user: this.options.start.user });
@@ -123,7 +131,7 @@ export class Rejoining {
     });
   }
 
-  /** Ends a clone that is being copied. Keeps a complete one: a swap may be moving it. */
+  /** Aborts a clone in progress. A complete clone is kept, because a swap may be moving it. */
   async stop(): Promise<void> {
     await Promise.allSettled([this.job?.stop(), this.ending]);
   }

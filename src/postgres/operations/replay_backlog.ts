@@ -1,5 +1,5 @@
 /**
- * What runs beside the operations while a standby is behind in replay: the wait for its end during an election, and the
+ * Background work for a standby with replay lag: waiting for replay to finish during an election, and running the
  * interim receiver afterwards (docs/development/postgres.md#replay-lag).
  */
 import { type Lsn, maxLsn } from "../../core/log/lsn.js";
@@ -19,11 +19,13 @@ const POLL_MS = 10;
 export class ReplayBacklog {
   private interim: Interim | null = null;
   private awaiting = new AbortController();
-  /** Settles when nothing that was stopped writes WAL or resumes replay any more. */
+  /** Settles when no stopped task can write WAL or resume replay any more. */
   private stopped: Promise<unknown> = Promise.resolve();
-  /** The end of the local WAL, while PostgreSQL reports that of an earlier walreceiver; else null. */
+  /** The end of the local WAL while PostgreSQL still reports the position of an earlier walreceiver, otherwise null. */
   private flushedTo: Lsn | null = null;
-  /** The files did not show what replay then found. The next position is the one that replay reaches. */
+  /**
+   * Set if replay contradicted the position read from the files. The next position is then the one that replay reaches.
+   */
   distrustsFiles = false;
 
   constructor(
@@ -41,7 +43,7 @@ export class ReplayBacklog {
     return this.interim !== null;
   }
 
-  /** Reports `replay_ended`. Until then replay is resumed if it is paused, and queries that block it are ended. */
+  /** Reports `replay_ended`. Until then, it resumes paused replay and cancels queries that block replay. */
   awaitReplay(instance: Instance, upTo: Lsn): void {
     this.flushedTo = upTo;
     this.awaiting = new AbortController();
@@ -56,7 +58,7 @@ export class ReplayBacklog {
     this.stopped = Promise.all([this.stopped, replayed]);
   }
 
-  /** @param handOver lets the walreceiver stream. It is called in turn with the operations, once replay has caught up. */
+  /** @param handOver starts the walreceiver. It is called in the operation queue once replay has caught up. */
   async receive(start: InterimStart, handOver: () => Promise<void>): Promise<void> {
     const { lifetime, options } = this;
     const interim = await Interim.start(options, start);
@@ -72,7 +74,7 @@ export class ReplayBacklog {
       .catch((error: unknown) => options.warn("could not hand streaming over to the walreceiver", error));
   }
 
-  /** Resolves once no more WAL is written or acknowledged. Returns false if WAL may be in the files and not on disk. */
+  /** Resolves once no more WAL is written or acknowledged. Returns false if the files may contain unflushed WAL. */
   async stop(): Promise<boolean> {
     const { interim } = this;
     this.interim = null;
@@ -100,6 +102,6 @@ export class ReplayBacklog {
     this.distrustsFiles = true;
     await this.lifetime.fence();
     const reason = outcome.kind === "failed" ? outcome.reason : explain(interim.failure);
-    this.lifetime.emit("gone", `the standby is restarted: ${reason}`);
+    this.lifetime.emit("gone", `restarting the standby: ${reason}`);
   }
 }

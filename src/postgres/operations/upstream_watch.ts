@@ -4,25 +4,28 @@ import { explain } from "../../platform/errors.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { byName, isName, MEND_NAMES, type Place } from "../session/place.js";
 
-/** A follower without a stream for so long is told another way. The core lets it clone after 15 s, or later. */
+/**
+ * After this long without streaming, a follower tries a different address. The core allows a clone after 15 s at the
+ * earliest.
+ */
 const OTHER_WAY_MS = 4_000;
 
 interface WatchOptions {
   readonly nowMs: () => number;
   readonly troubles: LocalPostgresOptions["troubles"];
-  /** What Postgres was told to follow: another object each time. Null: nothing. */
+  /** The leader that PostgreSQL is configured to follow, or null. Each reconfiguration yields a new object. */
   readonly followed: () => { readonly leader: NodeId } | null;
-  /** Where a node is, as far as is known now. */
+  /** A node's currently known address. */
   readonly placeOf: (node: NodeId) => Place | null;
-  /** Tells Postgres this way to the leader that it follows. */
+  /** Reconfigures PostgreSQL to reach its leader at this address. */
   readonly take: (leader: NodeId, place: Place) => void;
-  /** Rejects if the name is not resolved. */
+  /** Rejects if the name cannot be resolved. */
   readonly resolve?: (host: string) => Promise<unknown>;
 }
 
 /**
- * Looks whether a follower gets anything from its leader. If not, the address that it was given may be out of date, or
- * wrong for Postgres: then it asks for the name again.
+ * Monitors whether a follower is streaming from its leader. If not, its address may be stale or unusable for
+ * PostgreSQL, so the follower falls back to the host name.
  */
 export class UpstreamWatch {
   private silent: { readonly followed: object; readonly sinceMs: number } | null = null;
@@ -30,7 +33,7 @@ export class UpstreamWatch {
 
   constructor(private readonly options: WatchOptions) {}
 
-  /** Called with each look at a standby. */
+  /** Called with each observation of a standby. */
   seen(streaming: boolean): void {
     const { nowMs, placeOf, take, troubles } = this.options;
     const followed = streaming ? null : this.options.followed();
@@ -44,12 +47,12 @@ export class UpstreamWatch {
     this.silent = { followed, sinceMs: nowMs() };
     const place = placeOf(followed.leader);
     if (place === null) return;
-    // Postgres connects anew only if its settings change by this.
+    // PostgreSQL reconnects only if this changes its settings.
     take(followed.leader, byName(place));
     if (place.known?.current !== true && isName(place.host)) void this.askFor(followed.leader, place.host);
   }
 
-  /** One look-up at a time: each may take long, and writes of files share its threads. */
+  /** Runs one lookup at a time, because lookups can be slow and share a thread pool with file writes. */
   private async askFor(leader: NodeId, host: string): Promise<void> {
     if (this.asking) return;
     this.asking = true;
@@ -57,7 +60,7 @@ export class UpstreamWatch {
     const why = await resolve(host).then(() => null, explain);
     this.asking = false;
     if (this.silent === null) return;
-    const text = `this follower cannot connect to ${leader}: the name ${host} is not resolved here (${why})`;
+    const text = `could not connect to leader ${leader}: could not resolve host name ${host} (${why})`;
     troubles("names", why === null ? [] : [{ code: "name_unresolved", text, next: MEND_NAMES }]);
   }
 }

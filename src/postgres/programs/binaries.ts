@@ -1,4 +1,4 @@
-/** Finds a Postgres installation that this node can use: docs/development/postgres.md#postgresql-from-npm */
+/** Finds a PostgreSQL installation that this node can use: docs/development/postgres.md#postgresql-from-npm */
 import { execFile } from "node:child_process";
 import { constants } from "node:fs";
 import { access, readdir, realpath } from "node:fs/promises";
@@ -14,18 +14,18 @@ const run = promisify(execFile);
 export const MAJOR_MIN = 15;
 export const MAJOR_MAX = 18;
 
-/** Every installation must have these programs. Others, such as pg_rewind, are optional. */
+/** Every installation must have these binaries. Others, such as pg_rewind, are optional. */
 const PROGRAMS = ["postgres", "initdb"];
 
 const VERSION_TIMEOUT_MS = 10_000;
 
-/** `running`: the programs of the Postgres that runs, of which no installation was found. */
+/** `running` means the binaries of the running server, for which no installation was found. */
 export type BinariesSource = "configured" | "path" | "distribution" | "npm" | "running";
 
-/** One installation of Postgres. */
+/** A PostgreSQL installation. */
 export interface Binaries {
   readonly binDir: string;
-  /** As `postgres --version` says it: "15.18". */
+  /** As printed by `postgres --version`, for example "15.18". */
   readonly version: string;
   readonly major: number;
   readonly source: BinariesSource;
@@ -33,25 +33,34 @@ export interface Binaries {
 
 export interface FindBinariesOptions {
   readonly configured?: string | null;
-  /** Directory from which the npm package is resolved; this file's own by default. */
+  /** The directory from which the npm package is resolved. Defaults to this file's directory. */
   readonly packageRoot?: string;
-  /** The user who runs the programs. If it cannot reach those from npm, they are copied to `cacheDir`. */
+  /** The user who runs the binaries. If this user cannot access those from npm, they are copied to `cacheDir`. */
   readonly user?: OsUser;
-  /** A directory that `user` can enter; by default /var/cache/quorate, or the cache of the ordinary user who runs the sidecar. */
+  /**
+   * A directory that `user` can access. Defaults to /var/cache/quorate, or to the cache directory of the unprivileged
+   * user who runs the sidecar.
+   */
   readonly cacheDir?: string;
-  /** Where to look, in this order; all by default. */
+  /** The sources to search, in order. Defaults to all. */
   readonly sources?: readonly BinariesSource[];
-  /** Only this major version will do: Postgres starts on no data of another one. */
+  /** The required major version. PostgreSQL cannot start on data of another major version. */
   readonly major?: number | null;
 }
 
 type Found = { readonly binaries: Binaries } | { readonly problem: string };
 
-/** The distribution's folders say which version they hold, so for a certain one they come before the PATH. */
+/**
+ * Distribution directories are named after their version, so they take precedence over PATH if a specific version is
+ * required.
+ */
 const FOR_ANY = ["path", "distribution", "npm"] as const;
 const FOR_ONE = ["distribution", "path", "npm"] as const;
 
-/** The first usable installation: configured (then nothing else is tried), PATH, the distribution's folders, npm. */
+/**
+ * Returns the first usable installation from PATH, the distribution's directories or npm. If a directory is configured,
+ * only that is tried.
+ */
 export async function findBinaries(options: FindBinariesOptions = {}): Promise<Binaries> {
   const major = options.major ?? null;
   if (options.configured) {
@@ -59,7 +68,8 @@ export async function findBinaries(options: FindBinariesOptions = {}): Promise<B
     if ("binaries" in found) return found.binaries;
     throw new CodedError(
       "invalid_bin_dir",
-      `postgres.bin_dir: ${found.problem}; name the directory that holds ${PROGRAMS.join(" and ")}, or leave it out`,
+      `postgres.bin_dir: ${found.problem}; specify the directory that contains ${PROGRAMS.join(" and ")}, or ` +
+        "remove the key",
     );
   }
   const problems: string[] = [];
@@ -70,10 +80,12 @@ export async function findBinaries(options: FindBinariesOptions = {}): Promise<B
       problems.push(found.problem);
     }
   }
-  const seen = problems.length === 0 ? "" : ` Seen: ${problems.join("; ")}.`;
+  const seen = problems.length === 0 ? "" : ` Checked: ${problems.join("; ")}.`;
   throw new CodedError(
     "postgres_not_installed",
-    `no Postgres ${major ?? `${MAJOR_MIN} to ${MAJOR_MAX}`} found on the PATH, in the distribution's folders or from npm; install one, run npm install with optional packages, or set postgres.bin_dir.${seen}`,
+    `could not find PostgreSQL ${major ?? `${MAJOR_MIN} to ${MAJOR_MAX}`} on the PATH, in the distribution's ` +
+      `directories or in the npm packages.${seen} Hint: install PostgreSQL, run npm install with optional ` +
+      "packages, or set postgres.bin_dir.",
   );
 }
 
@@ -101,7 +113,7 @@ async function onPath(): Promise<string[]> {
   const found: string[] = [];
   for (const directory of (process.env.PATH ?? "").split(delimiter)) {
     const program = await realpath(join(directory, "postgres")).catch(() => null);
-    // Follow the link: the other programs of the installation lie beside its target.
+    // Resolve the link, because the installation's other binaries are next to its target.
     if (directory !== "" && program !== null) found.push(join(program, ".."));
   }
   return [...new Set(found)];
@@ -123,7 +135,7 @@ async function distributionFolders(): Promise<string[]> {
   return existing;
 }
 
-/** Children whose name carries a supported major version, newest first. */
+/** Returns the subdirectories whose names contain a supported major version, newest first. */
 async function versionedChildren(parent: string, pattern: RegExp): Promise<string[]> {
   const names = await readdir(parent).catch(() => [] as string[]);
   return names
@@ -149,32 +161,38 @@ interface ExamineOptions {
 
 async function examine({ binDir, source, user, major: wanted }: ExamineOptions): Promise<Found> {
   for (const program of PROGRAMS) {
-    if (!(await isExecutable(join(binDir, program)))) return { problem: `${binDir} has no executable ${program}` };
+    if (!(await isExecutable(join(binDir, program))))
+      return { problem: `${binDir} does not contain an executable ${program}` };
   }
   const closed = user === undefined ? null : await closedDirectory(user, await realpath(binDir));
-  if (closed !== null) return { problem: `${binDir} cannot be run by user ${user?.name}, who may not enter ${closed}` };
+  if (closed !== null)
+    return {
+      problem: `user ${user?.name} cannot run the binaries in ${binDir}: permission denied for directory ${closed}`,
+    };
   try {
     const { version, major } = await versionOf(join(binDir, "postgres"), user);
     if (major < MAJOR_MIN || major > MAJOR_MAX)
-      return { problem: `${binDir} is Postgres ${version}; supported are ${MAJOR_MIN} to ${MAJOR_MAX}` };
+      return {
+        problem: `${binDir} contains PostgreSQL ${version}, but only ${MAJOR_MIN} to ${MAJOR_MAX} are supported`,
+      };
     if (wanted !== null && major !== wanted)
-      return { problem: `${binDir} is Postgres ${version}, and the data is of ${wanted}` };
+      return { problem: `${binDir} contains PostgreSQL ${version}, but the data requires version ${wanted}` };
     return { binaries: { binDir, version, major, source } };
   } catch (error) {
     return {
-      problem: `${binDir}/postgres does not run: ${explain(error).trim()}`,
+      problem: `could not run ${binDir}/postgres: ${explain(error).trim()}`,
     };
   }
 }
 
-/** Asks the program itself. @throws if it does not run, or is no Postgres. */
+/** Runs the binary to get its version. @throws if it cannot be run or is not PostgreSQL. */
 export async function versionOf(program: string, user?: OsUser): Promise<Pick<Binaries, "version" | "major">> {
   const { stdout } = await run(program, ["--version"], {
-    // Root must not run a program that Postgres' user may have put there.
+    // Root must not run a binary that the PostgreSQL user could have replaced.
     ...(user === undefined ? {} : spawnIdentity(user)),
     timeout: VERSION_TIMEOUT_MS,
   });
   const version = /\(PostgreSQL\) (\d+(?:\.\d+)?)/.exec(stdout)?.[1];
-  if (version === undefined) throw new Error(`it says ${JSON.stringify(stdout.trim())}`);
+  if (version === undefined) throw new Error(`unexpected version output ${JSON.stringify(stdout.trim())}`);
   return { version, major: Number.parseInt(version, 10) };
 }

@@ -1,6 +1,6 @@
 /**
- * The Postgres programs of one node. They have to be of the major version of its data, whichever versions are installed
- * beside it: no other one starts on it. This is known before anything that runs is ended.
+ * Selects a node's PostgreSQL binaries. They must match the major version of its data, whichever other versions are
+ * installed. This is checked before a running server is stopped.
  */
 import { closeSync, constants, openSync, readlinkSync, readSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -11,7 +11,7 @@ import { type Binaries, type FindBinariesOptions, findBinaries, isExecutable, ve
 
 export interface Fitting {
   readonly binaries: Binaries;
-  /** Why the configured programs, or the installed ones, do not serve this data; null: they do. */
+  /** Why the configured or installed binaries are unsuitable for this data, or null if they are suitable. */
   readonly trouble: Trouble | null;
 }
 
@@ -19,10 +19,10 @@ export type FittingOptions = Omit<FindBinariesOptions, "major"> & { readonly dat
 
 const VERSION_BYTES = 16;
 
-/** The major version of the data; null: there is none, or it cannot be read. */
+/** Returns the major version of the data, or null if there is no data or it is unreadable. */
 export function majorOfData(dataDir: string): number | null {
   try {
-    // A pipe that somebody put there would block the read for ever.
+    // Open without blocking, since a FIFO at this path would hang the read forever.
     const file = openSync(join(dataDir, "PG_VERSION"), constants.O_RDONLY | constants.O_NONBLOCK);
     try {
       const bytes = Buffer.alloc(VERSION_BYTES);
@@ -38,21 +38,21 @@ export function majorOfData(dataDir: string): number | null {
 }
 
 /**
- * Finds the programs for data of this version. Where `postgres.bin_dir` names others, the right ones are looked for
- * all the same. Without any, a Postgres that runs goes on with the programs that it was started from.
- * @throws if no Postgres of this version is installed and none runs.
+ * Finds the binaries for data of this version. If `postgres.bin_dir` points to another version, the matching one is
+ * searched for anyway. If none is installed, a running server continues with the binaries that it was started from.
+ * @throws if this version is not installed and no server is running.
  */
 export async function findFitting(options: FittingOptions, major: number | null): Promise<Fitting> {
   const { dataDir, ...where } = options;
   try {
     return { binaries: await findBinaries({ ...where, major }), trouble: null };
   } catch (refused) {
-    // A new node has no data that would say which programs it needs, so nothing may replace the configured ones.
+    // A new node has no data that determines the version, so the configured binaries must not be substituted.
     if (major === null) throw refused;
     const found = where.configured ? await findBinaries({ ...where, configured: null, major }).catch(() => null) : null;
     if (found === null) return withRunning(options, major, refused);
-    const next = `write postgres.bin_dir: ${found.binDir}, or leave it out; then restart the sidecar`;
-    const text = `${explain(refused).split(";")[0]}; ${found.binDir} is used instead`;
+    const next = `set postgres.bin_dir to ${found.binDir} or remove it, then restart the sidecar`;
+    const text = `${explain(refused).split(";")[0]}; using ${found.binDir} instead`;
     return { binaries: found, trouble: { code: "wrong_bin_dir", text, next } };
   }
 }
@@ -60,12 +60,15 @@ export async function findFitting(options: FittingOptions, major: number | null)
 async function withRunning(options: FittingOptions, major: number, error: unknown): Promise<Fitting> {
   const binaries = await runningOn(options);
   if (binaries?.major !== major) throw error;
-  const text = `no programs of Postgres ${major} are installed here: its Postgres runs, and could not be started again`;
-  const next = `install postgresql-${major} again before anything restarts it (${explain(error)})`;
+  const text = `PostgreSQL ${major} is no longer installed: the server is running but could not be restarted`;
+  const next = `reinstall postgresql-${major} before the server is restarted (${explain(error)})`;
   return { binaries, trouble: { code: "postgres_not_installed", text, next } };
 }
 
-/** The programs of the Postgres that runs on this data. They can be asked for their version even if they are deleted. */
+/**
+ * Returns the binaries of the server running on this data. Through /proc, they can be run even after they have been
+ * deleted.
+ */
 async function runningOn({ dataDir, user }: FittingOptions): Promise<Binaries | null> {
   const postmaster = await findPostmaster(dataDir).catch(() => null);
   if (postmaster === null) return null;
@@ -74,12 +77,12 @@ async function runningOn({ dataDir, user }: FittingOptions): Promise<Binaries | 
     const binDir = dirname(readlinkSync(program).replace(/ \(deleted\)$/, ""));
     return { binDir, ...(await versionOf(program, user)), source: "running" };
   } catch {
-    // Without /proc, or without the right to look, nothing is known.
+    // /proc is unavailable or access was denied.
     return null;
   }
 }
 
-/** The programs that this node uses now. Data of another version may come with a clone. */
+/** The binaries that this node currently uses. A clone may bring data of another version. */
 export class Programs {
   constructor(
     private readonly options: FittingOptions,
@@ -93,7 +96,7 @@ export class Programs {
     return this.fitting.binaries;
   }
 
-  /** Takes the programs of this version; null: any will do. @throws if they are not installed. */
+  /** Switches to the binaries of this version. Null accepts any version. @throws if they are not installed. */
   async fit(major: number | null): Promise<void> {
     const { trouble, binaries } = this.fitting;
     if (major === null) return;

@@ -12,14 +12,14 @@ const TIMEOUT_MS = 10_000;
 export interface ConfigOf {
   readonly binaries: Binaries;
   readonly user: OsUser;
-  /** Holds `postgresql.conf`. */
+  /** The directory that contains `postgresql.conf`. */
   readonly folder: string;
 }
 
 /**
- * What a Postgres that does not run would start with. Numbers come without a unit.
+ * Returns the value that a stopped server would start with, using `postgres -C`. Numbers have no unit.
  * https://www.postgresql.org/docs/current/app-postgres.html
- * @throws with the words of Postgres, if it refuses its configuration.
+ * @throws PostgreSQL's error message if it rejects the configuration.
  */
 export async function shownSetting({ binaries, user, folder }: ConfigOf, name: string): Promise<string> {
   const options = { ...spawnIdentity(user), cwd: "/", env: programEnvironment(process.env), timeout: TIMEOUT_MS };

@@ -1,30 +1,32 @@
-/** START_REPLICATION as a query of `pg`. https://www.postgresql.org/docs/current/protocol-replication.html */
+/** START_REPLICATION as a `pg` query. https://www.postgresql.org/docs/current/protocol-replication.html */
 import type { Connection, Submittable } from "pg";
 import type { Lsn } from "../../core/log/lsn.js";
 
-/** Microseconds from 1970 to 2000, from where Postgres counts. */
+/** Microseconds from the Unix epoch to PostgreSQL's epoch, the year 2000. */
 const EPOCH_US = 946_684_800_000_000n;
 const WAL_HEADER_BYTES = 25;
 
-/** What `pg` has and its types lack. */
+/** Methods of `pg` that are missing from its type declarations. */
 type CopyBoth = Connection & { sendCopyFromChunk(chunk: Buffer): void; endCopyFrom(): void };
 
 export interface CopyBothOptions {
   readonly command: string;
-  /** The end of the WAL that is on this node's disk. */
+  /** This node's flush LSN. */
   readonly flushed: () => Lsn;
   readonly began: () => void;
-  /** The bytes are those of the socket, which are used again after the call. */
+  /** `bytes` is a view of the socket buffer, which is reused after the call. */
   readonly wal: (from: Lsn, bytes: Buffer) => void;
 }
 
 export class CopyBothQuery implements Submittable {
-  /** The next timeline and where it begins, if this one ends; null: the connection is gone. */
+  /**
+   * Resolves to the next timeline and its switch point when this timeline ends, or to null when the connection closes.
+   */
   readonly over: Promise<readonly string[] | null>;
   private settle: { readonly done: (next: readonly string[] | null) => void; readonly fail: (error: unknown) => void };
   private connection: CopyBoth | null = null;
   private next: readonly string[] | null = null;
-  /** Whether anything has come since this was last set to false. */
+  /** Whether any message has arrived since this was last reset. */
   heard = true;
 
   constructor(private readonly options: CopyBothOptions) {
@@ -43,7 +45,8 @@ export class CopyBothQuery implements Submittable {
       end: () => this.settle.done(null),
     });
     for (const [event, hear] of heard) connection.once(event, hear);
-    // The same connection takes the next timeline, and one without WAL to send has none of these events.
+    // Remove the listeners: the connection is reused for the next timeline, and a timeline with no WAL to send emits
+    // none of these events.
     const deafen = () => {
       for (const [event, hear] of heard) connection.off(event, hear);
     };
@@ -55,17 +58,18 @@ export class CopyBothQuery implements Submittable {
     const [kind] = chunk;
     this.heard = true;
     if (kind === 0x77 /* w: WAL */) this.options.wal(chunk.readBigUInt64BE(1), chunk.subarray(WAL_HEADER_BYTES));
-    else if (kind === 0x6b /* k: keepalive, whose last byte asks for a reply */ && chunk.at(-1) === 1) this.report();
+    else if (kind === 0x6b /* k: keepalive, whose last byte requests a reply */ && chunk.at(-1) === 1) this.report();
   }
 
   /**
-   * Tells the leader how much is on disk: commits wait for it.
-   * @param asks whether the leader is to answer.
+   * Sends a standby status update with the flush LSN, which commits wait for.
+   * @param asks whether to request a reply from the leader.
    */
   report(asks = false): void {
     const reply = Buffer.alloc(34);
     reply.write("r");
-    // Written and flushed. Nothing is applied: a commit with `remote_apply` must wait for a node that can show it.
+    // Report the write and flush LSNs but no apply LSN: a `remote_apply` commit must wait for a node on which it is
+    // visible.
     const flushed = this.options.flushed();
     for (const at of [1, 9]) reply.writeBigUInt64BE(flushed, at);
     reply.writeBigInt64BE(BigInt(Date.now()) * 1000n - EPOCH_US, 25);
@@ -73,7 +77,7 @@ export class CopyBothQuery implements Submittable {
     this.connection?.sendCopyFromChunk(reply);
   }
 
-  /** Reads nothing until `resume`. */
+  /** Stops reading until `resume` is called. */
   pause(): void {
     this.connection?.stream.pause();
   }

@@ -1,4 +1,7 @@
-/** Streams from the leader into `pg_wal` while PostgreSQL can run no walreceiver: docs/development/protocol.md#replay-lag */
+/**
+ * Streams from the leader into `pg_wal` while PostgreSQL cannot run a walreceiver:
+ * docs/development/protocol.md#replay-lag
+ */
 import { setTimeout as delay } from "node:timers/promises";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { explain, hasCode } from "../../platform/errors.js";
@@ -10,7 +13,7 @@ const RETRY_MS = 100;
 
 export interface InterimReceiverOptions extends From {
   readonly leader: NodeId;
-  /** The application name and the slot of this node's walreceiver. */
+  /** The application name of this node's walreceiver. `slot` is likewise the walreceiver's. */
   readonly name: string;
   readonly slot: string;
   readonly systemIdentifier: string;
@@ -22,14 +25,14 @@ export class InterimReceiver {
   private readonly ending = new AbortController();
   private readonly over: Promise<void>;
   streaming = false;
-  /** Set if WAL could not be stored. The receiver has ended then. */
+  /** Set if WAL could not be stored, which stops the receiver. */
   failure: WalNotStored | null = null;
 
   constructor(private readonly options: InterimReceiverOptions) {
     this.over = this.receive();
   }
 
-  /** No acknowledgement is sent after this call. It resolves once no write is under way. */
+  /** No acknowledgement is sent after this call. Resolves once no write is in progress. */
   end(): Promise<void> {
     this.ending.abort();
     return this.over;
@@ -54,14 +57,18 @@ export class InterimReceiver {
     await sink.close().catch((error: unknown) => warn("could not close a WAL segment", error));
   }
 
-  /** @param wasRemoved a leader starts the stream before it finds that the WAL is gone. Then only WAL proves a stream. */
+  /**
+   * @param wasRemoved whether the last attempt failed because the WAL was removed. A leader detects that only after
+   * starting the stream, so only received WAL then counts as streaming.
+   */
   private async connect(wasRemoved: boolean): Promise<void> {
     const { leader, name, slot, sink, systemIdentifier } = this.options;
     const { signal } = this.ending;
     const client = await clientOf(leader, name, this.options, signal);
     try {
       const found = String((await rowOf(client, "IDENTIFY_SYSTEM")).systemid);
-      if (found !== systemIdentifier) throw new Error(`its system identifier is ${found}, not ${systemIdentifier}`);
+      if (found !== systemIdentifier)
+        throw new Error(`the leader's system identifier is ${found}, expected ${systemIdentifier}`);
       const began = () => {
         this.streaming = !wasRemoved;
       };
@@ -70,7 +77,7 @@ export class InterimReceiver {
       };
       await stream({ client, log: sink, slot, signal, began, moved });
     } finally {
-      // After a stream the connection is gone, or of no use.
+      // After streaming, the connection is closed or unusable.
       client.end().catch(() => undefined);
     }
   }

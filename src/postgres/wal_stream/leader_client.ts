@@ -1,4 +1,4 @@
-/** Connects a sidecar to its leader's Postgres, as a follower connects. */
+/** Opens a replication connection from the sidecar to the leader's server, as a follower would. */
 import type { Duplex } from "node:stream";
 import type { Client } from "pg";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
@@ -11,17 +11,20 @@ const CONNECT_TIMEOUT_MS = 3_000;
 
 export interface From {
   readonly replicationUser: string;
-  /** Null: it is not known yet. */
+  /** Returns null if the password is not known yet. */
   readonly password: () => string | null;
   readonly placeOf: (node: NodeId) => Place | null;
 }
 
-/** What `pg` has and its types lack. */
+/** A property of `pg` that is missing from its type declarations. */
 interface Wired {
   readonly connection: { readonly stream: Duplex };
 }
 
-/** @param signal ends the connection, whatever it waits for: a leader that is frozen answers nothing, and an election waits for this node. */
+/**
+ * @param signal destroys the connection in any state. A frozen leader never responds, and an election may be waiting
+ * for this node.
+ */
 export async function clientOf(
   leader: NodeId,
   applicationName: string,
@@ -29,10 +32,11 @@ export async function clientOf(
   signal: AbortSignal,
 ): Promise<Client> {
   const place = from.placeOf(leader);
-  if (place === null) throw new Error(`no address is known for ${leader}; add it to the configuration`);
+  if (place === null)
+    throw new Error(`no address is known for node ${leader}. Hint: add the node to the configuration.`);
   const password = from.password();
   if (password === null)
-    throw new Error("the replication password is not known here yet; it comes with the leader's next Follow");
+    throw new Error("the replication password is not known yet; the leader sends it with its next Follow request");
   const { client } = await reach(place, (target) => {
     signal.throwIfAborted();
     const made = replicationClient({
@@ -54,10 +58,10 @@ export async function clientOf(
   return client;
 }
 
-/** One row of a replication command. */
+/** Runs a replication command and returns its single row. */
 export async function rowOf(client: Client, command: string): Promise<Readonly<Record<string, unknown>>> {
   const { rows } = await client.query<Record<string, unknown>>(command);
   const [row] = rows;
-  if (row === undefined) throw new Error(`the leader answered nothing to ${command}`);
+  if (row === undefined) throw new Error(`the leader returned no row for ${command}`);
   return row;
 }

@@ -1,4 +1,7 @@
-/** Writes streamed WAL into `pg_wal` of a running standby, as its walreceiver would: docs/development/postgres.md#replay-lag */
+/**
+ * Writes streamed WAL into a running standby's `pg_wal`, as its walreceiver would:
+ * docs/development/postgres.md#replay-lag
+ */
 import { constants } from "node:fs";
 import { copyFile, type FileHandle, open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -20,10 +23,10 @@ import type { WalSink } from "./stream.js";
 /** PostgreSQL removes files with this prefix when it starts. */
 const TEMPORARY = "xlogtemp.quorate_interim";
 
-/** As the length of a record or as a page header, these bytes end the log. */
+/** Read as a record length or a page header, these bytes mark the end of WAL. */
 const END_OF_LOG = Buffer.alloc(8);
 
-/** After a failed write or sync, nothing shows what is on disk. */
+/** After a failed write or sync, the state on disk is unknown. */
 export class WalNotStored extends Error {
   constructor(cause: unknown) {
     super(`could not write WAL: ${explain(cause)}`, { cause });
@@ -32,7 +35,7 @@ export class WalNotStored extends Error {
 
 export class PgWalSink implements WalSink {
   private current: (Segment & { readonly handle: FileHandle }) | null = null;
-  /** The switch point of the last timeline that was started here; null: none was. */
+  /** The switch point of the last timeline that this sink started, or null if there is none. */
   switchedAt: Lsn | null = null;
   isWriting = false;
 
@@ -44,7 +47,7 @@ export class PgWalSink implements WalSink {
     private readonly leadersTimeline: Term,
   ) {}
 
-  /** @param end the end of the last whole record. No walreceiver may run, and none may be able to start. */
+  /** @param end the end of the last complete record. No walreceiver may be running or able to start. */
   static async open(dataDir: string, user: OsUser, end: Position, leadersTimeline: Term): Promise<PgWalSink> {
     return new PgWalSink(dataDir, user, (await readControlData(dataDir)).walSegmentBytes, end, leadersTimeline);
   }
@@ -57,7 +60,7 @@ export class PgWalSink implements WalSink {
     return this.end.timeline;
   }
 
-  /** All connections go to one established timeline, so the rest of a record that arrived in part will follow. */
+  /** All connections stream the same established timeline, so the rest of a partially received record will follow. */
   resume(): Promise<Position> {
     return Promise.resolve(this.end);
   }
@@ -70,7 +73,8 @@ export class PgWalSink implements WalSink {
           const offset = Number(lsn % BigInt(this.segmentBytes));
           const handle = await this.handleOf(this.segmentAt(timeline, lsn));
           const bytes = Math.min(left.length, this.segmentBytes - offset);
-          // After a power cut, whole records may follow a hole. Once it is filled, replay must not pass the switch point.
+          // After a power failure, complete records may follow a hole. Once the hole is filled, replay must not pass
+          // the switch point.
           if (timeline !== this.leadersTimeline && offset + bytes < this.segmentBytes)
             await handle.write(END_OF_LOG, 0, END_OF_LOG.length, offset + bytes);
           const { bytesWritten } = await handle.write(left, 0, bytes, offset);
@@ -83,7 +87,7 @@ export class PgWalSink implements WalSink {
   }
 
   /**
-   * The first segment of the new timeline is complete up to the switch point before it gets its name
+   * The new timeline's first segment gets its name only when it is complete up to the switch point
    * (docs/development/postgres.md#trap-2, docs/development/postgres.md#trap-3).
    */
   branch({ timeline }: History, begins: Lsn, file: Buffer): Promise<void> {
@@ -95,7 +99,8 @@ export class PgWalSink implements WalSink {
       await abortPartialRecord({ dataDir, position: { timeline: held, lsn: begins } }, user);
       const start = offset === 0 ? null : { path: this.path(before), bytes: offset };
       const history = historyFileName(timeline);
-      // Commits wait for these syncs. A start removes either file if the timeline has no record.
+      // Run the syncs concurrently, because commits wait for them. A start removes both files if the timeline has no
+      // record.
       const written = await Promise.allSettled([
         this.create({ ...before, timeline }, start),
         writeFileDurably({ path: join(dataDir, "pg_wal", history), content: file.toString(), user }),
@@ -126,13 +131,16 @@ export class PgWalSink implements WalSink {
     }
   }
 
-  /** Only the leader archives. Without the mark this node would archive the segment after a promotion. */
+  /**
+   * Marks the segment as archived, since only the leader archives. Otherwise this node would archive it after a
+   * promotion.
+   */
   private async finish(segment: Segment): Promise<void> {
     await this.close();
     await markDone(this.dataDir, this.user, [this.name(segment)]);
   }
 
-  /** A write through this handle is on disk when it returns. A recycled file is overwritten in place. */
+  /** Writes through this handle are durable when they return. A recycled file is overwritten in place. */
   private async handleOf(segment: Segment): Promise<FileHandle> {
     if (this.current?.timeline === segment.timeline && this.current.number === segment.number)
       return this.current.handle;
@@ -143,12 +151,12 @@ export class PgWalSink implements WalSink {
     return handle;
   }
 
-  /** Creates or replaces a segment of full size. Commits wait meanwhile, so it is not filled with zeros. */
+  /** Creates or replaces a full-size segment. It is left sparse, because commits wait in the meantime. */
   private async create(segment: Segment, start: { path: string; bytes: number } | null): Promise<void> {
     const directory = join(this.dataDir, "pg_wal");
     const temporary = join(directory, TEMPORARY);
     await rm(temporary, { force: true });
-    // The kernel copies, or shares the blocks: reading 16 MB into this process takes long while replay uses the CPU.
+    // Let the kernel copy or share the blocks. Reading 16 MB into this process is slow while replay uses the CPU.
     if (start !== null) await copyFile(start.path, temporary, constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE);
     const handle = await open(temporary, start === null ? "wx" : constants.O_WRONLY | constants.O_NOFOLLOW, 0o600);
     try {

@@ -1,4 +1,4 @@
-/** One connection to a leader, by which its WAL comes into a log. */
+/** Streams WAL from one connection to a leader into a sink. */
 
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -9,43 +9,49 @@ import type { Position, Term } from "../../core/log/position.js";
 import { parseHistoryFile } from "../data_directory/history_file.js";
 import { CopyBothQuery } from "./copy_both.js";
 
-/** A walsender counts no report that comes before it has caught up, and ends a connection that says nothing. */
+/** A walsender ignores status updates until it has caught up, and closes an unresponsive connection. */
 const REPORT_EVERY_MS = 200;
-/** As `wal_receiver_timeout` of a standby: a connection may be gone although nothing says so. */
+/** Equivalent to a standby's `wal_receiver_timeout`, since a connection can be lost without any notification. */
 const SILENT_REPORTS_MAX = 25;
-/** The leader waits while so much is not on disk yet. */
+/** Reading pauses while this much WAL is waiting to be written. */
 const AHEAD_BYTES_MAX = 2 ** 20;
-/** What may still come after that: a message of 128 kB, and one read of the socket. */
+/** What may still arrive after a pause: one 128 kB message and one socket read. */
 const LATE_BYTES = 2 ** 18;
 
-/** The SQLSTATE of a leader that has the WAL no more. */
+/** The SQLSTATE raised when the leader has already removed the requested WAL. */
 export const WAL_REMOVED = "58P01";
 
-/** Where streamed WAL is stored: the log of a witness, or `pg_wal` of a standby. */
+/** Stores streamed WAL, either for a witness or in a standby's `pg_wal`. */
 export interface WalSink {
   readonly segmentBytes: number;
-  /** The end of the WAL that is on disk. */
+  /** The end of the flushed WAL. */
   readonly flushedTo: Lsn;
-  /** Called for each connection. Returns where streaming starts. */
+  /** Called for each connection. Returns the position to start streaming from. */
   resume(): Promise<Position>;
-  /** Stores the bytes that follow `flushedTo`, and returns once they are on disk. */
+  /** Stores the bytes that follow `flushedTo`, and resolves once they are flushed. */
   append(timeline: Term, chunks: readonly Buffer[]): Promise<void>;
-  /** The leader's history continues with another timeline from here. @param file its history file, as the leader has it. */
+  /**
+   * Switches to the next timeline in the leader's history. @param file the timeline's history file, as sent by the
+   * leader.
+   */
   branch(history: History, begins: Lsn, file: Buffer): Promise<void>;
 }
 
 export interface StreamOptions {
   readonly client: Client;
   readonly log: WalSink;
-  /** Null: the connection has none, and no commit counts it. */
+  /** Null to stream without a slot, in which case the connection counts for no commit. */
   readonly slot: string | null;
   readonly began?: () => void;
-  /** Called whenever more is on disk. */
+  /** Called whenever the flush LSN advances. */
   readonly moved?: () => void;
   readonly signal: AbortSignal;
 }
 
-/** Ends with the connection, or with the signal. All that has come is on disk then. @throws if it could not be written. */
+/**
+ * Resolves when the connection closes or the signal aborts, once all received WAL is flushed. @throws if WAL could not
+ * be written.
+ */
 export async function stream(options: StreamOptions): Promise<void> {
   const { client, log, slot, signal } = options;
   let { timeline, lsn } = await log.resume();
@@ -61,7 +67,7 @@ export async function stream(options: StreamOptions): Promise<void> {
     const { rows } = await client.query<{ content: string | Buffer }>(`TIMELINE_HISTORY ${Number(number)}`);
     const file = Buffer.from(rows[0]?.content ?? "");
     const read = parseHistoryFile(BigInt(number), file);
-    if (read.kind !== "history") throw new Error(`the leader has no history of timeline ${number}`);
+    if (read.kind !== "history") throw new Error(`the leader sent no valid history file for timeline ${number}`);
     await log.branch(read.history, parseLsn(begins), file);
     [timeline, lsn] = [read.history.timeline, parseLsn(begins)];
   }
@@ -89,11 +95,12 @@ function follow(options: StreamOptions, timeline: Term, command: string): Promis
   const end = () => query.end();
   let silent = 0;
   const again = setInterval(() => {
-    // Nothing is read while the disk is behind. Counted, and not timed: this process may have been frozen itself.
+    // Nothing is read while writes are pending. Count intervals instead of elapsed time, because this process may
+    // itself have been frozen.
     silent = query.heard || writer.waitingBytes > 0 ? 0 : silent + 1;
     query.heard = false;
     if (silent > SILENT_REPORTS_MAX) query.end();
-    // Once a second on a quiet leader.
+    // Request a reply once a second while the leader is idle.
     else query.report(silent % 5 === 4);
   }, REPORT_EVERY_MS).unref();
   signal.addEventListener("abort", end, { once: true });
@@ -118,9 +125,9 @@ interface Heard {
   readonly failed: () => void;
 }
 
-/** Brings to disk, by one flush, all that came while the last one was under way. */
+/** Batches all WAL that arrived during the previous flush into one flush. */
 class Writer {
-  /** One fills while the other is written. */
+  /** Double buffering: one buffer fills while the other is written. */
   private filling = Buffer.allocUnsafeSlow(AHEAD_BYTES_MAX + LATE_BYTES);
   private other = Buffer.allocUnsafeSlow(AHEAD_BYTES_MAX + LATE_BYTES);
   waitingBytes = 0;
@@ -144,7 +151,7 @@ class Writer {
   take(from: Lsn, bytes: Buffer): void {
     if (this.error !== null) return;
     if (from !== this.next) {
-      this.fail(new Error(`the leader sent WAL from ${formatLsn(from)} on, and not from ${formatLsn(this.next)}`));
+      this.fail(new Error(`the leader sent WAL starting at ${formatLsn(from)}, expected ${formatLsn(this.next)}`));
       return;
     }
     this.next += BigInt(bytes.length);
@@ -155,7 +162,7 @@ class Writer {
     this.working ??= new Promise<void>((go) => setImmediate(go)).then(() => this.work());
   }
 
-  /** @throws if something that came could not be written. */
+  /** @throws if any received WAL could not be written. */
   async settled(): Promise<void> {
     while (this.working !== null) await this.working;
     if (this.error !== null) throw this.error;
@@ -167,7 +174,8 @@ class Writer {
         const bytes = this.filling.subarray(0, this.waitingBytes);
         [this.filling, this.other, this.waitingBytes] = [this.other, this.filling, 0];
         this.heard.caughtUp();
-        // No more than a segment at once: after a crash, the witness looks no further back for what it has not reported.
+        // Append at most one segment at a time. After a crash, a witness verifies no more than that for unacknowledged
+        // WAL.
         const { segmentBytes } = this.log;
         for (let at = 0; at < bytes.length; at += segmentBytes)
           await this.log.append(this.timeline, [bytes.subarray(at, at + segmentBytes)]);
@@ -188,9 +196,10 @@ class Writer {
   }
 }
 
-/*
- * Each read of a socket gets new memory, and V8 frees it only once some 32 MB are dead. The process never gives that back, and a
- * witness would stay twice as large as an idle sidecar. So it has the young objects collected more often, in well under a millisecond.
+/**
+ * Each socket read allocates a new buffer, and V8 frees them only after about 32 MB of garbage. The process never
+ * returns that memory, so a witness would stay twice as large as an idle sidecar. More frequent minor collections
+ * prevent this, and take well under a millisecond.
  */
 
 const EVERY_BYTES = 2 ** 20;
@@ -200,7 +209,7 @@ type Collect = (how: { readonly type: "minor" }) => void;
 let collect: Collect | null = null;
 let since = 0;
 
-/** So many bytes more have passed through buffers that are dead now. */
+/** Records that this many bytes of buffers have become garbage. */
 export function passed(bytes: number): void {
   since += bytes;
   if (since < EVERY_BYTES) return;
