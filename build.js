@@ -1,6 +1,6 @@
 /**
- * Makes dist from src. npm runs this script (`prepare`) after `npm ci` in a checkout, before `npm pack`, and when it installs
- * from a git URL. It is plain JavaScript because it also has to run where `npm ci --omit=dev` left the compiler out.
+ * Builds dist from src. npm runs this script (`prepare`) after `npm ci` in a checkout, before `npm pack`, and when installing
+ * from a git URL. It is plain JavaScript because it must also run after `npm ci --omit=dev`, which omits the compiler.
  */
 import { spawnSync } from "node:child_process";
 import {
@@ -22,12 +22,12 @@ import { pathToFileURL } from "node:url";
 
 const ROOT = import.meta.dirname;
 const DIST = join(ROOT, "dist");
-/** The types that the package offers: those of its libraries. The compiler writes them for every file. */
-const OFFERED_TYPES = new Set(
+/** The declaration files of the public libraries. The compiler emits one per source file; the others are deleted. */
+const PUBLIC_TYPES = new Set(
   ["feed", "testing"].flatMap((library) => ["api.d.ts", "index.d.ts"].map((name) => join(DIST, library, name))),
 );
-const OWN_MODULES = join(ROOT, "node_modules");
-/** What begins a process or is imported by name, and where it lies in dist. */
+const LOCAL_MODULES = join(ROOT, "node_modules");
+/** Process entry points and package exports, keyed by their name in dist. */
 const ENTRIES = {
   main: "main.ts",
   no_debugger: "no_debugger.ts",
@@ -37,35 +37,41 @@ const ENTRIES = {
   feed: "feed/index.ts",
   testing: "testing/index.ts",
 };
-/** A second npm inherits the options of the first one, such as --global, from the environment. These undo them. */
-const PLAIN = ["--no-global", "--location=project", "--no-dry-run", "--no-package-lock-only", "--ignore-scripts"];
+/** A nested npm inherits options such as --global through the environment. These options override them. */
+const NESTED_NPM_OPTIONS = [
+  "--no-global",
+  "--location=project",
+  "--no-dry-run",
+  "--no-package-lock-only",
+  "--ignore-scripts",
+];
 
-/** Ends the build with one line that says what to do, if the program fails. */
-function run(program, args, cwd = ROOT) {
-  const { status, error } = spawnSync(program, args, { cwd, stdio: ["ignore", "inherit", "inherit"] });
+/** Runs a command. If it fails, exits with a one-line error and a hint. */
+function run(command, args, cwd = ROOT) {
+  const { status, error } = spawnSync(command, args, { cwd, stdio: ["ignore", "inherit", "inherit"] });
   if (status === 0) return;
-  const why = error?.message ?? `${program} ${args[0]} ended with ${status}`;
-  process.stderr.write(`quorate is not built, because ${why}: run \`npm ci --include=dev\` in ${ROOT}\n`);
+  const reason = error?.message ?? `${command} ${args[0]} exited with status ${status}`;
+  process.stderr.write(`quorate is not built: ${reason}. Hint: run \`npm ci --include=dev\` in ${ROOT}\n`);
   process.exit(1);
 }
 
-/** @param modules the folder that has the compiler and the bundler. */
+/** @param modules the node_modules directory that contains the compiler and the bundler. */
 async function compile(modules, ...options) {
   const startedAt = Date.now();
   run(process.execPath, [join(modules, "typescript", "bin", "tsc"), "-p", "tsconfig.build.json", ...options]);
   await bundle(modules);
   chmodSync(join(DIST, "main.js"), 0o755);
-  // Every file was written now. Older ones belong to sources that are gone, and would be packed as well.
-  const isOld = (path) => lstatSync(path).mtimeMs < startedAt - 1000;
+  // This build rewrote every current file. Older ones belong to deleted sources and must not be packed.
+  const isStale = (path) => lstatSync(path).mtimeMs < startedAt - 1000;
   for (const entry of readdirSync(DIST, { recursive: true, withFileTypes: true })) {
     const path = join(entry.parentPath ?? entry.path, entry.name);
-    if (entry.isFile() && (isOld(path) || (path.endsWith(".d.ts") && !OFFERED_TYPES.has(path)))) rmSync(path);
+    if (entry.isFile() && (isStale(path) || (path.endsWith(".d.ts") && !PUBLIC_TYPES.has(path)))) rmSync(path);
   }
 }
 
 /**
- * Puts the hundreds of modules of a command, libraries included, into a few files: to load them one by one took longer than most
- * commands. No module is in two files, so its state stays one. All files lie side by side: a module does not know in which one it is.
+ * Bundles the modules, including dependencies, into a few files: loading hundreds of them took longer than most commands.
+ * No module is duplicated, so module state is shared. All files are in one directory, so relative paths work from any of them.
  */
 async function bundle(modules) {
   const { build } = await import(pathToFileURL(join(modules, "esbuild", "lib", "main.js")).href);
@@ -78,9 +84,9 @@ async function bundle(modules) {
     format: "esm",
     platform: "node",
     target: "node20.11",
-    // Libraries load them only for what is not used here. An installation may lack them.
+    // Optional dependencies of features that Quorate does not use. They may not be installed.
     external: ["pg-native", "pg-cloudflare", "@grpc/proto-loader"],
-    // For libraries that are no ES modules.
+    // CommonJS dependencies need `require`.
     banner: {
       js: 'import { createRequire as requireOf } from "node:module"; const require = requireOf(import.meta.url);',
     },
@@ -88,50 +94,50 @@ async function bundle(modules) {
   });
 }
 
-/** Fetches the compiler and the bundler, as package-lock.json pins them, for this build alone. */
-async function compileWithFetched() {
-  const folder = mkdtempSync(join(tmpdir(), "quorate-build-"));
-  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
+/** Installs the compiler and the bundler temporarily, in the versions pinned by package-lock.json. */
+async function compileWithTemporaryTools() {
+  const tempDir = mkdtempSync(join(tmpdir(), "quorate-build-"));
+  process.once("exit", () => rmSync(tempDir, { recursive: true, force: true }));
   const { typescript, esbuild } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")).devDependencies;
-  writeFileSync(join(folder, "package.json"), JSON.stringify({ devDependencies: { typescript, esbuild } }));
-  copyFileSync(join(ROOT, "package-lock.json"), join(folder, "package-lock.json"));
-  run("npm", ["install", "--silent", "--include=dev", "--include=optional", ...PLAIN], folder);
-  // The types of the other packages are left out as well. They change nothing in the files that are written.
-  await compile(join(folder, "node_modules"), "--noCheck", "--types", "null");
+  writeFileSync(join(tempDir, "package.json"), JSON.stringify({ devDependencies: { typescript, esbuild } }));
+  copyFileSync(join(ROOT, "package-lock.json"), join(tempDir, "package-lock.json"));
+  run("npm", ["install", "--silent", "--include=dev", "--include=optional", ...NESTED_NPM_OPTIONS], tempDir);
+  // The type packages are not installed either. They do not affect the emitted files.
+  await compile(join(tempDir, "node_modules"), "--noCheck", "--types", "null");
 }
 
 /**
- * For `npm install -g GIT_URL`. npm before 12 hands --global on to the npm that prepares the clone. That one installs nothing in the
- * clone, and links the clone into the global folder, where the first npm unpacks the package next. The package needs a folder there.
+ * Works around `npm install -g GIT_URL` before npm 12, which passes --global to the nested npm that prepares the clone. That
+ * npm only links the clone into the global directory, where the outer npm then needs a real directory to unpack the package.
  */
 function replaceLinkToClone() {
-  const place = join(process.env.npm_config_global_prefix ?? "", "lib", "node_modules", "quorate");
-  if (!lstatSync(place, { throwIfNoEntry: false })?.isSymbolicLink()) return;
-  if (realpathSync(place) !== realpathSync(ROOT)) return;
-  rmSync(place);
-  mkdirSync(place);
+  const installPath = join(process.env.npm_config_global_prefix ?? "", "lib", "node_modules", "quorate");
+  if (!lstatSync(installPath, { throwIfNoEntry: false })?.isSymbolicLink()) return;
+  if (realpathSync(installPath) !== realpathSync(ROOT)) return;
+  rmSync(installPath);
+  mkdirSync(installPath);
 }
 
-/** npm puts it where `man quorate` finds it. */
-function writeManual() {
+/** Writes the man page, which npm installs for `man quorate`. */
+function writeManPage() {
   const { status, stdout, stderr } = spawnSync(process.execPath, [join(DIST, "main.js"), "man"], { encoding: "utf8" });
-  if (status !== 0) throw new Error(`the manual could not be made: ${stderr}`);
+  if (status !== 0) throw new Error(`could not generate the man page: ${stderr}`);
   writeFileSync(join(DIST, "quorate.1"), stdout);
 }
 
 const isGlobalFromGit = process.env.npm_config_global === "true" && ROOT.includes(join("_cacache", "tmp", "git-clone"));
-// Both npms run this script. The one that prepares the clone sets this variable, and comes first.
-const comesAgain = isGlobalFromGit && process.env._PACOTE_NO_PREPARE_ !== undefined;
+// Both npm processes run this script. The one that prepares the clone runs first and sets this variable.
+const runsAgainLater = isGlobalFromGit && process.env._PACOTE_NO_PREPARE_ !== undefined;
 
-// An unpacked package has dist, and no sources.
-if (existsSync(join(ROOT, "src")) && !comesAgain) {
+// An unpacked package contains dist but no sources.
+if (existsSync(join(ROOT, "src")) && !runsAgainLater) {
   if (!existsSync(join(ROOT, "node_modules"))) {
-    process.stderr.write("fetching the libraries and the compiler of quorate, then compiling it: a minute or two\n");
-    run("npm", ["ci", "--silent", "--omit=dev", "--omit=optional", ...PLAIN]);
+    process.stderr.write("installing dependencies and building quorate; this takes a minute or two\n");
+    run("npm", ["ci", "--silent", "--omit=dev", "--omit=optional", ...NESTED_NPM_OPTIONS]);
   }
-  const hasTools = ["typescript", "esbuild"].every((name) => existsSync(join(OWN_MODULES, name)));
-  if (hasTools) await compile(OWN_MODULES);
-  else await compileWithFetched();
-  writeManual();
+  const hasTools = ["typescript", "esbuild"].every((name) => existsSync(join(LOCAL_MODULES, name)));
+  if (hasTools) await compile(LOCAL_MODULES);
+  else await compileWithTemporaryTools();
+  writeManPage();
   if (isGlobalFromGit) replaceLinkToClone();
 }

@@ -1,12 +1,12 @@
-# Three nodes in three zones, and before them PgBouncer, whose clients see no switchover, and a load balancer: docs/installation/docker.md
+# Three nodes in three zones, behind HAProxy and PgBouncer, which hides switchovers from clients. See docs/installation/docker.md
 #
 #   docker compose up --build
 x-node: &node
-  # `certificates` builds it, and all nodes wait for that. Two builds of one tag at a time would fail.
+  # Only the `certificates` service builds the image, because concurrent builds of one tag would fail. The nodes wait for it.
   image: quorate
   pull_policy: never
   restart: unless-stopped
-  # A leader hands over, and Postgres writes what it has.
+  # Time for a switchover and a clean PostgreSQL shutdown.
   stop_grace_period: 60s
   shm_size: 256m
   depends_on:
@@ -21,13 +21,13 @@ services:
     <<: *node
     environment: { QUORATE_NODE: n2 }
     volumes: ["./deploy/docker/quorate.yaml:/etc/quorate/quorate.yaml:ro", "tls-n2:/etc/quorate/tls:ro", "n2:/var/lib/quorate"]
-  # To make it a witness, which has no copy of the data, take the commented line in deploy/docker/quorate.yaml before the first start.
+  # To make n3 a witness, which stores no data, use the commented line in deploy/docker/quorate.yaml before the first start.
   n3:
     <<: *node
     environment: { QUORATE_NODE: n3 }
     volumes: ["./deploy/docker/quorate.yaml:/etc/quorate/quorate.yaml:ro", "tls-n3:/etc/quorate/tls:ro", "n3:/var/lib/quorate"]
 
-  # PgBouncer with `quorate pooler`. It leads to the node that takes writes.
+  # PgBouncer with `quorate pooler`, which routes clients to the primary.
   pooler:
     image: quorate
     pull_policy: never
@@ -46,7 +46,7 @@ services:
     ports: ["127.0.0.1:5000:5000", "127.0.0.1:5001:5001"]
     depends_on: [n1, n2, n3]
 
-  # Ends once the certificates are there.
+  # Exits after creating the certificates.
   certificates:
     image: quorate
     build: { context: ., dockerfile: deploy/docker/Dockerfile }

@@ -1,26 +1,26 @@
-# One node: a sidecar with its Postgres. PgBouncer, which adds 1 MB, is for `quorate pooler`. docs/installation/docker.md
+# One node: a sidecar and PostgreSQL. PgBouncer (1 MB) is included for `quorate pooler`. See docs/installation/docker.md
 #
 #   docker build -f deploy/docker/Dockerfile -t quorate .
 #
-# Another Postgres is that of another Debian: --build-arg BASE=node:22-trixie-slim --build-arg POSTGRES=17
+# The Debian release determines the PostgreSQL version: --build-arg BASE=node:22-trixie-slim --build-arg POSTGRES=17
 ARG BASE=node:20-bookworm-slim
 
 FROM ${BASE} AS package
-# Docker keeps this stage for the next build: docker image prune --filter label=quorate=build
+# Docker caches this stage. To remove it: docker image prune --filter label=quorate=build
 LABEL quorate=build
 WORKDIR /quorate
 COPY . .
-# The build fetches what package-lock.json names. The package has the program and its libraries, and
-# needs no others. Node reads neither types nor source maps.
+# The build installs the dependencies in package-lock.json and bundles them into the package.
+# Type declarations and source maps are not needed at run time.
 RUN npm pack --silent --pack-destination /tmp \
  && npm install --global --prefix /program --offline --omit=optional /tmp/quorate-*.tgz \
  && find /program -regex '.*\.\([cm]?ts\|map\)' -delete
 
 FROM ${BASE}
 ARG POSTGRES=15
-# The numbers of user and group stay the same in every build: the files in the volumes belong to them.
-# Postgres finds no JIT compiler and goes on without one: LLVM is half of what Debian would install.
-# The package of Debian would make a Postgres of its own.
+# The UID and GID are fixed, because they own the files in the volumes.
+# LLVM is excluded because it is half of the installed size; PostgreSQL then runs without JIT.
+# create_main_cluster keeps the Debian package from creating its own cluster.
 RUN printf 'path-exclude=%s\n' '/usr/lib/*/libLLVM*' '/usr/lib/llvm*' '/usr/lib/*/libz3.so*' \
       '/usr/lib/postgresql/*/llvmjit*' '/usr/lib/postgresql/*/bitcode/*' \
       '/usr/share/man/*' '/usr/share/locale/*' '/usr/share/doc/*' > /etc/dpkg/dpkg.cfg.d/quorate \
@@ -35,14 +35,14 @@ RUN printf 'path-exclude=%s\n' '/usr/lib/*/libLLVM*' '/usr/lib/llvm*' '/usr/lib/
 RUN install -d -o postgres -g postgres /var/lib/quorate /etc/quorate/tls
 COPY --from=package /program /usr/local
 USER postgres
-# `quorate report` writes into the current folder.
+# `quorate report` writes to the working directory.
 WORKDIR /var/lib/postgresql
 VOLUME /var/lib/quorate
 EXPOSE 5432 7432 8008
-# A process of Node for each look would cost more than the sidecar.
+# Uses bash, because starting Node.js for every check would use more CPU than the sidecar itself.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=60s \
   CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/8008 && printf 'GET /health HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n' >&3 && read -r line <&3 && [[ $line == *' 200 '* ]]"]
-# tini ends the processes that a killed Postgres leaves behind. SIGTERM reaches the sidecar, which hands over and stops Postgres.
+# tini reaps the orphans of a killed postmaster, and forwards SIGTERM to the sidecar, which switches over and stops PostgreSQL.
 ENTRYPOINT ["tini", "--", "quorate"]
-# Whatever stands above the sidecar: `docker stop` ends the container.
+# `docker stop` ends the whole container, so PostgreSQL must always stop with the sidecar.
 CMD ["run", "--stop-postgres"]

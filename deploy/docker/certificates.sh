@@ -1,5 +1,6 @@
 #!/bin/sh
-# Makes the certificates of docker-compose.yml, and the superuser's password. Each container gets its own alone. What exists is kept.
+# Creates the certificates and the superuser password for docker-compose.yml, unless they exist.
+# Each container receives only its own certificate.
 set -eu
 umask 077
 cd /authority

@@ -1,12 +1,12 @@
-# The cluster of docker-compose.yml. All keys: docs/reference/configuration.md
+# The cluster of docker-compose.yml. For all keys, see docs/reference/configuration.md
 cluster: compose
 nodes:
   n1: { host: n1, labels: { zone: a } }
   n2: { host: n2, labels: { zone: b } }
   n3: { host: n3, labels: { zone: c } }
-  # In the place of that line, a third node that keeps the end of the WAL and no copy of the data (docs/concepts/witness.md):
+  # To make n3 a witness, which stores only recent WAL (docs/concepts/witness.md), use this line instead:
   # n3: { host: n3, labels: { zone: c }, witness: true }
 policy: majority
 tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }
-# The `certificates` of docker-compose.yml make it. PgBouncer logs in with it as well.
+# The `certificates` service of docker-compose.yml creates this password. PgBouncer uses it too.
 postgres: { superuser: { password_file: tls/superuser.password } }

@@ -1,5 +1,5 @@
 #!/bin/sh
-# PgBouncer, and beside it the agent that holds its clients while the leader changes.
+# Starts PgBouncer and the agent that pauses its clients during a leader change.
 set -eu
 cd /var/run/postgresql
 umask 077

@@ -1,6 +1,6 @@
 #!/bin/sh
-# One client that writes five rows a second through PgBouncer. Each line is an acknowledged row, with the node that took it.
-# It begins with the number of rows: the sequence skips numbers at a failover, which would look like a loss.
+# Inserts five rows per second through PgBouncer and prints each acknowledged row with the node that committed it.
+# The first column is the row count, because the sequence skips values at a failover, which would look like data loss.
 export PGHOST=127.0.0.1 PGPORT=6432 PGUSER=postgres PGPASSWORD="$(cat /etc/quorate/tls/superuser.password)"
 until psql -qc 'create table if not exists writes (n bigserial, at timestamptz default clock_timestamp())' 2>/dev/null; do
   echo 'no leader yet'

@@ -8,7 +8,7 @@ const unit = (name: string): readonly string[] =>
 
 test("the unit for further clusters on a host is that of the first one, with files of its own", () => {
   const own = new Map([
-    ["Description=Quorate: failover and durability quorum for the Postgres of this host", ", cluster %i"],
+    ["Description=Quorate: high availability for PostgreSQL", ", cluster %i"],
     ["EnvironmentFile=-/etc/default/quorate", "-%i"],
     ["SyslogIdentifier=quorate", "-%i"],
   ]);
