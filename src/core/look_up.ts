@@ -1,6 +1,6 @@
 /**
- * What the record itself holds under this name. `record[name]` also finds what every object inherits, as under
- * "constructor", and names come from outside. `npm run check:keys` finds who reads a record otherwise.
+ * Returns the record's own property. Names come from external input, and `record[name]` would also find inherited
+ * properties such as "constructor". `npm run check:keys` reports other ways of reading a record.
  */
 export function lookUp<T>(
   record: { readonly [name: string]: T } | null | undefined,
@@ -11,8 +11,8 @@ export function lookUp<T>(
 }
 
 /**
- * A copy of the record in which this name has this value. V8 takes its slow way for a name that is computed in a literal, and
- * most names are there already.
+ * Returns a copy of the record with one entry set. A computed key in an object literal takes V8's slow path, so it is
+ * avoided in the common case that the key exists.
  */
 export function withEntry<T>(
   record: { readonly [name: string]: T },

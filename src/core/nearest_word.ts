@@ -1,4 +1,4 @@
-/** The known word that was probably meant, if one is similar enough to the typed one. */
+/** Returns the known word most similar to the input, if it is close enough to suggest. */
 export function nearestWord(typed: string, known: readonly string[]): string | undefined {
   const allowed = Math.max(1, Math.floor(typed.length / 3));
   const ranked = known
@@ -8,7 +8,7 @@ export function nearestWord(typed: string, known: readonly string[]): string | u
   return best !== undefined && best.distance <= allowed ? best.word : undefined;
 }
 
-/** Levenshtein distance: how many letters must be inserted, removed or replaced. */
+/** Levenshtein distance: the number of characters to insert, delete or replace. */
 function editDistance(a: string, b: string): number {
   let before = Array.from({ length: b.length + 1 }, (_, j) => j);
   for (let i = 1; i <= a.length; i++) {

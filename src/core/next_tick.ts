@@ -5,12 +5,12 @@ import { restartTicksMs } from "./orders/restart.js";
 import { heardMsOf } from "./state/clock.js";
 import type { State } from "./state/state.js";
 
-/** When `step` must be called again even if nothing happens, in ms of the same clock. */
+/** The time at which `step` must run again even without an event, in ms of the monotonic clock. */
 export function nextTickMs(state: State): number {
   const { volatile, config } = state;
   const { timings } = config;
   const now = volatile.nowMs;
-  // Only the earliest is kept, not a list: this runs after every step.
+  // This runs after every step, so track only the minimum instead of building a list.
   let due = now + timings.heartbeatMs;
   const at = (ms: number) => {
     if (ms < due) due = ms;
@@ -18,7 +18,7 @@ export function nextTickMs(state: State): number {
   const atIfAhead = (ms: number) => {
     if (ms > now) at(ms);
   };
-  // Most nodes lead no term and carry out no order.
+  // Most nodes are not the leader and have no request in progress.
   if (volatile.leading !== null) for (const ms of leaseTicksMs(state)) at(ms);
   if (volatile.leaderTransfer !== null) {
     for (const ms of leaderTransferTicksMs(state)) at(ms);

@@ -4,7 +4,7 @@ import { awaitsQuorum } from "./state/change.js";
 import type { StepContext } from "./state/step_context.js";
 import { isHandingOver } from "./view/office.js";
 
-/** Tells the observer as what Postgres is looked at, and how often. */
+/** Sets the role in which PostgreSQL is polled, and the polling interval. */
 export function observePace(ctx: StepContext): void {
   const { leading, following, postgres } = ctx.volatile;
   const as =
@@ -17,24 +17,24 @@ export function observePace(ctx: StepContext): void {
   ctx.background({ kind: "observe", everyMs, as, closely });
 }
 
-/** The time between two looks, in ms: the first case that holds. */
+/** The polling interval in ms. The first matching case applies. */
 function paceOf(ctx: StepContext, closely: boolean): number {
   const { leading, following, postgres, progress } = ctx.volatile;
   const { observeFastMs, observeIdleMs, detectMs } = ctx.config.timings;
   const soonMs = observeFastMs * 10;
-  // Slower than a look for which a decision waits: between those the sidecar has no time for Postgres' slots.
+  // Slower than the polling that a decision waits for, which leaves the sidecar no time to maintain replication slots.
   const timesPerDetect = (times: number) => Math.min(observeIdleMs, Math.max(soonMs * 2, Math.floor(detectMs / times)));
   if (awaitsWal(ctx)) return observeFastMs;
   if (following !== null && postgres.receiver !== null && !postgres.streaming) return soonMs;
   if (mayHaveLostOne(ctx)) return soonMs;
-  // Its commits may wait for one follower alone: the leader must not notice that one's silence late.
+  // Commits may depend on a single follower, so the leader must detect promptly that it has become unresponsive.
   if (closely) return timesPerDetect(20);
-  // A quorum lacks WAL: `watchProgress` must not mistake a late look for a stall.
+  // WAL is waiting for a quorum, and `watchProgress` must not mistake a late poll for a stall.
   if (leading !== null && progress.demandedMs !== null) return timesPerDetect(4);
   return observeIdleMs;
 }
 
-/** Whether the next step of a leader waits until a quorum has some WAL. */
+/** Whether the leader's next action waits for a quorum to flush some WAL. */
 function awaitsWal(ctx: StepContext): boolean {
   const { leading } = ctx.volatile;
   if (leading === null) return false;

@@ -1,15 +1,15 @@
-/** Whether two lists hold the very same items, in the same order. */
+/** Whether two arrays contain identical items in the same order. */
 export function sameItems<T>(a: readonly T[], b: readonly T[]): boolean {
   return a.length === b.length && a.every((item, i) => item === b[i]);
 }
 
-/** Whether a whole holds the very same values as a part of it, or as another whole. */
+/** Whether every field of `part` is identical to the same field of `whole`. */
 export function sameFields<T extends object>(whole: T, part: Partial<T>): boolean {
   for (const key in part) if (whole[key] !== part[key]) return false;
   return true;
 }
 
-/** The record from before if this one holds the very same values under the same names, so that `===` tells a change. */
+/** Returns the previous record if the new one is shallowly equal to it, so that `===` detects changes. */
 export function entriesAsBefore<T>(
   before: { readonly [name: string]: T },
   now: { readonly [name: string]: T },

@@ -1,9 +1,9 @@
 /**
- * One event in, the next state and its effects out: `step(state, event) → { state, output }`.
+ * The output of `step(state, event)`, which returns the next state and its effects.
  *
- * The five machines (acceptor, detector, coordinator, leader, keeper) never call each other. They share the state, and
- * `step` calls them in a fixed order. `step` is pure: it reads no clock, waits for nothing and carries out no effect.
- * The loop first makes `persist` durable, then carries out `after`.
+ * The five state machines (acceptor, detector, coordinator, leader and standby manager) never call each other. They
+ * share the state, and `step` runs them in a fixed order. `step` is pure: it reads no clock, never waits and executes
+ * no effect. The main loop first writes `persist` to disk, and then executes `after`.
  */
 
 import { answerPending, heedGivenUp, onFollow, onPromote, onRecruit } from "./acceptor/acceptor.js";
@@ -62,19 +62,19 @@ import { isProvenMember } from "./view/membership.js";
 import { currentPosition } from "./view/postgres.js";
 
 export interface Output {
-  /** To be on disk before anything in `after` runs, and before the next event. */
+  /** Must be on disk before anything in `after` runs, and before the next event. */
   readonly persist: Durable | null;
   readonly after: readonly Effect[];
 }
 
-/** The order is a contract: each call reads what the calls before it have changed in this step. */
+/** The order matters: each function sees the changes that the earlier ones made in this step. */
 const CALLS: readonly ((ctx: StepContext) => void)[] = [
-  // Hear: take in the event, and what it means for this node's vote and membership.
+  // Update this node's vote and membership after the event.
   regainVote,
   settleCopy,
   noteMembership,
-  // Judge: may this leader go on, and is another leader needed? A change of the rules is given up before the lease is
-  // judged, since the lease may hold under the old rules alone.
+  // Check whether this leader may continue, and whether an election is needed. A ruleset change is rolled back before
+  // the lease is checked, because the lease may still hold under the old ruleset alone.
   keepLeaseWithoutChange,
   keepLease,
   watchLeaving,
@@ -85,23 +85,23 @@ const CALLS: readonly ((ctx: StepContext) => void)[] = [
   leaveIfLeftOut,
   noteLeader,
   detect,
-  // Decide who is to lead: a leader that has handed over elects its successor in the same step.
+  // Run elections. A leader that steps down for a switchover starts its successor's election in the same step.
   leaveFullDisk,
   handOver,
   coordinate,
   watchMembers,
-  // Act: Postgres takes one operation at a time, and the first call that needs one gets it.
+  // Start operations. PostgreSQL runs one at a time, so the first function that needs one gets it.
   callFollowers,
   advanceLeader,
   dropCatchUp,
   advanceRestart,
   advanceCatchUp,
   keep,
-  // Answer the calls that waited: a position is final only if no operation has begun above.
+  // Reply to pending calls. A position is final only if no operation was started above.
   answerCatchUp,
   answerPending,
   concludeLeaderTransfer,
-  // Tell: the status comes last, so that it shows the whole step.
+  // Publish the status last, so that it reflects the whole step.
   observePace,
   noteConfigured,
   publishIfChanged,
@@ -172,18 +172,18 @@ function route(ctx: StepContext, event: Event): void {
       return ctx.set({ poolers: event.poolers });
     case "shutdown":
       ctx.set({ stopping: true, following: null, pending: null });
-      stepDown(ctx, "stopping", "the sidecar is being stopped");
-      ctx.note("info", "stopping", "fences its Postgres and stops", {});
+      stepDown(ctx, "stopping", "the sidecar is shutting down");
+      ctx.note("info", "stopping", "shutting down: fencing PostgreSQL", {});
       return;
     case "leave":
       return onLeave(ctx, event.backWithinMs);
   }
 }
 
-/** Takes in what a peer says. The same words again change nothing, unless this node has changed. */
+/** Processes a peer's status. A repeated status has no effect unless this node's state has changed. */
 function heed(ctx: StepContext, peer: NodeId, status: NodeStatus): void {
   hearPeer(ctx, peer, status);
-  // Also from a stranger: a node that has heard of data founds no second cluster.
+  // Accepted even from an unknown node: any report of existing data must prevent a second bootstrap.
   rememberCluster(ctx, status);
   if (isProvenMember(ctx.state(), status)) {
     hearPause(ctx, status);
@@ -198,7 +198,7 @@ const ENDS_NO_OPERATION: ReadonlySet<string> = new Set<PostgresReport["kind"]>([
   ...(["clone_progress", "cloned", "rewind_progress", "checkpointed"] as const),
 ]);
 
-/** A report ends the operation that it belongs to. A report of an older operation is stale and changes nothing. */
+/** A report completes its operation. A report from an older operation is stale and ignored. */
 function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): void {
   if (report.kind === "observed") {
     const { observation } = report;
@@ -214,7 +214,7 @@ function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): voi
       streaming: stands ? false : streaming,
       receiverBusy: streaming && observation.receiverBusy,
     });
-    // An estimate while WAL arrives: if Postgres crashes, the status still shows about where the log ends.
+    // Keep an estimate while WAL arrives, so that the status shows the approximate position if PostgreSQL crashes.
     if (!stands) ctx.setPostgres({ position: currentPosition(ctx.state()) });
     knowRulesets(ctx, observation.rulesets);
     noteRejoined(ctx);
@@ -225,7 +225,7 @@ function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): voi
   if ("op" in report && !ENDS_NO_OPERATION.has(report.kind)) {
     const current = ctx.postgres.op;
     const own = current !== null && current.id === report.op;
-    // `failures` counts failures in a row: a success resets it.
+    // `failures` counts consecutive failures, so a success resets it.
     if (own) ctx.setPostgres(report.kind === "failed" ? { op: null } : { op: null, failures: 0, fault: null });
     else if (!(report.kind === "failed" && ctx.postgres.clone?.op === report.op)) return;
   }
@@ -246,23 +246,24 @@ function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): voi
     case "followers_set":
       return onFollowersSet(ctx);
     case "passwords_changed":
-      // They travel with `Follow`, also to followers that stream: their next connection would be refused.
+      // Passwords are sent with `Follow`. Streaming followers need them too, or their next connection would be
+      // rejected.
       return sendFollow(ctx, true);
     default:
       return onReport(ctx, report);
   }
 }
 
-/** A follower reports the rulesets that it has replayed. A leader knows its rulesets because it wrote them. */
+/** Stores the rulesets that a follower has replayed. A leader does not need this, because it wrote them. */
 function knowRulesets(ctx: StepContext, replayed: readonly RulesetRecord[] | null): void {
   if (replayed === null || ctx.volatile.leading !== null || ctx.postgres.finalPosition !== null) return;
   if (inForce(replayed) === undefined) return;
   ctx.setPostgres({ rulesets: compact(replayed) });
-  // An adopted standby has what its leader founded: from now on it is a member like any other.
+  // An adopted standby has received the first ruleset, which completes its adoption.
   if (ctx.durable.adopting != null) ctx.promise({ adopting: null });
 }
 
-/** Notes how long this follower took from `Follow` to streaming, and by which method. */
+/** Records how long this follower took from `Follow` to streaming, and by which method. */
 function noteRejoined(ctx: StepContext): void {
   const { following, rejoin, postgres } = ctx.volatile;
   if (following === null || !postgres.streaming) return;
@@ -271,7 +272,7 @@ function noteRejoined(ctx: StepContext): void {
   ctx.set({
     rejoin: { term: following.term, method, ms: Math.round(ctx.nowMs - following.sinceMs), percent: null, work: null },
   });
-  ctx.note("info", "streaming", `streams from ${following.leader} under term ${following.term}`, {
+  ctx.note("info", "streaming", `streaming from ${following.leader} in term ${following.term}`, {
     term: Number(following.term),
     method,
   });

@@ -2,58 +2,61 @@ import type { LeaseTimings } from "./lease_bounds.js";
 import { leaseTimings, NO_LEASES } from "./lease_bounds.js";
 
 /**
- * Every duration of the protocol, in ms, derived from `detect`, the silence after which a node is suspected
- * (docs/development/protocol.md#timings). Only the leases matter for safety; another wrong value costs time or needless elections.
+ * All protocol durations in ms, derived from the failure detection timeout `detect`
+ * (docs/development/protocol.md#timings). Only the lease durations affect safety. Other wrong values cause delays or
+ * unnecessary elections.
  */
 export interface Timings extends LeaseTimings {
   readonly detectMs: number;
   /**
-   * A status is repeated this often. Streams lose no message, and a closed one is noticed at once, so three statuses in
-   * one `detect` are enough. Each costs two sidecars some 0.2 ms of processor time.
+   * The status interval. Streams lose no messages and a closed stream is detected immediately, so three statuses per
+   * `detect` are enough. Each costs the two sidecars about 0.2 ms of CPU time.
    */
   readonly heartbeatMs: number;
-  /** A change that other nodes only display waits this long for further changes, and is sent with them. */
+  /** How long a display-only status change is delayed, to batch it with further changes. */
   readonly publishSoonMs: number;
-  /** If a write of the state file takes longer, the sidecar fences, well before other nodes suspect it. */
+  /** If a state file write takes longer, the sidecar fences PostgreSQL, well before other nodes suspect it. */
   readonly persistDeadlineMs: number;
-  /** A coordinator asks again, under the same term, after this long without enough answers. */
+  /** A coordinator with too few replies retries in the same term after this time. */
   readonly askAgainMs: number;
   /**
-   * How long a coordinator with enough answers waits for the other running nodes: the longest log wins, and no node
-   * must clone.
+   * How long a coordinator with sufficient replies waits for the other running nodes, so that the newest WAL wins and
+   * no node has to be cloned.
    */
   readonly graceMs: number;
-  /**
-   * A node whose Postgres is down is asked only after this long: it has to start first, which takes processor time from
-   * the others.
-   */
+  /** Delay before recruiting a node whose PostgreSQL is down. Starting it takes CPU time from the other nodes. */
   readonly askLateMs: number;
-  /** The same while a running node is behind in replay, and so needs longer for its answer. */
+  /** The same delay while a running node has replay lag, and therefore needs longer to reply. */
   readonly askLateBehindMs: number;
-  /** Between two coordinators of adjacent rank, so that they do not duel. */
+  /** Delay between coordinators of adjacent rank, so that they do not compete. */
   readonly rankDelayMs: number;
-  /** A leader that was appointed but is not established after this long is suspected. */
+  /** An elected leader that is not established after this time is suspected. */
   readonly establishMs: number;
-  /** The same for a founder, which runs initdb first and then serves clones. */
+  /** The same timeout for a bootstrap node, which first runs initdb and then serves clones. */
   readonly foundMs: number;
-  /** First pause of a coordinator after a failed attempt; it doubles each time. */
+  /** A coordinator's initial backoff after a failed attempt. It doubles with each failure. */
   readonly backoffMs: number;
   readonly backoffMaxMs: number;
-  /** A new leader's checkpoint waits this long, for the sake of the first clients. */
+  /** Delay of a new leader's checkpoint, so that it does not slow down the first clients. */
   readonly checkpointAfterMs: number;
-  /** A follower that its leader has not served for this long clones. */
+  /** A follower that its leader has not served for this long is cloned. */
   readonly unservedMs: number;
-  /** A sidecar that restarts on purpose asks the others to wait for this long. They wait no longer for any sidecar. */
+  /**
+   * How long a sidecar asks its peers to wait during a planned restart. Also the longest that they wait for any
+   * sidecar.
+   */
   readonly backWithinMs: number;
-  /** If the sidecar is dead or hangs for this long, the fuse stops Postgres: a restart of the sidecar takes less. */
+  /**
+   * If the sidecar is dead or hung for this long, the fencing watchdog stops PostgreSQL. A sidecar restart takes less.
+   */
   readonly fuseMs: number;
-  /** This long after its start, a sidecar has heard all nodes that run. */
+  /** The time after startup by which a sidecar has received a status from every running node. */
   readonly heardAgainMs: number;
-  /** A leader repeats `Follow` to a member that does not follow it this often. */
+  /** The interval at which a leader repeats `Follow` to a member that is not following. */
   readonly followAgainMs: number;
   /**
-   * An idle leader writes a small WAL record this often, to see that a quorum takes it. 0: quorum progress is not
-   * watched.
+   * The interval at which an idle leader writes a small WAL record to verify that a quorum flushes it. 0 disables
+   * progress monitoring.
    */
   readonly demandEveryMs: number;
   /**
@@ -61,31 +64,29 @@ export interface Timings extends LeaseTimings {
    * tolerated with any `detect`.
    */
   readonly stallMs: number;
-  /** A leader that gave up a term because its quorum stood still does not do so again within this long. */
+  /** After stepping down because the quorum LSN stalled, a leader does not do so again within this time. */
   readonly stallAgainMs: number;
-  /** A failed operation on Postgres is tried again after this long; it doubles up to four `detect`. */
+  /** Initial delay before retrying a failed PostgreSQL operation. It doubles up to 4 × `detect`. */
   readonly retryMs: number;
   /**
-   * A dead leader's Postgres is started again after this long, if another leader is established by then. Started at once it
-   * takes processor time from the next leader's promotion: a switchover took 437 ms instead of 354.
+   * Delay before restarting a former primary, if another leader is established by then. An immediate start takes CPU
+   * time from the next leader's promotion: a switchover took 437 ms instead of 354 ms.
    */
   readonly restartDelayMs: number;
-  /** Without another leader it is started after this long. */
+  /** The same delay if no other leader is established. */
   readonly restartByMs: number;
-  /** A change of the rules that is not durable after this long is taken back: commits may wait meanwhile. */
+  /** A ruleset change that is not durable after this time is rolled back, because it may be blocking commits. */
   readonly changeMs: number;
-  /**
-   * An observer that was not heard for this long loses its slot, which keeps WAL for it. If it comes back, it clones.
-   */
+  /** An observer that is unreachable for this long loses its slot, which retains WAL. It is cloned if it returns. */
   readonly forgetObserverMs: number;
-  /** How often Postgres is looked at when nothing is happening, and while a leader waits for its quorum. */
+  /** The polling interval for PostgreSQL when idle, and while a leader waits for its quorum. */
   readonly observeIdleMs: number;
   readonly observeFastMs: number;
 }
 
 /**
- * What is off unless it is asked for. All nodes of a cluster have leases or none has; each leader watches its progress
- * alone.
+ * Features that are disabled by default. Leases must be enabled on all nodes of a cluster or on none. Progress
+ * monitoring is local to each leader.
  */
 export interface Watches {
   readonly leases: boolean;
@@ -114,7 +115,7 @@ export function timingsFrom(detectMs: number, { leases = false, progress = false
     fuseMs: detectMs * 4,
     heardAgainMs: detectMs * 2,
     followAgainMs: Math.max(100, Math.floor(detectMs / 5)),
-    // Rare enough that 16 MB of archive last for days, since a record is some 100 bytes.
+    // A record is about 100 bytes, so at this rate a 16 MB archive segment lasts for days.
     demandEveryMs: progress ? Math.max(60_000, detectMs * 20) : 0,
     stallMs: Math.max(1000, detectMs) + 2000,
     stallAgainMs: Math.max(60_000, detectMs * 20),

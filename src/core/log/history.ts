@@ -2,15 +2,14 @@ import type { Lsn } from "./lsn.js";
 import type { Position, Term } from "./position.js";
 import { isEmptyPosition } from "./position.js";
 
-/** An ancestor of a timeline and the LSN at which its successor branched off. */
+/** An ancestor timeline and the LSN at which its successor forked from it. */
 export interface Ancestor {
   readonly timeline: Term;
   readonly end: Lsn;
 }
 
 /**
- * What a timeline is made of: its ancestors, oldest first, with the LSN where each ended.
- * The same as a Postgres timeline history file without placeholders.
+ * A timeline and its ancestors, oldest first. Equivalent to a PostgreSQL timeline history file without placeholders.
  */
 export interface History {
   readonly timeline: Term;
@@ -18,8 +17,10 @@ export interface History {
 }
 
 /**
- * Whether every record up to `position` is in `history`: its timeline is the history's own,
- * or an ancestor that had not ended before the position. A node without data is contained everywhere.
+ * Whether `history` includes every record up to `position`: the position is on the history's own timeline, or on an
+ * ancestor that ended no earlier. The empty position is contained in every history.
+ *
+ * For example, if timeline 3 forks from 2:0/50, then 2:0/40 is contained and 2:0/60 is not.
  */
 export function contains(history: History, position: Position): boolean {
   if (isEmptyPosition(position)) return true;
@@ -28,19 +29,22 @@ export function contains(history: History, position: Position): boolean {
   return ancestor !== undefined && position.lsn <= ancestor.end;
 }
 
-/** The LSN at which the history's own timeline began; undefined for a timeline without ancestors. */
+/** The LSN at which the history's own timeline began; undefined if it has no ancestors. */
 export function switchPoint(history: History): Lsn | undefined {
   return history.ancestors.at(-1)?.end;
 }
 
-/** Why a history cannot be one, or undefined: ancestors must rise in timeline and never shrink in LSN. */
+/**
+ * Returns why the history is invalid, or undefined. Ancestor timelines must increase, and their end LSNs must not
+ * decrease.
+ */
 export function historyFault(history: History): string | undefined {
   let before: Ancestor | undefined;
   for (const ancestor of history.ancestors) {
     if (ancestor.timeline >= history.timeline)
-      return `ancestor ${ancestor.timeline} is not below timeline ${history.timeline}`;
+      return `ancestor timeline ${ancestor.timeline} is not lower than timeline ${history.timeline}`;
     if (before !== undefined && ancestor.timeline <= before.timeline)
-      return `ancestor ${ancestor.timeline} comes after ${before.timeline}`;
+      return `ancestor timeline ${ancestor.timeline} is listed after timeline ${before.timeline}`;
     if (before !== undefined && ancestor.end < before.end)
       return `timeline ${ancestor.timeline} ends before its parent ${before.timeline}`;
     before = ancestor;

@@ -2,28 +2,34 @@ import type { Lsn } from "./lsn.js";
 import { formatLsn, LSN_ZERO } from "./lsn.js";
 
 /**
- * The number of an attempt to change the leader, and the timeline of the leader that won it.
- * Postgres keeps a timeline as int4, so terms stay below 2^31 (docs/development/postgres.md#choosing-the-timeline).
+ * The number of an election, and the timeline of the leader that won it. PostgreSQL stores a timeline as int4, so terms
+ * stay below 2^31 (docs/development/postgres.md#choosing-the-timeline).
  */
 export type Term = bigint;
 
 export const TERM_NONE: Term = 0n;
 
-/** Timeline 1 is initdb's: no node leads under it. */
+/** initdb creates timeline 1, which never has a leader. */
 export const TERM_FIRST: Term = 2n;
 
 export const TERM_MAX: Term = (1n << 31n) - 1n;
 
-/** Timeline and LSN of the last complete WAL record: they order all logs (docs/development/protocol.md#terms-and-timelines). */
+/**
+ * Timeline and LSN of the last complete WAL record. Positions are totally ordered
+ * (docs/development/protocol.md#terms-and-timelines).
+ */
 export interface Position {
   readonly timeline: Term;
   readonly lsn: Lsn;
 }
 
-/** The position of a node without data, below every other. */
+/** The position of a node without data. Lower than every other position. */
 export const POSITION_EMPTY: Position = Object.freeze({ timeline: TERM_NONE, lsn: LSN_ZERO });
 
-/** Raft's "at least as up to date": the higher timeline, then the higher LSN. Negative, zero or positive. */
+/**
+ * Raft's "at least as up to date" comparison: by timeline, then by LSN. Returns a negative number, zero or a positive
+ * number.
+ */
 export function comparePositions(a: Position, b: Position): number {
   if (a.timeline !== b.timeline) return a.timeline < b.timeline ? -1 : 1;
   if (a.lsn !== b.lsn) return a.lsn < b.lsn ? -1 : 1;

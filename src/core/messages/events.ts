@@ -16,9 +16,11 @@ import type { Pooler } from "./poolers.js";
 import type { FoundPostgres, PostgresReport } from "./postgres.js";
 import type { ProbeReport } from "./probes.js";
 
-/** The time, and a random number for jitter. The loop hands in both, since the core reads no clock. */
+/**
+ * The current time and a random number for jitter. The main loop supplies both, so that the core stays deterministic.
+ */
 export interface Stamp {
-  /** Of a monotonic clock that counts suspended time. */
+  /** From a monotonic clock that includes suspended time. */
   readonly nowMs: number;
   /** Uniform in [0, 1). */
   readonly jitter: number;
@@ -30,9 +32,9 @@ export interface Unreachable {
 }
 
 export type Event =
-  /** Time has passed; nothing else happened. */
+  /** A timer expired. */
   | { readonly kind: "tick"; readonly lateMs?: number }
-  /** The first event of a sidecar that found its Postgres running. */
+  /** The first event of a sidecar that started while PostgreSQL was running. */
   | { readonly kind: "found"; readonly postgres: FoundPostgres }
   | { readonly kind: "peer_status"; readonly peer: NodeId; readonly status: NodeStatus }
   | { readonly kind: "peer_lost"; readonly peer: NodeId; readonly reason: string; readonly refused: boolean }
@@ -65,21 +67,23 @@ export type Event =
       readonly result: FollowResult | Unreachable;
     }
   | { readonly kind: "postgres"; readonly report: PostgresReport | ProbeReport }
-  /** An operator wants another leader, with the help of the present one (switchover) or without it (failover). */
+  /**
+   * An operator requests a leader change, with the current leader's cooperation (switchover) or without it (failover).
+   */
   | { readonly kind: "switchover" | "failover"; readonly call: string; readonly request: HandoverRequest }
-  /** An operator wants a Postgres that ran before Quorate to become the first leader. */
+  /** An operator requests that an existing, unmanaged PostgreSQL server become the first leader. */
   | { readonly kind: "adopt"; readonly call: string; readonly request: AdoptRequest }
-  /** An operator wants the Postgres of this node restarted. */
+  /** An operator requests a restart of this node's PostgreSQL server. */
   | { readonly kind: "restart"; readonly call: string; readonly request: RestartRequest }
-  /** An operator pauses or resumes elections; any node takes the order. */
+  /** An operator pauses or resumes elections. Any node accepts this request. */
   | { readonly kind: "set_pause"; readonly call: string; readonly paused: boolean }
-  /** An operator wants other rules; only an established leader changes them. */
+  /** An operator requests a ruleset change. Only an established leader performs it. */
   | { readonly kind: "change_rules"; readonly call: string; readonly request: RulesOrder }
-  /** An operator takes back an order that this node has under way. */
+  /** An operator cancels a request that is in progress on this node. */
   | { readonly kind: "cancel_order"; readonly call: string; readonly request: CancelRequest }
-  /** The poolers that listen to this node, whenever they or their answers change. */
+  /** The poolers connected to this node. Sent whenever they or their responses change. */
   | { readonly kind: "poolers"; readonly poolers: readonly Pooler[] }
-  /** The sidecar ends for good: it fences Postgres first. */
+  /** The sidecar shuts down, and fences PostgreSQL first. */
   | { readonly kind: "shutdown" }
-  /** The sidecar ends to be restarted: Postgres goes on, and the sidecar tells the others how long to wait for it. */
+  /** The sidecar exits for a planned restart. PostgreSQL keeps running, and the peers are notified how long to wait. */
   | { readonly kind: "leave"; readonly backWithinMs: number };

@@ -1,31 +1,31 @@
-/** The parts of a status that are for display only. No node acts on them. */
+/** The parts of a status that are for display only and affect no decision. */
 
 import type { Term } from "../log/position.js";
 import type { NodeId, RulesetNumber } from "../ruleset/ruleset.js";
 
-/** A change of the rules under way, for people: no node acts on it. */
+/** A ruleset change in progress. */
 export interface ChangeShown {
   readonly stage: string;
-  /** Null until it has one. */
+  /** Null until the ruleset has been numbered. */
   readonly number: RulesetNumber | null;
   readonly cause: string;
-  /** The cohort that is asked for. */
+  /** The requested members. */
   readonly cohort: readonly NodeId[];
-  /** Why it waits; empty if it does not. */
+  /** What the change is waiting for; empty if it is not waiting. */
   readonly waitsFor: string;
 }
 
-/** `synchronous_standby_names` of a leader. */
+/** The leader's `synchronous_standby_names`. */
 export interface Enforced {
   readonly names: string;
-  /** False: stricter than the rules ask for, as long as a change of them lasts. */
+  /** False if the setting is stricter than the rulesets require, as during a ruleset change. */
   readonly exact: boolean;
 }
 
-/** Consecutive parts of one change of leadership, in ms. */
+/** Durations of the consecutive phases of an election, in ms. */
 export interface ElectionPhases {
   readonly term: Term;
-  /** Wall clock when the coordinator began, in ms since 1970: for people and test programs, never for decisions. */
+  /** Unix time at which the coordinator started, in ms. For display and tests only, never for decisions. */
   readonly startedUnixMs: number;
   readonly detectMs: number;
   readonly recruitMs: number;
@@ -34,13 +34,13 @@ export interface ElectionPhases {
 }
 
 /**
- * What the looks at a leader's Postgres find for people alone: no node acts on it.
+ * Default results of the informational checks on the primary.
  *
- * A finding is a line here, the look that reports it, a line in `cluster.proto` and in `transport/wire/status.ts`, and its
- * name in JSON in `api/schemas.ts`. All else takes it along.
+ * To add a finding, add a field here, the check that reports it, a field in `cluster.proto` and in
+ * `transport/wire/status.ts`, and its JSON name in `api/schemas.ts`. All other code passes it through.
  */
 export const NOTHING_FOUND = Object.freeze({
-  /** Unlogged tables with rows, which the next start of Postgres empties. */
+  /** Number of non-empty unlogged tables. The next start of PostgreSQL truncates them. */
   unloggedTables: 0,
 });
 

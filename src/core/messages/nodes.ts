@@ -1,6 +1,6 @@
 /**
- * What nodes say to one another, as plain values. The transport turns them into protobuf and back,
- * refuses malformed ones at the edge, and refuses other clusters and protocol versions there too.
+ * Messages between sidecars, as plain values. The transport converts them to and from protobuf, and rejects malformed
+ * messages, other clusters and other protocol versions.
  */
 
 import type { History } from "../log/history.js";
@@ -11,7 +11,10 @@ import type { ChangeShown, ElectionPhases, Enforced, Findings } from "./informat
 import type { RejoinFacts, Room, SettingsSeen, Trouble } from "./postgres_facts.js";
 import type { Unadopted } from "./unadopted.js";
 
-/** One coordinator's try at a term. The nonce is drawn afresh for each try, so a restart is another attempt. */
+/**
+ * One coordinator's try at a term. Each attempt has a new nonce, so a restarted coordinator cannot continue an earlier
+ * one.
+ */
 export interface Attempt {
   readonly node: NodeId;
   readonly nonce: string;
@@ -21,18 +24,18 @@ export function sameAttempt(a: Attempt | null, b: Attempt | null): boolean {
   return a !== null && b !== null && a.node === b.node && a.nonce === b.nonce;
 }
 
-/** Who speaks. `systemIdentifier` is null while the speaker has no data. */
+/** The sender of a message. `systemIdentifier` is null while the sender has no data. */
 export interface Sender {
   readonly node: NodeId;
   readonly incarnation: Incarnation;
   readonly systemIdentifier: string | null;
 }
 
-/** An expected failure: a value, with a sentence for the operator. */
+/** An expected failure, with a message for the operator. */
 export interface Refusal {
   readonly code: RefusalCode;
   readonly reason: string;
-  /** The receiver's promise when it refused: lets a coordinator see that it was outbid. */
+  /** The receiver's promise at the time of the refusal, from which a coordinator detects that it was outbid. */
   readonly promise: Term;
 }
 
@@ -51,37 +54,40 @@ export type RefusalCode =
   | "cannot_lead"
   | "stopping";
 
-/** A promise, and the start of the sidecar that gave it: if a node forgets it and gives it again, its peers notice. */
+/**
+ * A promise, and the sidecar start that made it. If a node loses a promise and makes it again, its peers detect the
+ * mismatch.
+ */
 export interface PromiseMade {
   readonly term: Term;
   readonly sidecarStart: string;
 }
 
-/** Stands for a start of a sidecar that is not known. */
+/** Placeholder for an unknown sidecar start. */
 export const BOOT_UNKNOWN = "-";
 
-/** What the sender remembers of another node: the last promise that it saw of it. */
+/** The sender's record of another node: the last promise that it observed from that node. */
 export interface Seen extends PromiseMade {
   readonly node: NodeId;
   readonly incarnation: Incarnation;
-  /** Absent: the node has never moved, as far as is known. */
+  /** Absent if no relocation of the node is known. */
   readonly moved?: Move;
-  /** From a leader to a non-voter: what the non-voter must flush to vote again. */
+  /** From a leader to a non-voter: the LSN that the non-voter must flush to regain its vote. */
   readonly end: CatchUpEnd | null;
 }
 
 /**
- * A node has come to another place with its state file, or back to one. Of two copies the one with the higher number is the
- * node (docs/development/protocol.md#copied-nodes). The promise is one that it made for that alone: sidecars that know no moves see by it
- * that the other copy has forgotten something.
+ * A relocation: the node's state file is in a new location, or back in an earlier one. Of two instances, the one with
+ * the higher number is the node (docs/development/protocol.md#copied-nodes). The promise is made only for the
+ * relocation: from it, sidecars that do not track relocations detect that the other instance has lost a promise.
  */
 export interface Move extends PromiseMade {
   readonly number: number;
-  /** As `NodeConfig.place`. */
+  /** See `NodeConfig.place`. */
   readonly place: string;
 }
 
-/** The leader's flushed LSN, read after the leader had heard of this start of the non-voter's sidecar. */
+/** The leader's flush LSN, read after the leader learned of this start of the non-voter's sidecar. */
 export interface CatchUpEnd {
   readonly sidecarStart: string;
   readonly lsn: Lsn;
@@ -90,58 +96,68 @@ export interface CatchUpEnd {
 export interface RecruitRequest {
   readonly term: Term;
   readonly attempt: Attempt;
-  /** What the coordinator remembers of the receiver, which may have forgotten a promise. */
+  /** The coordinator's record of the receiver, which may have lost a promise. */
   readonly seen: Seen | null;
-  /** An operator adopts the data of this system: the receiver takes its Postgres over if it holds that. */
+  /**
+   * The system identifier of the data that an operator is adopting. A receiver that has this data takes over its
+   * PostgreSQL server.
+   */
   readonly adopts?: string;
   /**
-   * Whether the receiver may answer before it has replayed its WAL (docs/development/protocol.md#replay-lag). Absent: the coordinator runs
-   * an earlier version, which also ignores `partialRecord`.
+   * Whether the receiver may reply before it has replayed its WAL (docs/development/protocol.md#replay-lag). Absent if
+   * the coordinator runs an earlier version, which also ignores `partialRecord`.
    */
   readonly acceptsUnreplayed?: boolean;
 }
 
-/** The answer of a node that has promised the term, with its final position (docs/development/protocol.md#recruitment). */
+/**
+ * The reply of a node that has promised the term, with its final position (docs/development/protocol.md#recruitment).
+ */
 export interface RecruitAnswer {
   readonly position: Position;
-  /** Set if replay has come only this far. */
+  /** Set in an unreplayed reply: the LSN that replay has reached. */
   readonly replayLsn?: Lsn;
-  /** A part of a record follows the position, and its Postgres would send that on. */
+  /** A partial record follows the position, and PostgreSQL would forward it to cascading standbys. */
   readonly partialRecord?: boolean;
-  /** As of that position; with `replayLsn` they may be older. */
+  /** As of `position`. May be outdated if `replayLsn` is set. */
   readonly rulesets: readonly RulesetRecord[];
   readonly voter: boolean;
   readonly incarnation: Incarnation;
   readonly systemIdentifier: string | null;
-  /** Of a witness: where its log begins. A candidate that lacks more cannot take it from there. */
+  /** Witness only: the start of its WAL. A candidate that needs older WAL cannot catch up from it. */
   readonly walFrom?: Lsn;
-  /** Canonical text of the ruleset that this node would found a cluster with. */
+  /** Canonical text of the ruleset with which this node would bootstrap a cluster. */
   readonly initial: string;
-  /** The leases that this node granted to earlier leaders, as far as they still run. */
+  /** Unexpired leases that this node granted to earlier leaders. */
   readonly leases: readonly LeaseLeft[];
-  /** The last promises of this node, oldest first, this one included; empty if an older version did not keep them. */
+  /** This node's recent promises, oldest first, including this one. Empty if an older version did not store them. */
   readonly promises: readonly PromiseMade[];
-  /** What this node remembers of the others. */
+  /** This node's records of its peers. */
   readonly seen: readonly Seen[];
 }
 
-/** With each status a leader asks for a lease, and counts it from this stamp of its own monotonic clock. */
+/**
+ * A lease request, sent with each status of the leader. The lease counts from `stampMs` on the leader's monotonic
+ * clock.
+ */
 export interface LeaseAsk {
   readonly stampMs: number;
   readonly leaseMs: number;
 }
 
-/** A follower's answer: until `leaseMs` after the echoed stamp, by the leader's clock, it helps no other leader. */
+/**
+ * A follower's grant: it supports no other leader until `leaseMs` after the echoed timestamp, on the leader's clock.
+ */
 export interface LeaseGrant extends LeaseAsk {
   readonly leader: NodeId;
   readonly term: Term;
 }
 
-/** The rest of a granted lease, in ms from the moment of this message. */
+/** The remaining time of a granted lease, in ms from the time of this message. */
 export interface LeaseLeft {
-  /** Null: a leader from before the granter's sidecar started, which the granter has forgotten. */
+  /** Null if the lease was granted before the grantor's sidecar restarted, so that the holder is unknown. */
   readonly leader: NodeId | null;
-  /** The term it was granted under. With an unknown leader: that term or a lower one; 0 if an older version answers. */
+  /** The term of the grant. If the holder is unknown, an upper bound; 0 in a reply from an older version. */
   readonly term: Term;
   readonly ms: number;
 }
@@ -153,30 +169,36 @@ export interface PromoteRequest {
   readonly position: Position;
   /** Every ruleset that the recruitment had to satisfy. All are enforced until the leader's first record is decided. */
   readonly rulesInForce: readonly Ruleset[];
-  /** The newest ruleset, proposed again as number (term, 0). */
+  /** The newest ruleset, to be proposed again with number (term, 0). */
   readonly ruleset: Ruleset;
-  /** The newest proposal that the recruitment proved void, which the leader marks void first; null if there is none. */
+  /** The newest proposal that the recruitment proved void, or null. The leader writes its void marker first. */
   readonly voids: RulesetNumber | null;
-  /** There was no cluster yet. The candidate runs initdb if `position` is empty, and is adopted with its data if not. */
+  /**
+   * This election bootstraps the cluster. The candidate runs initdb if `position` is empty, and is adopted with its
+   * data otherwise.
+   */
   readonly founding: boolean;
   readonly recruited: readonly NodeId[];
-  /** Why the election was started, for the history. */
+  /** Why the election was started. Recorded in the history. */
   readonly cause: string;
-  /** Why the receiver was chosen, for the history; absent if an older version coordinates. */
+  /** Why the receiver was chosen. Recorded in the history; absent if the coordinator runs an older version. */
   readonly chosen?: string;
-  /** Leases that earlier leaders may still hold: the new leader is not established before they are over. */
+  /** Leases that earlier leaders may still hold. The new leader is not established until they expire. */
   readonly leases: readonly LeaseLeft[];
-  /** All nodes that were ever given up, if some are by this election: the first record of the leader names them. */
+  /** Set if this election force-removes nodes: all nodes ever force-removed. The leader's first record lists them. */
   readonly givenUp?: readonly NodeIdentity[];
-  /** The candidate may have a part of a record after the position. */
+  /** The candidate may have a partial record after its position. */
   readonly partialRecord?: boolean;
 }
 
-/** The receiver, a candidate, takes the log of another recruited node up to exactly this position, and stops again. */
+/**
+ * Asks the candidate to stream WAL from another recruited node up to exactly this position, and then stop replication
+ * again.
+ */
 export interface CatchUpRequest {
   readonly term: Term;
   readonly attempt: Attempt;
-  /** Has promised the term to the same attempt, and stands still at this position. */
+  /** A node that has promised the term to the same attempt, and has stopped replication at this position. */
   readonly source: NodeId;
   readonly position: Position;
 }
@@ -186,98 +208,113 @@ export interface FollowRequest {
   readonly attempt: Attempt;
   readonly leader: NodeId;
   readonly leaderIncarnation: Incarnation;
-  /** The receiver's incarnation in the ruleset: a wiped node has another one, and refuses (docs/development/protocol.md#h8). */
+  /**
+   * The receiver's incarnation in the ruleset. A wiped node has a different one, and refuses
+   * (docs/development/protocol.md#h8).
+   */
   readonly memberIncarnation: Incarnation;
-  /** Null until the leader is out of recovery. */
+  /** Null until the leader has left recovery. */
   readonly ready: { readonly history: History; readonly systemIdentifier: string } | null;
   /**
-   * Where the leader is promoted, and its timeline begins. A follower that is contained there connects while that
-   * happens. Null: the follower stands still until the leader is ready.
+   * The promotion position, where the leader's timeline begins. A follower at or before it connects during the
+   * promotion. If null, the follower keeps replication stopped until the leader is ready.
    */
   readonly beginsAt: Position | null;
 }
 
 export type PostgresState = "running" | "starting" | "stopped" | "cloning" | "rewinding" | "failed";
 
-/** What each sidecar tells all others, at each change and as a heartbeat. */
+/** The status that each sidecar sends to all peers, on every change and as a heartbeat. */
 export interface NodeStatus extends Findings {
   readonly node: NodeId;
   readonly incarnation: Incarnation;
-  /** Drawn at each start of the sidecar. */
+  /** A random value, generated at each start of the sidecar. */
   readonly sidecarStart: string;
   readonly systemIdentifier: string | null;
   readonly initial: string;
   readonly promise: Term;
-  /** The last promises of this node, oldest first; empty if an older version did not keep them. */
+  /** This node's recent promises, oldest first. Empty if an older version did not store them. */
   readonly promises: readonly PromiseMade[];
   readonly role: "leader" | "follower" | "none";
-  /** The term that it leads or follows under; 0 for neither. */
+  /** The term in which this node leads or follows; otherwise 0. */
   readonly term: Term;
   readonly leader: NodeId | null;
   readonly established: boolean;
-  /** Of a leader: it has checkpointed in its term. Before that `pg_rewind` does nothing (docs/development/postgres.md#trap-8). */
+  /**
+   * Leader only: it has checkpointed in its term. Until then `pg_rewind` has no effect
+   * (docs/development/postgres.md#trap-8).
+   */
   readonly checkpointed: boolean;
-  /** Of a follower: it receives WAL from the leader of its term. */
+  /** Follower only: it is receiving WAL from the leader of its term. */
   readonly streaming: boolean;
-  /** The last known position. Only the answer to a recruitment is final. */
+  /** The last known position. Only the position in a `Recruit` reply is final. */
   readonly position: Position;
   readonly rulesets: readonly RulesetRecord[];
   readonly voter: boolean;
   readonly whyNot: string | null;
   readonly postgres: PostgresState;
-  /** First-hand: the highest term that this node led, or was to lead, and leads no more; else 0. */
+  /**
+   * The highest term that this node led, or was elected to lead, and no longer leads; otherwise 0. Needs no
+   * confirmation.
+   */
   readonly ledUntil: Term;
-  /** Why it left office last, for people; absent: it has not, or its sidecar has started since. */
+  /** Why this node last stepped down, for display. Absent if it has not since its sidecar started. */
   readonly leftWhy?: string;
-  /** First-hand: no Postgres of this node serves as the leader of this term or a lower one; 0 if that is not known. */
+  /** This node has no server running as primary of this or a lower term; 0 if unknown. Needs no confirmation. */
   readonly fencedUntil: Term;
   /** The term whose leader this node suspects, or 0. */
   readonly suspects: Term;
-  /** Its sidecar ends now to be restarted, and is back within so many ms while Postgres goes on; else 0. */
+  /**
+   * Set before a planned sidecar restart, during which PostgreSQL keeps running: the time until it returns, in ms.
+   * Otherwise 0.
+   */
   readonly backWithinMs: number;
-  /** The term that this node is trying to win as a coordinator, or 0. */
+  /** The term for which this node is coordinating an election, or 0. */
   readonly electing: Term;
   readonly flushLsn: Lsn | null;
   readonly replayLsn: Lsn | null;
-  /** Of an established leader. */
+  /** Established leader only. */
   readonly quorumLsn: Lsn | null;
   readonly blocked: Blocked | null;
-  /** Of a leader, where there are leases. */
+  /** Leader only, if leases are enabled. */
   readonly leaseAsk: LeaseAsk | null;
-  /** Of a follower: the newest lease it has granted the leader it follows. */
+  /** Follower only: its latest grant to the leader that it follows. */
   readonly leaseGrant: LeaseGrant | null;
-  /** Of a leader: how long after the start of its term leases of earlier leaders end, at the latest; else 0. */
+  /** Leader only: the time from the start of its term until all leases of earlier leaders have expired. Otherwise 0. */
   readonly awaitsMs: number;
-  /** The newest order to pause or resume elections that it has heard of. */
+  /** The newest request to pause or resume elections that this node has received. */
   readonly pause: Pause;
-  /** What this node remembers of the others. */
+  /** This node's records of its peers. */
   readonly seen: readonly Seen[];
-  /** The last move of this node that it has heard of, its own or that of another copy. */
+  /** The last known relocation of this node, by this instance or by a duplicate. */
   readonly moved?: Move;
-  /** Of a leader, for people: the change of the rules under way. */
+  /** Leader only, for display: the ruleset change in progress. */
   readonly change: ChangeShown | null;
-  /** Of a leader, for people: what its Postgres makes commits wait for. */
+  /** Leader only, for display: its `synchronous_standby_names`. */
   readonly enforced: Enforced | null;
-  /** Settings that wait for a restart of its Postgres; absent if there are none, or none are known. */
+  /** Settings that are pending a restart of PostgreSQL. Absent if none are known. */
   readonly settings?: Pick<SettingsSeen, "pending" | "held">;
-  /** Its version takes every name of a node that this one takes; absent: only those of `isPlainName`. */
+  /** Capability: accepts every valid node name. If absent, only names that pass `isPlainName`. */
   readonly takesAnyName?: boolean;
-  /** Its version takes every policy, priorities, and `COHORT_MAX` members; absent: only rules of the first versions. */
+  /**
+   * Capability: supports all policies, priorities and `COHORT_MAX` members. If absent, only the rulesets of the
+   * earliest versions.
+   */
   readonly takesAnyRules?: boolean;
-  /** Its version knows records by which nodes are given up. */
+  /** Capability: understands records that force-remove nodes. */
   readonly knowsGivenUp?: boolean;
-  /** Its version knows rules with witnesses, and tells them by the WAL what the rules are. */
+  /** Capability: supports rulesets with witnesses, and sends rulesets to witnesses through the WAL. */
   readonly knowsWitnesses?: boolean;
-  /** It is a witness. */
+  /** Set if this node is a witness. */
   readonly witness?: WitnessLog;
   readonly unadopted?: Unadopted;
   /** Absent if there are none. */
   readonly troubles?: readonly Trouble[];
-  /** Absent until its disks were looked at, and from earlier versions. */
+  /** Absent before the first disk check, and from earlier versions. */
   readonly room?: Room;
-  /** Nodes that it could not follow if they led, since their Postgres does not let it in. Absent if there are none. */
+  /** Nodes that this node could not follow, because it cannot log in to their servers. Absent if there are none. */
   readonly unreached?: readonly NodeId[];
-  /** Of a follower: it takes no WAL because it is busy with what it has, mostly with its disk. */
+  /** Follower only: it is not receiving WAL because it is busy with earlier WAL, usually waiting for its disk. */
   readonly receiverBusy?: boolean;
   /** A health probe of this node's server fails or hangs, however briefly (docs/development/protocol.md#health-probes). */
   readonly cannotConnect?: boolean;
@@ -285,13 +322,13 @@ export interface NodeStatus extends Findings {
   readonly facts: NodeFacts;
 }
 
-/** What a witness keeps of the log. */
+/** The WAL that a witness retains. */
 export interface WitnessLog {
-  /** Where it begins; null while the witness has none. */
+  /** The start of the retained WAL; null while there is none. */
   readonly from: Lsn | null;
 }
 
-/** Why nothing happens now, for `status`. */
+/** Why the cluster cannot make progress. Shown by `quorate status`. */
 export interface Blocked {
   readonly code: string;
   readonly reason: string;
@@ -299,7 +336,7 @@ export interface Blocked {
   readonly nextStep: string;
 }
 
-/** What people want to see of a node: no node acts on it. */
+/** Information about a node, for display only. */
 export interface NodeFacts {
   readonly postgresVersion: string | null;
   readonly host: string;
@@ -308,13 +345,16 @@ export interface NodeFacts {
   readonly sidecarPid: number;
   readonly postmasterPid: number | null;
   readonly dataDir: string;
-  /** Phases of the last election this node coordinated or led, in ms. */
+  /** Phase durations of the last election that this node coordinated or won, in ms. */
   readonly phases: ElectionPhases | null;
   readonly rejoin: RejoinFacts | null;
-  /** By its configuration. Absent: it may lead, with the priority that a member has by default. */
+  /** From the node's configuration. If absent, the node is eligible and has the default priority. */
   readonly lead?: false;
   readonly priority?: number;
-  /** The locale that a new cluster would have, by its configuration. Absent: its host lacks it, or it has data, or does not say. */
+  /**
+   * The configured locale for a new cluster. Absent if the host lacks it, the node has data, or the node does not
+   * report it.
+   */
   readonly locale?: string;
   /** The version of Quorate that the sidecar runs. Sent since 0.2.0. */
   readonly quorateVersion?: string;
@@ -329,19 +369,19 @@ export type RecruitResult =
 
 export type PromoteResult = { readonly ok: true } | { readonly ok: false; readonly refusal: Refusal };
 
-/** `ok`: the candidate stands still at exactly the position asked for. */
+/** `ok` means that the candidate has stopped replication at exactly the requested position. */
 export type CatchUpResult = { readonly ok: true } | { readonly ok: false; readonly refusal: Refusal };
 
 export type FollowResult =
   | { readonly ok: true; readonly contained: boolean | null }
   | { readonly ok: false; readonly refusal: Refusal };
 
-/** The newest order to pause or resume elections. Each node keeps it in its state file, and tells the others. */
+/** The newest request to pause or resume elections. Each node persists it and propagates it to its peers. */
 export interface Pause {
   readonly paused: boolean;
-  /** Counts the changes: of two orders the higher number is the newer one, and equal numbers say the same. */
+  /** Incremented with each change. The higher number is newer, and equal numbers have the same `paused` value. */
   readonly number: number;
-  /** The node that took the order. */
+  /** The node that accepted the request. */
   readonly by: NodeId;
 }
 

@@ -1,6 +1,6 @@
 /**
- * What an operator may order, and the answers: another leader, a pause of elections, a restart of Postgres, other
- * rules.
+ * Administrative requests and their results: leader changes, pausing elections, PostgreSQL restarts and ruleset
+ * changes.
  */
 
 import type { Term } from "../log/position.js";
@@ -9,27 +9,29 @@ import type { NodeId, Ruleset, RulesetNumber } from "../ruleset/ruleset.js";
 import type { Enforced } from "./informational.js";
 import type { Pause } from "./nodes.js";
 
-/** Another leader: with the help of the present one (switchover), or without it (failover). */
+/** A leader change, with the current leader's cooperation (switchover) or without it (failover). */
 export interface HandoverRequest {
-  /** The node that is to lead; null: the best-placed one, except for the present leader. */
+  /** The node to promote. If null, the best-ranked node other than the current leader. */
   readonly to: NodeId | null;
-  /** After so many ms the order is refused if nothing was done yet. Else any node that can may lead. */
+  /**
+   * Timeout in ms. On expiry the request is refused if it has had no effect yet; otherwise any electable node may win.
+   */
   readonly deadlineMs: number;
-  /** Why, for the history. */
+  /** The reason, recorded in the history. */
   readonly cause: string;
-  /** Only of a switchover: transactions that run for too long are ended, and do not make the leader refuse. */
+  /** Switchover only: terminate long-running transactions instead of refusing the request. */
   readonly force?: boolean;
-  /** Only of a failover: members that never run again, without which no leader can be elected. */
+  /** Failover only: permanently lost members without which no leader can be elected. */
   readonly giveUp?: GiveUpRequest;
 }
 
 export interface GiveUpRequest {
   readonly nodes: readonly NodeId[];
-  /** Of the members that are left. Null: the present one if these can satisfy it, else `majority`. */
+  /** The policy for the remaining members. If null, the current policy if they can satisfy it, otherwise `majority`. */
   readonly policy: Policy | null;
 }
 
-/** Why an order was refused: nothing was done. */
+/** Why a request was refused. A refused request has had no effect. */
 export interface OrderRefusal {
   readonly code: OrderRefusalCode;
   readonly reason: string;
@@ -86,11 +88,11 @@ export type OrderRefusalCode =
   | "reload_under_way"
   | "needs_its_host";
 
-/** The answer to an order. `Done` is what came of it. */
+/** The result of a request. `Done` holds the details of a success. */
 export type OrderResult<Done extends object> =
   | ({ readonly kind: "done" } & Done)
   | { readonly kind: "refused"; readonly refusal: OrderRefusal }
-  /** It was begun, and its end is not known. */
+  /** The operation was started, and its outcome is unknown. */
   | { readonly kind: "unknown"; readonly reason: string; readonly nextStep: string };
 
 export interface Leads {
@@ -100,91 +102,98 @@ export interface Leads {
 
 export type HandoverResult =
   | OrderResult<Leads>
-  /** It was tried, and `leader` leads now instead. */
+  /** The leader change was attempted, but `leader` now leads instead of the target. */
   | ({ readonly kind: "failed"; readonly reason: string } & Leads);
 
-/** Adopt the Postgres that ran before Quorate: the order goes to the node with the primary. */
+/** Adopts an existing, unmanaged PostgreSQL cluster. Sent to the node that has the primary. */
 export interface AdoptRequest {
-  /** Touch nothing, and answer with the plan. */
+  /** Return the plan without changing anything. */
   readonly dryRun: boolean;
-  /** Unlogged tables may be emptied: every start as a standby does that. */
+  /** Accept that unlogged tables are truncated, as on every start as a standby. */
   readonly emptyUnlogged: boolean;
-  /** Writes may stop until so many empty nodes have cloned that the policy is satisfied. */
+  /** Accept write downtime until enough empty nodes have been cloned to satisfy the policy. */
   readonly waitForClones: boolean;
-  /** How long the operator waits for the new leader. The adoption goes on after that. */
+  /** How long the operator waits for the new leader. The adoption continues after this timeout. */
   readonly deadlineMs: number;
   readonly cause: string;
 }
 
-/** What becomes of each node. */
+/** The planned role of each node. */
 export interface AdoptionPlan {
   readonly leader: NodeId;
   readonly systemIdentifier: string;
   readonly term: Term;
   readonly nodes: readonly { readonly id: NodeId; readonly does: "leads" | "follows" | "clones" }[];
-  /** What a person has to do before. Absent: nothing. */
+  /** Manual steps required before the adoption. Absent if there are none. */
   readonly toDo?: readonly { readonly reason: string; readonly nextStep: string }[] | undefined;
 }
 
 export type AdoptResult =
   | Exclude<HandoverResult, { readonly kind: "refused" }>
-  /** To a dry run: the order would be refused now, and this happens once all is done that the plan names. */
+  /** In a dry run, `plan` describes the adoption that will be possible once its manual steps are done. */
   | { readonly kind: "refused"; readonly refusal: OrderRefusal; readonly plan?: AdoptionPlan | undefined }
-  /** The answer to a dry run. */
+  /** The result of a dry run. */
   | { readonly kind: "planned"; readonly plan: AdoptionPlan };
 
 export interface PauseResult {
   readonly pause: Pause;
 }
 
-/** A restart of the Postgres of the node that is asked, which brings its present settings into force. */
+/** Restarts the receiving node's PostgreSQL server, which applies pending settings. */
 export interface RestartRequest {
-  /** Restart although commits wait meanwhile, or although other nodes should restart first. */
+  /** Restart even if commits would block, or if other nodes should restart first. */
   readonly force: boolean;
-  /** Restart only if a setting waits for it. */
+  /** Restart only if a setting is pending a restart. */
   readonly pendingOnly: boolean;
   /**
-   * After so many ms the order is refused if nothing was done yet. Else the operator hears that the outcome is unknown.
+   * Timeout in ms. On expiry the request is refused if it has had no effect yet; otherwise the outcome is reported as
+   * unknown.
    */
   readonly deadlineMs: number;
   readonly cause: string;
 }
 
 export type RestartResult =
-  /** Postgres was restarted, and streams or leads. `handedOver`: this node led when the order came. */
+  /**
+   * PostgreSQL was restarted, and is streaming or leading. `handedOver` is set if this node was the leader when the
+   * request arrived.
+   */
   | OrderResult<Leads & { readonly handedOver: boolean }>
-  /** Nothing was done: the restart was wanted only if a setting waits for it, and none does. */
+  /** `pendingOnly` was set and no setting is pending a restart. */
   | { readonly kind: "not_needed" };
 
-/** `unknown`: the leader left office before the mark or the void was durable. Its successor finishes the change or voids it. */
+/**
+ * `unknown` means that the leader stepped down before the decided or void marker was durable. Its successor completes
+ * or voids the change.
+ */
 export type ChangeResult =
   | OrderResult<{ readonly number: RulesetNumber }>
-  /** The change was written, or may have been, and its void is durable: no leader ever decides it. */
+  /** The proposal may have been written, but its void marker is durable, so no leader will ever decide it. */
   | { readonly kind: "voided"; readonly refusal: OrderRefusal }
-  /** The answer to a dry run. */
+  /** The result of a dry run. */
   | { readonly kind: "planned"; readonly plan: RulesPlan };
 
-/** The rules before and after a change, and what the leader's Postgres makes commits wait for under them. */
+/** The rulesets before and after a change, and the `synchronous_standby_names` for each. */
 export interface RulesPlan {
   readonly before: Ruleset;
   readonly after: Ruleset;
-  /** `joint`: while the change lasts. Null: Postgres cannot enforce them. */
+  /** `joint` applies during the change. Null if PostgreSQL cannot enforce the ruleset. */
   readonly enforced: Readonly<Record<"before" | "joint" | "after", Enforced | null>>;
-  /** Why the change could not begin now; null if it could. */
+  /** Why the change could not start now; null if it could. */
   readonly refusal: OrderRefusal | null;
 }
 
-/** Other rules in one step: the policy, what the rules say of members, and members that join or go. */
+/** An atomic ruleset change: the policy, member attributes, and members to add or remove. */
 export interface RulesOrder extends CohortOrder {
-  /** Null keeps the present policy. */
+  /** Null keeps the current policy. */
   readonly policy: Policy | null;
-  /** Members that change, also among those that join. */
+  /** Attribute changes for existing or joining members. */
   readonly members: readonly MemberOrder[];
-  /** Change nothing, and answer with the plan. */
+  /** Return the plan without changing anything. */
   readonly dryRun: boolean;
 }
 
-/** What the rules are to say of a member. Null keeps the present value. */
+/** New attributes of a member. Null keeps the current value. */
 export interface MemberOrder {
   readonly id: NodeId;
   readonly labels: Readonly<Record<string, string>> | null;
@@ -195,15 +204,15 @@ export interface MemberOrder {
 export interface CohortOrder {
   readonly join: readonly string[];
   readonly remove: readonly string[];
-  /** How long to wait for the new quorum to be connected and caught up, in ms; 0 to be refused at once. */
+  /** How long to wait for the new quorum to connect and catch up, in ms. With 0 the request is refused instead. */
   readonly waitMs: number;
-  /** Why, for the history. */
+  /** The reason, recorded in the history. */
   readonly cause: string;
 }
 
-/** Take back the orders that a node has under way, as far as that is still possible. */
+/** Cancels the requests in progress on a node, where still possible. */
 export interface CancelRequest {
-  /** Only the order that was given with this cause; null: all. */
+  /** Cancel only the request with this cause. Null cancels all. */
   readonly cause: string | null;
 }
 
@@ -212,22 +221,22 @@ export interface CancelResult {
 }
 
 export interface CancelledOrder {
-  /** What was ordered and why, for people. */
+  /** Description of the request and its reason, for display. */
   readonly order: string;
   readonly takenBack: boolean;
-  /** Why the order goes on; empty if it was taken back. */
+  /** Why the request continues; empty if it was cancelled. */
   readonly reason: string;
 }
 
-/** Reads its own configuration again. */
+/** Makes a sidecar reload its configuration. */
 export interface ReloadRequest {
-  /** Even if Postgres starts anew on a leader, or another member is away. */
+  /** Reload even if this restarts the primary, or if another member is down. */
   readonly force: boolean;
   readonly cause: string;
 }
 
 export type ReloadResult =
-  /** The configuration is right, and the sidecar begins anew with it. */
+  /** The configuration is valid, and the sidecar is restarting with it. */
   { readonly kind: "begun" } | { readonly kind: "refused"; readonly refusal: OrderRefusal };
 
 /**

@@ -1,23 +1,26 @@
 import type { Trouble } from "./postgres_facts.js";
 
-/** A pooler whose agent listens to this node, and what it has said last. */
+/** A pooler whose agent is connected to this node, and its latest report. */
 export interface Pooler {
-  /** As people know it: the host that it runs on. */
+  /** Display name: the host on which the pooler runs. */
   readonly name: string;
-  /** Null: it was not asked to hold its clients yet. */
+  /** Null until the pooler has been asked to pause its clients. */
   readonly answer: PoolerAnswer | null;
-  /** What its agent has found wrong with it. Absent: nothing, or the agent does not report problems. */
+  /** Problems that the agent has detected. Absent if there are none, or if the agent does not report problems. */
   readonly problems?: readonly Trouble[];
 }
 
-/** Answers no question, so the pooler counts as silent. An agent sends it to withdraw an answer, or to report problems alone. */
+/**
+ * Matches no request, so the pooler counts as unresponsive. An agent sends it to withdraw a response, or to report only
+ * problems.
+ */
 export const NO_ANSWER: PoolerAnswer = { askedMs: 0, held: false, running: "" };
 
 export interface PoolerAnswer {
-  /** When the leader asked, which tells its questions apart. */
+  /** The time of the leader's request, which identifies that request. */
   readonly askedMs: number;
-  /** No transaction runs behind it any more, and none begins. */
+  /** No transaction is running through the pooler, and none can start. */
   readonly held: boolean;
-  /** What still runs, for people; empty if that is not known. */
+  /** Description of what is still running; empty if unknown. */
   readonly running: string;
 }

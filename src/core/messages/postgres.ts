@@ -15,136 +15,147 @@ import type {
 } from "./postgres_facts.js";
 import type { Unadopted } from "./unadopted.js";
 
-/** Names one operation on the local Postgres; its report carries the number back. */
+/** Identifies an operation on the local PostgreSQL server. The operation's report carries the same number. */
 export type OpId = number;
 
 /**
- * Operations on the local Postgres. Those that `StepContext.operate` starts run one at a time, in order, and each
- * reports with its operation number. Those that `StepContext.background` starts run beside them.
+ * Operations on the local PostgreSQL server. Those started by `StepContext.operate` run one at a time, in order, and
+ * each reports with its operation number. Those started by `StepContext.background` run concurrently.
  */
 export type PostgresAction =
   /**
-   * Make Postgres a standby that receives nothing, then report its final position. A stopped one is started safely, and
-   * a primary is fenced first.
+   * Make PostgreSQL a standby with replication stopped, then report its final position. A stopped server is started
+   * safely, and a primary is fenced first.
    */
   | {
       readonly kind: "revoke";
       /**
-       * The names that a promotion under the recruited term would need: set already here, so that the promotion need
-       * not wait.
+       * The setting that a promotion in the recruited term would need. Applied in advance, so that the promotion need
+       * not wait for it.
        */
       readonly syncStandbyNames: string | null;
-      /** They connect while this node is promoted, if it is: each gets a slot already here. */
+      /** The nodes that would connect during this node's promotion. Their slots are created in advance. */
       readonly followers: readonly NodeIdentity[];
-      /** Start it again from its last whole record, if it has a `partialRecord` or `emptyTimelines` behind that. */
+      /** Restart from the last complete record if a `partialRecord` or `emptyTimelines` follow it. */
       readonly afresh?: true;
-      /** If replay is far behind, report the position at once, with a `replayLsn`. Then `replay_ended` follows. */
+      /** With large replay lag, report the position immediately, with a `replayLsn`. `replay_ended` follows later. */
       readonly acceptsUnreplayed?: true;
     }
   /**
-   * Stream from this leader under this term. Only after `revoke`, and only if contained in the leader's history. `begins`:
-   * where the leader's timeline begins, if this node's log ends exactly there; else null.
+   * Stream from this leader in this term. Allowed only after `revoke`, and only if the position is contained in the
+   * leader's history. `begins` is the start of the leader's timeline if this node's WAL ends exactly there, and
+   * otherwise null.
    */
   | {
       readonly kind: "follow";
       readonly leader: NodeId;
       readonly term: Term;
       readonly begins: Lsn | null;
-      /** The interim receiver streams from this position, until a walreceiver can (docs/development/protocol.md#replay-lag). */
+      /**
+       * The interim receiver streams from this position until a walreceiver can take over
+       * (docs/development/protocol.md#replay-lag).
+       */
       readonly interimFrom?: Position;
     }
   /**
-   * From a standstill: stream from this node, which stands still too, up to exactly this position. Then stand still and
-   * report. Fails as soon as the source says that it has removed the WAL.
+   * Stream from the source up to exactly this position, then stop replication and report. Both nodes must have stopped
+   * replication. Fails as soon as the source reports that the WAL has been removed.
    */
   | { readonly kind: "catch_up"; readonly source: NodeId; readonly term: Term; readonly position: Position }
-  /** End a `catch_up` under way: Postgres stands still where it is, and reports that. */
+  /** Cancel a running `catch_up`. PostgreSQL stops replication at its current position, which is reported. */
   | { readonly kind: "cancel_catch_up" }
   /**
-   * Become leader of `term` with these names in force before the promotion. `founding` without a position runs initdb
-   * first.
+   * Apply `syncStandbyNames`, then promote to primary of `term`. A bootstrap with an empty position runs initdb first.
    */
   | {
       readonly kind: "promote";
       readonly term: Term;
-      /** The position since `revoke`, which must not have moved. Empty when founding from nothing. */
+      /** The position reported by `revoke`, which must not have changed. Empty when bootstrapping without data. */
       readonly position: Position;
       readonly syncStandbyNames: string;
-      /** The followers that get a slot before any of them dials. All other slots end. */
+      /** The followers whose slots are created before any of them connects. All other slots are dropped. */
       readonly followers: readonly NodeIdentity[];
       readonly founding: boolean;
     }
-  /** Write a ruleset record; the founding one makes the roles and the schema in the same transaction. */
+  /** Write a ruleset record. The bootstrap record creates the roles and the schema in the same transaction. */
   | {
       readonly kind: "write_record";
       readonly term: Term;
       readonly record: RulesetRecord;
       /**
-       * Oldest first. If one of these proposals is missing in the table, all are written before the record, in its
-       * transaction.
+       * Oldest first. If one of these proposals is missing from the table, all are rewritten before the record, in the
+       * same transaction.
        */
       readonly recordsInForce: readonly RulesetRecord[];
       readonly founding: boolean;
-      /** Founding from data: the superuser keeps its password. */
+      /** Bootstrap from existing data: the superuser keeps its password. */
       readonly adopted?: true;
       readonly cause: string;
     }
   | { readonly kind: "set_door"; readonly open: boolean }
   /**
-   * Of a leader: shut the door, and end each session once no commit of its own waits for the quorum. Followers stream
-   * on. Reports a shut door, or fails at the deadline, in ms.
+   * Leader only: reject new clients, and terminate each session once it has no commit waiting for the quorum. Followers
+   * keep streaming. Reports that client access is closed, or fails after `deadlineMs`.
    */
   | { readonly kind: "drain"; readonly deadlineMs: number }
   /**
-   * Put names in force on a running leader, and wait until every walsender has loaded them (docs/development/postgres.md#trap-15).
+   * Apply `synchronous_standby_names` on a running primary, and wait until every walsender has loaded it
+   * (docs/development/postgres.md#trap-15).
    */
   | { readonly kind: "set_names"; readonly syncStandbyNames: string }
   /**
-   * Serve exactly these followers: make the slots that are missing, and end the slots and connections of all others,
-   * also those of another incarnation under the same name. None of the others gets in again in this term.
+   * Serve exactly these followers. Creates missing slots, and drops the slots and connections of all other nodes,
+   * including other incarnations of the same name. Those nodes cannot reconnect in this term.
    */
   | { readonly kind: "set_followers"; readonly followers: readonly NodeIdentity[] }
-  /** Grow a clone of `source` beside the data, in the background. Without a source, of the leader. */
+  /** Build a clone of `source` (default: the leader) beside the data directory, in the background. */
   | { readonly kind: "clone"; readonly leader: NodeId; readonly source?: NodeId; readonly term: Term }
   | { readonly kind: "cancel_clone" }
-  /** Put the finished clone in the place of the data; the old data stays beside it. `keepDamaged`: for good. */
+  /**
+   * Replace the data directory with the finished clone, and keep the old one beside it; permanently if `keepDamaged` is
+   * set.
+   */
   | { readonly kind: "swap"; readonly term: Term; readonly keepDamaged?: true }
   | { readonly kind: "discard_old" }
   /**
-   * From a standstill: rewind the data in place to where it diverged from the leader's. Until it reports `rewound`, the
-   * data is no log, and Postgres is never started on it.
+   * With replication stopped, rewind the data in place to where it diverged from the leader. Until `rewound` is
+   * reported, the data has no valid position and PostgreSQL is never started on it.
    */
   | { readonly kind: "rewind"; readonly leader: NodeId; readonly term: Term }
   | { readonly kind: "fence" }
-  /** Of a standby: stop Postgres cleanly, and fence it if that takes too long. */
+  /** Standby only: shut down PostgreSQL cleanly, and fence it if that times out. */
   | { readonly kind: "stop" }
-  /** Go on with the Postgres that was found running. No report. */
+  /** Reattach to the server that was running when the sidecar started. Produces no report. */
   | { readonly kind: "adopt"; readonly followers: readonly NodeIdentity[] }
-  /** Fence with SIGKILL at once. Operations under way fail by it. Reports `gone` and nothing else. */
+  /** Fence immediately with SIGKILL, which makes running operations fail. Reports only `gone`. */
   | { readonly kind: "emergency_fence" }
-  /** `closely`: also look as soon as the connection of a follower ends, since commits may wait for that one. */
+  /** With `closely`, also poll as soon as a follower disconnects, because commits may depend on that follower. */
   | {
       readonly kind: "observe";
       readonly everyMs: number;
       readonly as: "leader" | "follower" | "idle";
       readonly closely: boolean;
     }
-  /** Write a small WAL record: commits may wait for it after a follower has reconnected (docs/development/postgres.md#trap-13). */
-  | { readonly kind: "write_wal_heartbeat" }
   /**
-   * Checkpoint; on a standby, make a restartpoint. Reports `checkpointed` when it is done, and nothing if it failed.
+   * Write a small WAL record. After a follower reconnects, commits may block until one is written
+   * (docs/development/postgres.md#trap-13).
    */
+  | { readonly kind: "write_wal_heartbeat" }
+  /** Run a checkpoint, or a restartpoint on a standby. Reports `checkpointed` on success, and nothing on failure. */
   | { readonly kind: "checkpoint" };
 
-/** What the local Postgres reports. The report of an operation carries its number, so that a late one is recognised. */
+/**
+ * Reports from the local PostgreSQL server. An operation's report carries its number, so that a stale one can be
+ * recognized.
+ */
 export type PostgresReport =
   | KeeperReport
   | LeaderReport
   | { readonly kind: "observed"; readonly observation: Observation }
-  /** Not asked for: Postgres has not answered a query for so long. The next `observed` ends it. */
+  /** Unsolicited: a query has had no response for `ms`. The next `observed` clears this condition. */
   | { readonly kind: "unanswered"; readonly ms: number };
 
-/** Reports that belong to a term in office. */
+/** Reports that concern a leader's term. */
 export type LeaderReport =
   | {
       readonly kind: "promoted";
@@ -155,19 +166,19 @@ export type LeaderReport =
   | { readonly kind: "record_written"; readonly op: OpId; readonly lsn: Lsn }
   | { readonly kind: "checkpointed"; readonly op: OpId }
   /**
-   * Not asked for: the newest records of the leader's table of rulesets, oldest first; none if a user has dropped it.
+   * Unsolicited: the newest records in the leader's ruleset table, oldest first. Empty if a user has dropped the table.
    */
   | { readonly kind: "records_seen"; readonly records: readonly RulesetRecord[] }
   | { readonly kind: "followers_set"; readonly op: OpId }
-  /** Not asked for: other passwords are in force than before. They themselves never reach the core. */
+  /** Unsolicited: the passwords have changed. The passwords themselves never reach the core. */
   | { readonly kind: "passwords_changed" };
 
-/** Reports about the Postgres itself, whatever its role. */
+/** Reports about the server itself, in any role. */
 export type KeeperReport =
   | {
       /**
-       * Postgres stands still. After `caught_up` it is at the position asked for, unless the source had less or it was
-       * cancelled.
+       * Replication is stopped. After `caught_up` the position is the requested one, unless the source had less WAL or
+       * the catch-up was cancelled.
        */
       readonly kind: "revoked" | "caught_up";
       readonly op: OpId;
@@ -176,19 +187,22 @@ export type KeeperReport =
       readonly systemIdentifier: string;
       readonly door: "open" | "shut";
       /**
-       * Behind the position there is a part of one more record, and its rest would be in a later segment. Postgres asks each
-       * leader for that (docs/development/protocol.md#partial-wal-records).
+       * A partial record follows the position, and its remainder would be in a later segment. PostgreSQL requests that
+       * segment from every leader (docs/development/protocol.md#partial-wal-records).
        */
       readonly partialRecord?: true;
-      /** The walreceiver got WAL beyond the position, however little. PostgreSQL would send it on to its own standbys. */
+      /** The walreceiver received some WAL beyond the position. PostgreSQL would forward it to cascading standbys. */
       readonly receivedMore?: true;
-      /** Replay has come only this far, and `rulesets` are as of this LSN. */
+      /** Set if replay has reached only this LSN. `rulesets` are then as of this LSN. */
       readonly replayLsn?: Lsn;
-      /** Postgres may have taken over one of these timelines, and holds no record of it. Then it follows no leader without it. */
+      /**
+       * PostgreSQL may have switched to one of these timelines without having a record of it. It then cannot follow a
+       * leader that lacks that timeline.
+       */
       readonly emptyTimelines?: readonly Term[];
-      /** How this node could rejoin if it has diverged; absent if that was not looked at. */
+      /** How this node could rejoin if it has diverged; absent if not checked. */
       readonly rejoinOptions?: RejoinOptions;
-      /** Of a witness: where its log begins. */
+      /** Witness only: the start of its WAL. */
       readonly walFrom?: Lsn;
     }
   | { readonly kind: "following"; readonly op: OpId }
@@ -199,14 +213,14 @@ export type KeeperReport =
       readonly kind: "clone_progress" | "rewind_progress";
       readonly op: OpId;
       readonly percent: number;
-      /** For people. */
+      /** For display. */
       readonly progress?: CopyProgress;
     }
   | { readonly kind: "swapped"; readonly op: OpId }
-  /** Postgres is stopped again. The next `revoked` tells its position. */
+  /** PostgreSQL is stopped. The next `revoked` reports its position. */
   | { readonly kind: "rewound"; readonly op: OpId }
   | { readonly kind: "fenced" | "stopped"; readonly op: OpId }
-  /** `data`: what the operation left behind. A founding that failed may have made a directory. */
+  /** `data` is the state of the data directory afterwards. A failed bootstrap may have created one. */
   | {
       readonly kind: "failed";
       readonly op: OpId;
@@ -216,44 +230,44 @@ export type KeeperReport =
       readonly sourceIsCorrupt?: boolean;
       readonly walDamage?: WalDamage;
     }
-  /** Not asked for: the replay that a `revoked` did not wait for has ended. */
+  /** Unsolicited: replay has finished after an unreplayed `revoked`. */
   | { readonly kind: "replay_ended" }
-  /** Not asked for: the settings that wait for a restart, whenever they change. */
+  /** Unsolicited, on every change: the settings that are pending a restart. */
   | { readonly kind: "settings_seen"; readonly settings: SettingsSeen }
-  /** Not asked for: all troubles of this node, whenever they change. */
+  /** Unsolicited, on every change: all problems of this node. */
   | { readonly kind: "troubles_seen"; readonly troubles: readonly Trouble[] }
-  /** Not asked for: the room on the disks of this node, whenever it changes. */
+  /** Unsolicited, on every change: the free disk space of this node. */
   | { readonly kind: "room_seen"; readonly room: Room }
-  /** Not asked for: the nodes whose Postgres does not let this one in, whenever they change. */
+  /** Unsolicited, on every change: the nodes to whose servers this node cannot log in. */
   | { readonly kind: "reach_seen"; readonly unreached: readonly NodeId[] }
-  /** Not asked for: another look at a Postgres that is not adopted yet. */
+  /** Unsolicited: a new inspection of an unmanaged server. */
   | { readonly kind: "unadopted_seen"; readonly unadopted: Unadopted }
-  /** Not asked for: what a look at a leader's Postgres has found, whenever that changes. */
+  /** Unsolicited, on every change: the results of the informational checks on the primary. */
   | { readonly kind: "found"; readonly findings: Partial<Findings> }
-  /** Not asked for: the postmaster is gone, or the sidecar's session ended and no other could be opened. */
+  /** Unsolicited: the postmaster has exited, or the sidecar's session ended and a new one could not be opened. */
   | { readonly kind: "exited"; readonly reason: string }
-  /** Not asked for: every process of the postmaster that exited has ended too, so no client is served any more. */
+  /** Unsolicited: all children of the exited postmaster have exited too, so no client is being served. */
   | { readonly kind: "gone" };
 
-/** One look at the running Postgres. */
+/** The result of polling the running server once. */
 export interface Observation {
   readonly flushLsn: Lsn;
   readonly replayLsn: Lsn | null;
-  /** Null of a witness. */
+  /** Null on a witness. */
   readonly postmasterPid: number | null;
-  /** Of a standby: whether it streams from the leader that it was told to follow. */
+  /** Standby only: whether it is streaming from the leader that it was configured to follow. */
   readonly streaming: boolean;
-  /** Of a standby: what receives its WAL is at work or waits for the disk, and not for its leader. */
+  /** Standby only: its WAL receiver is working or waiting for the disk, rather than waiting for the leader. */
   readonly receiverBusy: boolean;
-  /** Of a primary: synchronous_standby_names as loaded; null of a standby. */
+  /** The `synchronous_standby_names` loaded by a primary; null on a standby. */
   readonly syncStandbyNames: string | null;
-  /** Of a primary: the connections that stream from it, by application name. */
+  /** Primary only: its replication connections, by application name. */
   readonly senders: readonly SenderSeen[];
-  /** Of a standby: the ruleset records that it has replayed; null if they were not looked at. */
+  /** Standby only: the ruleset records that it has replayed; null if they were not read. */
   readonly rulesets: readonly RulesetRecord[] | null;
-  /** Of a witness: where its log begins. */
+  /** Witness only: the start of its WAL. */
   readonly walFrom?: Lsn;
-  /** Of a witness: its leader sends WAL, and its disk does not take it. */
+  /** Witness only: the leader is sending WAL that cannot be written to disk. */
   readonly cannotWrite?: true;
 }
 
@@ -264,31 +278,34 @@ export interface SenderSeen {
   readonly pid: number;
 }
 
-/** A Postgres that ran when the sidecar started: the same process that an earlier sidecar of this node had started. */
+/**
+ * A server that was running when the sidecar started, and is the same process that an earlier sidecar of this node
+ * started.
+ */
 export interface FoundPostgres {
   readonly postmasterPid: number;
   readonly systemIdentifier: string;
-  /** As a connection attempt of a client would find it. */
+  /** As a connecting client would experience it. */
   readonly door: "open" | "shut";
-  /** Of the timeline that it writes or receives. */
+  /** The history of the timeline that it writes or receives. */
   readonly history: History;
   readonly flushLsn: Lsn;
-  /** All records of its table of rulesets, oldest first; of a standby, those it has replayed. */
+  /** All records in its ruleset table, oldest first. On a standby, those replayed so far. */
   readonly rulesets: readonly RulesetRecord[];
   readonly as: FoundPrimary | FoundStandby;
 }
 
 export interface FoundPrimary {
   readonly kind: "primary";
-  /** `synchronous_standby_names` as a fresh connection shows it. */
+  /** `synchronous_standby_names` as shown by a new connection. */
   readonly syncStandbyNames: string;
-  /** The connections that stream from it. */
+  /** Its replication connections. */
   readonly senders: readonly SenderSeen[];
-  /** What the previous sidecar, or its fuse, wrote down; null if there is no record. */
+  /** The record written by the previous sidecar or its fencing watchdog, or null. */
   readonly left: RestartRecord | null;
 }
 
-/** It streams from this leader, under this term. */
+/** A standby that is streaming from this leader in this term. */
 export interface FoundStandby {
   readonly kind: "standby";
   readonly leader: NodeId;

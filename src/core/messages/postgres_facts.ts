@@ -1,59 +1,60 @@
 /**
- * What the adapter tells of the local Postgres beyond its log: how it rejoins, and which settings wait for a restart.
+ * What the PostgreSQL adapter reports besides WAL positions, such as rejoin progress and settings pending a restart.
  */
 
 import type { Term } from "../log/position.js";
 import type { NodeId, RulesetNumber } from "../ruleset/ruleset.js";
 import type { Unadopted } from "./unadopted.js";
 
-/** How this node rejoined, or does now: for people, no node acts on it. */
+/** How this node rejoined, or is rejoining. For display only. */
 export interface RejoinFacts {
   readonly term: Term;
   readonly method: "stream" | "rewind" | "clone";
   readonly ms: number;
   /** 0 to 100, while a clone or a rewind runs. */
   readonly percent: number | null;
-  /** The clone or the rewind that is under way or about to begin. */
+  /** The clone or rewind that is running or about to start. */
   readonly work: RejoinWork | null;
 }
 
-/** What a clone or a rewind does now. */
+/** The progress of a clone or rewind. */
 export interface RejoinWork extends CopyProgress {
   readonly source: NodeId;
-  /** From 1; each one before it failed within the last hour. */
+  /** Starts at 1. All earlier attempts failed within the last hour. */
   readonly attempt: number;
-  /** Why streaming alone would not do. */
+  /** Why streaming replication alone is not sufficient. */
   readonly reason: string;
 }
 
-/** `waiting`: for the source; `waiting_for_turn`: other nodes clone from it now; `replaying`: after a rewind. */
+/**
+ * `waiting`: for the source. `waiting_for_turn`: other nodes are cloning from the source. `replaying`: after a rewind.
+ */
 export type CopyPhase = "waiting" | "waiting_for_turn" | "waiting_for_checkpoint" | "copying" | "syncing" | "replaying";
 
-/** Null where a value is not known. The total is an estimate: more may come. */
+/** Unknown values are null. The total is an estimate and may grow. */
 export interface CopyProgress {
   readonly phase: CopyPhase;
   readonly bytes: number | null;
   readonly totalBytes: number | null;
-  /** Over the last seconds. */
+  /** Averaged over the last few seconds. */
   readonly bytesPerS: number | null;
-  /** Time left to copy, at that pace. */
+  /** Estimated remaining time at that rate. */
   readonly leftMs: number | null;
 }
 
-/** Before anything was copied. */
 export function nothingCopied(phase: CopyPhase): CopyProgress {
   return { phase, bytes: null, totalBytes: null, bytesPerS: null, leftMs: null };
 }
 
-/** A setting that takes effect only at the next start of Postgres. Values as Postgres shows them. */
+/** A setting that takes effect only at the next start of PostgreSQL. Values are formatted as PostgreSQL shows them. */
 export interface PendingSetting {
   readonly name: string;
-  /** The value in force. */
+  /** The value currently in effect. */
   readonly from: string;
   readonly to: string;
 }
 
-/** A setting that a user has written somewhere, and that a restart would not put in force either. */
+/** A setting that a user has configured, but that even a restart would not apply. */
 export interface HeldSetting {
   readonly name: string;
   readonly wanted: string;
@@ -62,29 +63,29 @@ export interface HeldSetting {
 }
 
 /**
- * What works now, and will fail at the next failover, start or backup; or a part of the configuration that was refused.
- * A node that has one makes its cluster degraded, but for a few that nobody can end: `isOnlyWarning`.
+ * A condition that would affect the next failover, restart or backup, or a part of the configuration that was rejected.
+ * A problem makes the cluster degraded, except for a few that cannot be fixed (`isOnlyWarning`).
  */
 export interface Trouble {
-  /** A snake_case word for programs. */
+  /** Machine-readable code in snake_case. */
   readonly code: string;
-  /** One sentence: what is wrong. */
+  /** One sentence that describes the problem. */
   readonly text: string;
-  /** What to do about it. */
+  /** A hint on how to fix it. */
   readonly next: string;
 }
 
 export interface SettingsSeen {
-  /** The process that was looked at: after its end this says nothing any more. */
+  /** The inspected process. The values are obsolete once it has exited. */
   readonly postmasterPid: number;
-  /** The version of Postgres that runs. */
+  /** The running PostgreSQL version. */
   readonly version?: string;
   readonly pending: readonly PendingSetting[];
   readonly held: readonly HeldSetting[];
 }
 
 /**
- * A standby with less of one of these than the primary that writes its log pauses its replay, or refuses to start.
+ * A standby with a lower value than its primary for one of these settings pauses replay or refuses to start.
  * https://www.postgresql.org/docs/current/hot-standby.html#HOT-STANDBY-ADMIN
  */
 export const AS_HIGH_AS_THE_PRIMARY: ReadonlySet<string> = new Set([
@@ -92,18 +93,18 @@ export const AS_HIGH_AS_THE_PRIMARY: ReadonlySet<string> = new Set([
   "max_locks_per_transaction",
 ]);
 
-/** Whether standbys must restart with this setting before a leader may run with it. */
+/** Whether the standbys must restart with this value before the primary may use it. */
 export function isRaiseForStandbys({ name, from, to }: PendingSetting): boolean {
   return AS_HIGH_AS_THE_PRIMARY.has(name) && Number(to) > Number(from);
 }
 
-/** What a sidecar finds in its data directory before its first step. */
+/** What the sidecar finds in its data directory before the first step. */
 export interface BootData {
   readonly present: boolean;
   readonly previousDataKept: boolean;
-  /** A rewind of the data began, and its end was never noted. */
+  /** A rewind was started, and its completion was never recorded. */
   readonly rewindIncomplete?: boolean;
-  /** The state file knows nothing of the data that is there, or no sidecar has taken it over yet. */
+  /** The state file has no record of the existing data, or no sidecar has taken it over yet. */
   readonly unadopted?: Unadopted;
 }
 
@@ -112,56 +113,56 @@ export interface WalDamage {
   readonly detail: string;
   /** From pg_control. */
   readonly systemIdentifier: string;
-  /** Why no clone can replace the data now, and what to do; null if one can. */
+  /** Why a clone cannot replace the data now, with a hint; null if it can. */
   readonly obstacle: string | null;
 }
 
-/** How a diverged node could rejoin, as the adapter sees it. */
+/** The ways in which a diverged node could rejoin, as determined by the adapter. */
 export interface RejoinOptions {
-  /** Size of the data; null if it is not known. */
+  /** Size of the data; null if unknown. */
   readonly bytes: number | null;
-  /** Why the data cannot be rewound; null if it can be. */
+  /** Why the data cannot be rewound; null if it can. */
   readonly noRewind: string | null;
-  /**
-   * Why there is no room for a clone beside the data; null if nothing is known against one, absent if that was not
-   * looked at.
-   */
+  /** Why a clone would not fit beside the data. Null if no reason is known, and absent if not checked. */
   readonly noClone?: string | null;
 }
 
-/** What a leader's sidecar or its fuse writes down, so that the next sidecar can go on with the running Postgres. */
+/** Written by a leader's sidecar or fencing watchdog, so that the next sidecar can reattach to the running primary. */
 export interface RestartRecord {
   readonly term: Term;
-  /** Until when Postgres may serve, in ms of this node's monotonic clock: all sidecars of one boot share it. */
+  /**
+   * The time until which PostgreSQL may serve, in ms of the monotonic clock. All sidecars share this clock until the
+   * host reboots.
+   */
   readonly untilMs: number;
   /**
-   * The ruleset that was decided last: its mark was durable, and no older one was in force. A change that was under way
-   * shows by a newer record, or by names that are not those of this ruleset.
+   * The last decided ruleset: its marker was durable, and no older ruleset was in effect. An interrupted change is
+   * detected from a newer record, or from a `synchronous_standby_names` that does not match this ruleset.
    */
   readonly settled: RulesetNumber;
 }
 
-/** The room that is left on the disks of a node, where its data, its WAL, its tablespaces and its state file are. */
+/** Free space on the disks that hold a node's data, WAL, tablespaces and state file. */
 export interface Room {
-  /** On the disk that has the least; rounded down, so that it does not change with every file. */
+  /** The minimum over all disks, rounded down so that it does not change with every write. */
   readonly freeBytes: number;
-  /** So little that Postgres may be unable to write at any moment. */
+  /** Free space is so low that a write by PostgreSQL may fail at any moment. */
   readonly lacking: boolean;
 }
 
-/** What is not known is no reason to avoid a node: earlier sidecars do not look. */
+/** Unknown disk space does not count against a node, because earlier versions do not report it. */
 export function lacksRoom(status: { readonly room?: Room | null } | null | undefined): boolean {
   return status?.room?.lacking === true;
 }
 
-/** What the notes of a `quorate move` in the local Postgres say. Its command writes them: src/move/notes.ts */
+/** The migration state that `quorate move` stores in the local PostgreSQL server. */
 export interface MoveNotes {
-  /** *Left:* the move is over, and the other side has the databases. */
+  /** `left`: the migration is complete, and the other cluster has the databases. */
   readonly state: "open" | "shut" | "follows" | "ended" | "left";
-  /** How often the two sides have changed their parts, as this one knows. */
+  /** The number of cutovers, as recorded in this cluster. */
   readonly turn: number;
-  /** Names the command that wants the clients of poolers to be held; null: none does. */
+  /** Identifies the command that requests a pause of pooler clients; null if there is none. */
   readonly wish: string | null;
-  /** The sides are about to change: each moment counts. */
+  /** A cutover is imminent, so delays matter. */
   readonly near: boolean;
 }

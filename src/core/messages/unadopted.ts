@@ -1,43 +1,45 @@
-/** What a sidecar tells of a Postgres that it does not know yet (docs/development/protocol.md#bootstrap-from-existing-data). */
+/**
+ * What a sidecar reports about an unmanaged PostgreSQL server
+ * (docs/development/protocol.md#bootstrap-from-existing-data).
+ */
 
 import type { Lsn } from "../log/lsn.js";
 import type { Position, Term } from "../log/position.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 
-/** A Postgres that the state file of its node does not know. Its sidecar has only looked at it. */
+/** A server of which the node's state file has no record. The sidecar only inspects it. */
 export interface Unadopted {
   readonly systemIdentifier: string;
-  /** False: it is stopped. */
   readonly running: boolean;
-  /** Whether it is a primary, or was one when it was stopped. */
+  /** Whether it is a primary, or was one when it stopped. */
   readonly primary: boolean;
-  /** Where its log ends, as of the last look. */
+  /** The end of its WAL at the last inspection. */
   readonly position: Position;
-  /** The highest timeline that a file in its `pg_wal` names. */
+  /** The highest timeline in the file names in its `pg_wal`. */
   readonly highestTimeline: Term;
-  /** The end of its log, to be compared with the primary's; null if there is none to read. */
+  /** A sample of the end of its WAL, for comparison with the primary; null if there is no WAL to read. */
   readonly sample: WalSample | null;
-  /** Of a primary: what it found when it compared the samples of other nodes with its own log. */
+  /** Primary only: the results of comparing the other nodes' samples with its own WAL. */
   readonly compared: readonly Compared[];
-  /** Why it cannot be adopted as it is. */
+  /** Conditions that prevent the adoption. */
   readonly objections: readonly Objection[];
 }
 
-/** A digest of all bytes of the WAL from `from` to `to`. */
+/** A digest of all WAL bytes from `from` to `to`. */
 export interface WalSample {
   readonly timeline: Term;
   readonly from: Lsn;
   readonly to: Lsn;
   readonly digest: string;
-  /** A digest for each segment of it, the oldest first. Absent: an earlier version took the sample. */
+  /** One digest per segment, oldest first. Absent if an earlier version took the sample. */
   readonly parts?: readonly string[] | undefined;
 }
 
 export interface Compared {
   readonly node: NodeId;
-  /** Of the sample that was compared. */
+  /** The digest of the compared sample. */
   readonly digest: string;
-  /** `gone`: the primary has removed all of this part of its log. */
+  /** `gone`: the primary has already removed this entire WAL range. */
   readonly result: "same" | "differs" | "gone";
 }
 
@@ -47,11 +49,11 @@ export interface Objection {
   readonly nextStep: string;
 }
 
-/** An operator may adopt a primary although its unlogged tables will be empty. */
+/** A blocker that the operator can override, by accepting that unlogged tables are truncated. */
 export const UNLOGGED = "unlogged_tables";
 
 /**
- * Stands for the password that the superuser of an adopted Postgres had before. It travels like a password, since earlier
- * versions refuse an empty one, and no sidecar logs in with it.
+ * Placeholder for the existing superuser password of an adopted server. It is sent like a password, because earlier
+ * versions reject an empty one, but no sidecar logs in with it.
  */
 export const PASSWORD_NOT_KNOWN = "(set before Quorate adopted this Postgres)";

@@ -1,6 +1,6 @@
 /**
- * Nodes that the rules treat alike can stand for each other. So a question about all sets of nodes is asked only for each
- * number of nodes of each kind: that is how a cohort of 25 gets its answer in time.
+ * Nodes that the rulesets treat identically are interchangeable, and form an equivalence class. A search over all sets
+ * of nodes therefore only needs to try each count of nodes per class, which keeps it fast for 25 members.
  */
 
 import { lookUp } from "../look_up.js";
@@ -8,7 +8,7 @@ import type { Policy, Rule } from "../ruleset/policy.js";
 import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
 import { memberOf } from "../ruleset/ruleset.js";
 
-/** The nodes, by kind: those of one kind look the same in every ruleset. The order within a kind is kept. */
+/** Groups the nodes into classes that no ruleset distinguishes. Preserves the order within each class. */
 export function kindsOf(rulesets: readonly Ruleset[], ids: readonly NodeId[]): NodeId[][] {
   const kinds = new Map<string, NodeId[]>();
   for (const id of ids) {
@@ -20,7 +20,7 @@ export function kindsOf(rulesets: readonly Ruleset[], ids: readonly NodeId[]): N
   return [...kinds.values()];
 }
 
-/** All that the rules can see of a node. */
+/** All attributes of a node on which the ruleset depends. */
 function lookOf(ruleset: Ruleset, id: NodeId): unknown {
   const member = memberOf(ruleset, id);
   return member === undefined ? null : [member.eligible, seenBy(ruleset.policy, id, member.labels)];
@@ -30,7 +30,7 @@ type Labels = Readonly<Record<string, string>>;
 
 function seenBy(policy: Policy, id: NodeId, labels: Labels): unknown {
   if (typeof policy === "string") return null;
-  // Only the leader itself looks different from the others under a rule of its own.
+  // A per-leader rule distinguishes that leader from all other nodes.
   if ("leaders" in policy)
     return Object.entries(policy.leaders).map(([leader, rule]) => [leader === id, seenBy(rule, id, labels)]);
   return seenByRule(policy, id, labels);
@@ -46,16 +46,16 @@ function seenByRule(rule: Exclude<Rule, string>, id: NodeId, labels: Labels): un
   return Object.entries(rule.of).map(([key, value]) => lookUp(labels, key === "same" || key === "other" ? value : key));
 }
 
-/** Sets that a list for people names at most: of 25 nodes there are millions. */
+/** Maximum number of sets in a list for display. 25 nodes have millions of subsets. */
 const SETS_MAX = 100;
-/** Ways to take some nodes of each kind that are tried for such a list. */
+/** Maximum number of per-class count combinations that are tried for such a list. */
 const TRIED_MAX = 1024;
 
 /**
- * The smallest sets of these nodes that pass, or the largest ones; empty if none does. `passes` treats nodes of one kind
- * alike, and never refuses a larger set where the smallest are asked for, or a smaller one where the largest are. If the
- * rules tell so many nodes apart that not all sets can be tried, there is one set: no part of it would do, or no larger
- * one.
+ * Returns the smallest or largest sets of these nodes that satisfy `passes`; empty if none does. The predicate must
+ * treat the nodes of a class identically, and be monotone: true for all supersets when searching for the smallest sets,
+ * and for all subsets when searching for the largest. If there are too many classes for an exhaustive search, returns a
+ * single minimal or maximal set.
  */
 export function setsThatPass(
   which: "smallest" | "largest",
@@ -96,7 +96,7 @@ function oneThatPasses(
   return [[...set].sort()];
 }
 
-/** Whether one of all sets of these nodes passes. Also true if there are too many to try. */
+/** Whether any subset of these nodes satisfies `passes`. Also true if there are too many to try. */
 export function someSet(kinds: readonly (readonly NodeId[])[], passes: (set: readonly NodeId[]) => boolean): boolean {
   if (waysToTake(kinds) > TRIED_MAX) return true;
   return countsUpTo(kinds.map((kind) => kind.length)).some((counts) =>
@@ -104,17 +104,17 @@ export function someSet(kinds: readonly (readonly NodeId[])[], passes: (set: rea
   );
 }
 
-/** In how many ways one can take some nodes of each kind. */
+/** The number of combinations of per-class counts. */
 export function waysToTake(kinds: readonly (readonly NodeId[])[]): number {
   return kinds.reduce((ways, kind) => ways * (kind.length + 1), 1);
 }
 
-/** Every way to take so many nodes of each kind; not more than a list for people can use. */
+/** The sets with the given number of nodes from each class, limited to `SETS_MAX`. */
 function everySetOf(kinds: readonly (readonly NodeId[])[], counts: readonly number[]): NodeId[][] {
   let sets: NodeId[][] = [[]];
   for (const [i, kind] of kinds.entries()) {
     const some = subsetsOfSize(kind, counts[i] ?? 0, SETS_MAX);
-    // Each set has so many successors: the first few sets are enough for a full list.
+    // Each set is extended in `some.length` ways, so the first few sets fill the list.
     const before = sets.slice(0, Math.ceil(SETS_MAX / some.length));
     sets = before.flatMap((set) => some.map((more) => [...set, ...more])).slice(0, SETS_MAX);
   }
@@ -126,7 +126,7 @@ function inOrder(a: readonly NodeId[], b: readonly NodeId[]): number {
   return at < 0 ? 0 : (a[at] ?? "") < (b[at] ?? "") ? -1 : 1;
 }
 
-/** All lists of whole numbers that are nowhere above `most`, in the order of a dictionary. */
+/** All vectors of non-negative integers bounded element-wise by `most`, in lexicographic order. */
 export function countsUpTo(most: readonly number[]): number[][] {
   return most.reduceRight<number[][]>(
     (rest, n) => Array.from({ length: n + 1 }, (_, i) => i).flatMap((i) => rest.map((tail) => [i, ...tail])),

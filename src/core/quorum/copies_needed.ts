@@ -1,6 +1,6 @@
 /**
- * How many copies are enough, without a look at single sets of nodes. 25 nodes have millions of sets, and rules may tell
- * all of them apart.
+ * Computes how many acks a ruleset requires without enumerating sets of nodes. 25 nodes have millions of subsets, and a
+ * policy may distinguish all of them.
  */
 
 import { lookUp } from "../look_up.js";
@@ -10,19 +10,20 @@ import { memberOf } from "../ruleset/ruleset.js";
 import { selects } from "./policy.js";
 
 /**
- * Two bounds. Each is exact for a rule of one kind. For a tree of rules the first may be lower than it could be, and the
- * second higher: never the other way round. One more than there are nodes: no number is enough.
+ * A lower and an upper bound. Both are exact for a simple rule. For a tree of rules they are conservative: the lower
+ * bound may be too low and the upper too high, never the reverse. The number of nodes plus one means that no number is
+ * sufficient.
  */
 export interface CopiesNeeded {
-  /** Fewer copies are never enough. */
+  /** Fewer acks are never sufficient. */
   readonly least: number;
-  /** So many copies are always enough, whichever nodes have them. */
+  /** This many acks are always sufficient, from any nodes. */
   readonly always: number;
 }
 
 /**
- * How many of the nodes `more` must have a copy, beside the leader and the nodes `held`, until every ruleset is satisfied.
- * It asks the same as `satisfiedAll`.
+ * How many of the nodes in `more` must acknowledge, in addition to the leader and `held`, to satisfy every ruleset.
+ * Consistent with `satisfiedAll`.
  */
 export function copiesNeeded(
   rulesets: readonly Ruleset[],
@@ -34,7 +35,7 @@ export function copiesNeeded(
     rulesets.map((ruleset) => {
       const member = memberOf(ruleset, leader);
       if (member?.eligible) return neededBy(ruleset, member, more, held);
-      // Its own copy does not count (docs/development/protocol.md#h5).
+      // The ineligible leader's own ack does not count (docs/development/protocol.md#h5).
       return untilOneLeads(more, held, (id, rest, others) => {
         const other = memberOf(ruleset, id);
         return other?.eligible ? neededBy(ruleset, other, rest, others) : never(rest);
@@ -43,7 +44,10 @@ export function copiesNeeded(
   );
 }
 
-/** How many of the nodes `more` it takes, beside the nodes `held`, until one of them all has a quorum under every ruleset. */
+/**
+ * How many of the nodes in `more` are needed, in addition to `held`, for any one of them to have a quorum under every
+ * ruleset.
+ */
 export function copiesToLead(
   rulesets: readonly Ruleset[],
   more: readonly NodeId[],
@@ -52,13 +56,14 @@ export function copiesToLead(
   return untilOneLeads(more, held, (id, rest, others) => copiesNeeded(rulesets, id, rest, others));
 }
 
-/** For one leader, beside whose copy those of `held` are there. */
+/** Computes the bounds for one leader, given that it and the nodes in `held` have acknowledged. */
 type Asked = (leader: NodeId, more: readonly NodeId[], held: readonly NodeId[]) => CopiesNeeded;
 
 function untilOneLeads(more: readonly NodeId[], held: readonly NodeId[], asked: Asked): CopiesNeeded {
   const there = anyOf([never(more), ...held.map((id) => asked(id, more, without(held, id)))]);
   const coming = more.map((id) => asked(id, without(more, id), held));
-  // No set without a leader is larger than any of its nodes allows, which counts itself.
+  // In a set in which no node has a quorum, each node has fewer other nodes than its `always` bound. That limits the
+  // size of the set.
   const failing = coming.map(({ always }) => always).sort((a, b) => b - a);
   const largest = failing.filter((size, i) => size > i).length;
   return {
@@ -81,7 +86,7 @@ interface Copies {
   readonly cohort: readonly Member[];
   readonly leader: Member;
   readonly more: readonly NodeId[];
-  /** The leader is one of them. */
+  /** Includes the leader. */
   readonly held: readonly NodeId[];
 }
 
@@ -105,7 +110,7 @@ function toWeigh(least: number, { cohort, held, more }: Copies, weigh: (member: 
   return { least: summandsUntil(missing, light.toReversed()), always: summandsUntil(missing, light) };
 }
 
-/** How many of these numbers, from the first on, add up to a sum; one more than there are if all do not. */
+/** The length of the shortest prefix of `numbers` that reaches `sum`; the length plus one if none does. */
 function summandsUntil(sum: number, numbers: readonly number[]): number {
   let missing = sum;
   for (const [i, number] of numbers.entries()) {
@@ -132,7 +137,7 @@ function toSpread(
   }
   if (sizes.size < missing) return never(more);
   const smallFirst = [...sizes.values()].sort((a, b) => a - b);
-  // Every copy may first go where it does not help, and then fill the largest places.
+  // Worst case: acks come first from nodes that add no label value, and then from the largest groups.
   const last = smallFirst.slice(0, smallFirst.length - missing + 1);
   return { least: missing, always: more.length - last.reduce((sum, size) => sum + size, 0) + 1 };
 }

@@ -1,9 +1,11 @@
 /**
- * By which `synchronous_standby_names` Postgres enforces the rules (docs/concepts/durability.md#enforcement-by-postgresql).
+ * Chooses the `synchronous_standby_names` by which PostgreSQL enforces the rulesets
+ * (docs/concepts/durability.md#enforcement-by-postgresql).
  *
- * Postgres knows one kind of quorum: any so many out of one list. Where the rules say just that, the setting is exact.
- * Else it implies them: every commit that it lets through satisfies the rules, and some commits wait for more copies than that.
- * There are many such settings. The best one goes on without a new choice if any one follower is lost.
+ * PostgreSQL supports one form of quorum: any k standbys from one list. If the rulesets require exactly that, the
+ * setting is exact. Otherwise it implies them: every commit that it releases satisfies the rulesets, and some commits
+ * wait for more acks than necessary. Of the many such settings, the best one needs no change when any single follower
+ * fails.
  */
 
 import { followersOf, type LiveIncarnations, withLiveIncarnations } from "../ruleset/members.js";
@@ -13,11 +15,11 @@ import { copiesNeeded } from "./copies_needed.js";
 import { satisfiedAll } from "./policy.js";
 import { choose, isBetter, type Merit, meritOf, settingBySteps } from "./setting_by_steps.js";
 
-/** `ANY need (followers)`: any `need` of these followers hold the WAL before a commit returns. */
+/** `ANY need (followers)`: a commit returns once any `need` of these followers have flushed it. */
 export interface NativeRule {
   readonly need: number;
   readonly followers: readonly NodeId[];
-  /** False for a stricter setting: commits may wait for more copies than the rules ask for. */
+  /** False if the setting is stricter, so that commits may wait for more acks than the rulesets require. */
   readonly exact: boolean;
 }
 
@@ -27,15 +29,17 @@ export type Enforcement =
 
 const NONE_LIVE: LiveIncarnations = {};
 
-/** A leader asks after every event, and its rules in force stay the same list until they change. */
+/**
+ * The leader needs the result after every event, and its rulesets in effect remain the same array until they change.
+ */
 const known = new WeakMap<readonly Ruleset[], WeakMap<LiveIncarnations, Map<string, Enforcement>>>();
 
 /**
- * The exact setting if there is one. Else the best of those that imply every ruleset, out of the followers `connected`.
- * If these are too few, it is chosen out of all: commits wait until some come back.
+ * Returns the exact setting if there is one, and otherwise the best setting over the `connected` followers that implies
+ * every ruleset. If too few are connected, it chooses from all followers, and commits block until some reconnect.
  * https://www.postgresql.org/docs/current/runtime-config-replication.html#GUC-SYNCHRONOUS-STANDBY-NAMES
  *
- * @param connected null: all are taken to be there.
+ * @param connected if null, all followers are assumed to be connected.
  */
 export function enforcementFor(
   asked: readonly Ruleset[],
@@ -63,10 +67,13 @@ interface Choice {
   readonly answer: Enforcement;
 }
 
-/** Keyed by the first ruleset: each term and each change makes a new list, of rulesets that were asked about before. */
+/**
+ * Keyed by the first ruleset, because each term and each change creates a new array of rulesets that were already
+ * evaluated.
+ */
 const choices = new WeakMap<Ruleset, Choice[]>();
 
-/** How many answers are kept for one first ruleset. */
+/** Maximum number of cached results per first ruleset. */
 const CHOICES_MAX = 32;
 
 function answerOnce(rulesets: readonly Ruleset[], question: string, ask: () => Enforcement): Enforcement {
@@ -87,7 +94,7 @@ function enforce(rulesets: readonly Ruleset[], leader: NodeId, connected: readon
   const all = followersOf(rulesets, leader);
   const holds = (followers: readonly NodeId[]) => satisfiedAll(rulesets, leader, new Set([leader, ...followers]));
   if (!holds(all))
-    return { ok: false, reason: `all followers together do not satisfy the policy for leader ${leader}` };
+    return { ok: false, reason: `the policy cannot be satisfied for leader ${leader}, even with all followers` };
   if (all.length === 0) return { ok: true, rule: { need: 1, followers: [ownCopy(leader)], exact: true } };
   const rule = bestOf(rulesets, leader, all, holds);
   if (rule.exact || connected === null) return { ok: true, rule };
@@ -98,16 +105,16 @@ function enforce(rulesets: readonly Ruleset[], leader: NodeId, connected: readon
   };
 }
 
-/** Whether a setting has more followers to lose than another one, or needs fewer. */
+/** Whether `a` tolerates the loss of more followers than `b`, or as many while requiring fewer acks. */
 export function isLooser(a: NativeRule, b: NativeRule): boolean {
   const slack = ({ need, followers }: NativeRule) => followers.length - need;
   return slack(a) > slack(b) || (slack(a) === slack(b) && a.need < b.need);
 }
 
-/** Ways to take followers that are tried at most. For 13 nodes that all differ that takes 20 ms, once for each choice. */
+/** Maximum number of follower combinations to try. For 13 distinct nodes the search takes 20 ms, once per result. */
 const WAYS_MAX = 4096;
 
-/** The best setting out of these followers, which all together satisfy the rules. */
+/** The best setting over these followers, which together must satisfy the rulesets. */
 function bestOf(
   rulesets: readonly Ruleset[],
   leader: NodeId,
@@ -122,7 +129,7 @@ function bestOf(
   for (const { counts, size, failing } of listsOf(kinds, holds)) {
     if (failing === size) continue;
     satisfying += counts.reduce((sets, n, i) => sets * choose(kinds[i]?.length ?? 0, n), 1);
-    // One follower at least, even if the leader's own copy is enough: the names must never be empty.
+    // Require at least one follower even if the leader alone is sufficient: the setting must never be empty.
     const need = Math.max(1, failing + 1);
     if (need > size) continue;
     const setting = { counts, size, need, ...meritOf(size, need, followers.length) };
@@ -139,20 +146,23 @@ interface Setting extends Merit {
 }
 
 interface List {
-  /** How many followers of each kind are on the list. */
+  /** The number of followers from each equivalence class. */
   readonly counts: readonly number[];
   readonly size: number;
-  /** The size of the largest part of it that does not satisfy the rules: any more out of the list do. -1: none. */
+  /**
+   * The size of the largest subset that does not satisfy the rulesets, so that every larger subset does; -1 if there is
+   * none.
+   */
   readonly failing: number;
 }
 
-/** Every list of followers, up to an exchange of those that are alike. */
+/** Every list of followers, up to exchanging equivalent nodes. */
 function listsOf(
   kinds: readonly (readonly NodeId[])[],
   holds: (followers: readonly NodeId[]) => boolean,
 ): readonly List[] {
   const lists: List[] = [];
-  // How far before a list the one stands that has one follower of this kind less.
+  // For each class, the index distance back to the list with one follower fewer from that class.
   const steps = kinds.map((_, i) => waysToTake(kinds.slice(i + 1)));
   for (const counts of countsUpTo(kinds.map((kind) => kind.length))) {
     const size = counts.reduce((sum, n) => sum + n, 0);
@@ -165,7 +175,7 @@ function listsOf(
   return lists;
 }
 
-/** Whether every commit that this setting lets through satisfies the rules. */
+/** Whether every commit that this setting releases satisfies the rulesets. */
 export function implies(
   rulesets: readonly Ruleset[],
   leader: NodeId,
@@ -180,14 +190,15 @@ export function implies(
 }
 
 /**
- * Stands for the copy of a leader that is the last member. Its sidecar streams under this name, since the names must never
- * be empty (docs/development/postgres.md#single-remaining-member). No node has such a name.
+ * The standby name for the self-ack of a leader that is the only remaining member. Its sidecar streams under this name,
+ * because the setting must never be empty (docs/development/postgres.md#single-remaining-member). It is not a valid
+ * node name.
  */
 export function ownCopy(leader: NodeId): NodeId {
   return `${leader}/own`;
 }
 
-/** The name of a leader's own copy in this setting; null: its followers' copies count. */
+/** The self-ack name in this setting; null if the setting lists followers. */
 export function ownCopyIn(names: string): string | null {
   return /"([^"@/]+\/own@\d+)"/.exec(names)?.[1] ?? null;
 }

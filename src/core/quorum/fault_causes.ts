@@ -1,4 +1,4 @@
-/** Which part of a policy makes a ruleset invalid, in words for the person who wrote it. */
+/** The part of a policy that makes a ruleset invalid, with an error message and a hint. */
 
 import { lookUp } from "../look_up.js";
 import type { Path, Rule, Selector } from "../ruleset/policy.js";
@@ -7,7 +7,7 @@ import type { Member } from "../ruleset/ruleset.js";
 import { satisfied, selects } from "./policy.js";
 
 export interface Cause {
-  /** The keys that lead to the part, in the full form of the policy. */
+  /** The path to that part in the expanded policy. */
   readonly path: Path;
   readonly reason: string;
   readonly nextStep: string;
@@ -18,36 +18,36 @@ export interface Led {
   readonly leader: Member;
 }
 
-/** The part that copies on all nodes together do not satisfy. */
+/** Describes the part of the rule that even all nodes together cannot satisfy. */
 export function whyNever(led: Led, rule: Rule, path: Path): Cause {
   const { cohort, leader } = led;
   if (typeof rule === "string") return { path, reason: "there are no nodes", nextStep: "add nodes" };
   const part = partOf(led, rule, cohort, false);
   if (part !== null) return whyNever(led, part.rule, [...path, ...part.path]);
-  if (!("at_least" in rule)) return { path, reason: "nothing can satisfy it", nextStep: "ask for less" };
+  if (!("at_least" in rule)) return { path, reason: "the rule cannot be satisfied", nextStep: "require fewer copies" };
   const { at_least: least } = rule;
   const at = { path: [...path, "at_least"] };
-  // One copy would be the leader's own.
-  const lower = (most: number) => (most < 2 ? "" : `lower it to ${most} or less, or `);
+  // Never suggest 1, which the leader alone would satisfy.
+  const lower = (most: number) => (most < 2 ? "" : `lower at_least to ${most} or less, or `);
   if ("weight" in rule) {
     const total = cohort.reduce((sum, { id }) => sum + (lookUp(rule.weight, id) ?? 0), 0);
     return {
       ...at,
-      reason: `all nodes together weigh ${total}, not ${least}`,
-      nextStep: `${lower(total)}raise weights`,
+      reason: `the policy requires a weight of ${least}, but the total weight of all nodes is ${total}`,
+      nextStep: `${lower(total)}increase the weights`,
     };
   }
   if ("spread" in rule) {
     const [label, values] = [rule.spread, valuesOf(cohort, rule.spread)];
     const unlabelled = withoutLabel(cohort, label);
-    const there = unlabelled?.reason ?? `the nodes are in ${values.length} (${values.join(", ")})`;
-    const nextStep = unlabelled?.nextStep ?? `${lower(values.length)}give nodes another ${label}`;
-    return { ...at, reason: `copies in ${least} ${label}s, but ${there}`, nextStep };
+    const there = unlabelled?.reason ?? `the nodes are in only ${values.length} (${values.join(", ")})`;
+    const nextStep = unlabelled?.nextStep ?? `${lower(values.length)}assign nodes to another ${label}`;
+    return { ...at, reason: `the policy requires copies in ${least} ${label}s, but ${there}`, nextStep };
   }
   if (rule.of === undefined)
     return {
       ...at,
-      reason: `copies on ${least} of ${cohort.length} nodes`,
+      reason: `the policy requires copies on ${least} of ${cohort.length} nodes`,
       nextStep: `${lower(cohort.length)}add nodes`,
     };
   const { of } = rule;
@@ -56,49 +56,54 @@ export function whyNever(led: Led, rule: Rule, path: Path): Cause {
   const unlabelled = label === null ? null : withoutLabel(cohort, label);
   return {
     ...at,
-    reason: `copies on ${least} of ${meant.length} nodes ${selectorText(of, leader)}${unlabelled === null ? "" : `, and ${unlabelled.reason}`}`,
+    reason:
+      `the policy requires copies on ${least} of ${meant.length} nodes ` +
+      `${selectorText(of, leader)}${unlabelled === null ? "" : `, and ${unlabelled.reason}`}`,
     nextStep:
       unlabelled?.nextStep ??
-      `${meant.length === 1 ? `write ${withSecondCopy(of)}, or ` : lower(meant.length)}select other nodes`,
+      `${meant.length === 1 ? `use ${withSecondCopy(of)}, or ` : lower(meant.length)}select other nodes`,
   };
 }
 
-/** The part that the leader's own copy satisfies. */
+/** Describes the part of the rule that the leader alone satisfies. */
 export function whyAlone(led: Led, rule: Rule, path: Path): Cause {
   const { cohort, leader } = led;
   if (typeof rule === "string")
-    return { path, reason: `${leader.id} is the only node: a commit would be lost with it`, nextStep: "add nodes" };
+    return { path, reason: `${leader.id} is the only node, so its failure would lose commits`, nextStep: "add nodes" };
   const part = partOf(led, rule, [leader], true);
   if (part !== null) return whyAlone(led, part.rule, [...path, ...part.path]);
-  if (!("at_least" in rule)) return { path, reason: "it asks for nothing", nextStep: "ask for a copy on a follower" };
+  if (!("at_least" in rule))
+    return { path, reason: "the rule requires no copies", nextStep: "require a copy on a follower" };
   const at = { path: [...path, "at_least"] };
   const { at_least: least } = rule;
-  if (least < 1) return { ...at, reason: `${least} copies protect nothing`, nextStep: "use 2 or more" };
+  if (least < 1) return { ...at, reason: `${least} copies provide no durability`, nextStep: "use 2 or more" };
   if ("weight" in rule)
     return {
       ...at,
-      reason: `${leader.id} weighs ${lookUp(rule.weight, leader.id) ?? 0} alone: a commit would be lost with it`,
-      nextStep: "ask for more than any one node weighs",
+      reason:
+        `${leader.id} alone satisfies the policy with its weight of ${lookUp(rule.weight, leader.id) ?? 0}, so its ` +
+        "failure would lose commits",
+      nextStep: "set at_least higher than the weight of any single node",
     };
   if (!("spread" in rule) && rule.of !== undefined) {
     const { of } = rule;
     const meant = cohort.filter((member) => selects(of, member, leader));
     return {
       ...at,
-      reason: `if ${leader.id} leads, its own copy is enough: a commit would be lost with it`,
+      reason: `as leader, ${leader.id} alone satisfies the policy, so its failure would lose commits`,
       nextStep:
-        meant.length === 1 ? `write ${withSecondCopy(of)}` : "use 2 or more, or select nodes other than the leader",
+        meant.length === 1 ? `use ${withSecondCopy(of)}` : "use 2 or more, or select nodes other than the leader",
     };
   }
   const what = "spread" in rule ? rule.spread : "copy";
   return {
     ...at,
-    reason: `1 ${what} is the leader's own, and a failover would need the dead leader`,
+    reason: `the leader alone counts as 1 ${what}, so a failover would require the failed leader`,
     nextStep: "use 2 or more",
   };
 }
 
-/** The first part of an `all` or `any` that these copies satisfy, or that they do not. */
+/** The first part of an `all` or `any` rule whose result for these holders equals `satisfies`. */
 function partOf({ cohort, leader }: Led, rule: Exclude<Rule, string>, holders: readonly Member[], satisfies: boolean) {
   const [key, parts] = "all" in rule ? ["all", rule.all] : "any" in rule ? ["any", rule.any] : [null, []];
   const held = new Set(holders.map(({ id }) => id));
@@ -107,7 +112,7 @@ function partOf({ cohort, leader }: Led, rule: Exclude<Rule, string>, holders: r
   return part === undefined || key === null ? null : { rule: part, path: [key, i] };
 }
 
-/** The labels by which a rule tells places apart. */
+/** The labels by which a rule distinguishes failure domains. */
 export function placesAsked(rule: Rule): readonly string[] {
   if (typeof rule === "string" || "weight" in rule) return [];
   if ("spread" in rule) return [rule.spread];
@@ -118,7 +123,7 @@ export function placesAsked(rule: Rule): readonly string[] {
   return ("all" in rule ? rule.all : rule.any).flatMap(placesAsked);
 }
 
-/** Which nodes lack a label that a policy asks for; null if each has it. */
+/** Reports the nodes that lack a label required by the policy; null if all have it. */
 export function withoutLabel(cohort: readonly Member[], label: string): Omit<Cause, "path"> | null {
   const lacking = cohort.filter(({ labels }) => lookUp(labels, label) === undefined).map(({ id }) => id);
   if (lacking.length === 0) return null;
@@ -128,7 +133,7 @@ export function withoutLabel(cohort: readonly Member[], label: string): Omit<Cau
       : `${lacking.join(", ")} ${lacking.length === 1 ? "has" : "have"} no`;
   return {
     reason: `${who}${lacking.length === cohort.length ? " the" : ""} label ${label}`,
-    nextStep: `give each node its own, as in \`labels: { ${label}: a }\``,
+    nextStep: `set the label on every node, as in \`labels: { ${label}: a }\``,
   };
 }
 
@@ -137,7 +142,7 @@ function valuesOf(cohort: readonly Member[], label: string): string[] {
   return [...new Set(values)].sort();
 }
 
-/** The label that a selector looks at; null if it names nodes. */
+/** The label that a selector uses; null if it lists nodes. */
 function labelOf(selector: Selector): string | null {
   if (Array.isArray(selector)) return null;
   const [[key, value] = ["", ""]] = Object.entries(selector);
@@ -147,6 +152,6 @@ function labelOf(selector: Selector): string | null {
 function selectorText(selector: Selector, { id }: Member): string {
   if (Array.isArray(selector)) return `(${selector.join(", ")})`;
   const [[key, value] = ["", ""]] = Object.entries(selector);
-  if (key === "same") return `in the ${value} of ${id}`;
-  return key === "other" ? `in another ${value} than ${id}` : `with ${key}: ${value}`;
+  if (key === "same") return `in the same ${value} as ${id}`;
+  return key === "other" ? `in a different ${value} than ${id}` : `with ${key}: ${value}`;
 }

@@ -1,4 +1,4 @@
-/** Why rules are no rules to live by: each node that may lead must be able to, and never by its own copy alone. */
+/** Why a ruleset is invalid. Every eligible node must be able to reach a quorum, and none may be a quorum alone. */
 
 import type { Path, Policy, Rule } from "../ruleset/policy.js";
 import { namesLeader, ruleFor } from "../ruleset/policy.js";
@@ -19,16 +19,18 @@ export function faultOfRules(ruleset: Ruleset): FaultOfRules | null {
     return {
       code: "invalid_ruleset",
       path: first.path,
-      reason: `the policy names ${[...new Set(foreign.map(({ id }) => id))].sort().join(", ")}, not in this cohort`,
-      nextStep: `write a policy over ${members.join(", ")}`,
+      reason:
+        "the policy refers to nodes that are not members: " +
+        `${[...new Set(foreign.map(({ id }) => id))].sort().join(", ")}`,
+      nextStep: `use only these nodes in the policy: ${members.join(", ")}`,
     };
   const leaders = cohort.filter(({ id, eligible }) => eligible && namesLeader(policy, id));
   if (leaders.length === 0)
     return {
       code: "invalid_ruleset",
       path: [],
-      reason: "no node of the cohort may lead",
-      nextStep: "let at least one node lead",
+      reason: "no member is eligible to be leader",
+      nextStep: "make at least one node eligible",
     };
   const all = new Set(members);
   for (const leader of leaders) {
@@ -47,7 +49,7 @@ interface Named {
   readonly path: Path;
 }
 
-/** The nodes that a policy calls by their names, and where. */
+/** The nodes that a policy refers to by name, with the path of each reference. */
 export function namedIn(policy: Policy): readonly Named[] {
   if (typeof policy === "string" || !("leaders" in policy)) return namedInRule(policy, []);
   return Object.entries(policy.leaders).flatMap(([id, rule]) => [

@@ -5,19 +5,21 @@ import { type Rule, ruleFor, type Selector } from "../ruleset/policy.js";
 import { type Member, memberOf, type NodeId, type Ruleset } from "../ruleset/ruleset.js";
 
 /**
- * The only definition of durability: with this leader, are copies on these nodes enough? Commits, quorum LSN, elections
- * and leases all ask it (docs/development/protocol.md#i6). It is monotone: a larger set never gets a no.
+ * The only definition of durability: whether copies on `holders` are sufficient under this leader. Commits, the quorum
+ * LSN, elections and leases all derive from it (docs/development/protocol.md#i6). It is monotone: a superset of a
+ * quorum is a quorum.
  */
 export function satisfied(ruleset: Ruleset, leader: NodeId, holders: ReadonlySet<NodeId>): boolean {
   const member = memberOf(ruleset, leader);
   if (member?.eligible) return holders.has(leader) && quorumOf(ruleset, member, holders);
-  // A leader that is no eligible member (it is being removed, or the ruleset is its predecessor's) needs a quorum of
-  // some eligible member; its own copy does not count (docs/development/protocol.md#h5).
+  // A leader that is not an eligible member (it is being removed, or the ruleset is its predecessor's) needs the quorum
+  // of some eligible member, and its own copy does not count (docs/development/protocol.md#h5). Otherwise n1, outside
+  // {n2, n3, n4}, could commit with n2 while n3 and n4 elect a successor.
   const others = new Set([...holders].filter((id) => id !== leader));
   return ruleset.cohort.some((m) => m.eligible && others.has(m.id) && quorumOf(ruleset, m, others));
 }
 
-/** Whether the set satisfies every one of several rulesets: the joint rule. */
+/** Whether the set is a joint quorum, that is, satisfies every ruleset. */
 export function satisfiedAll(rulesets: readonly Ruleset[], leader: NodeId, holders: ReadonlySet<NodeId>): boolean {
   return rulesets.every((ruleset) => satisfied(ruleset, leader, holders));
 }
@@ -30,7 +32,7 @@ function quorumOf({ policy, cohort }: Ruleset, leader: Member, holders: Readonly
 interface Copies {
   readonly cohort: readonly Member[];
   readonly leader: Member;
-  /** Of a wiped member no node holds a copy: `withLiveIncarnations` has renamed it. */
+  /** Never matches a wiped member, because `withLiveIncarnations` has renamed it. */
   readonly holders: ReadonlySet<NodeId>;
 }
 
@@ -63,7 +65,7 @@ function count({ cohort, holders }: Copies, counts: (member: Member) => boolean)
   return copies;
 }
 
-/** A member without the label is in no known place: neither where the leader is, nor anywhere else. */
+/** A member without the label matches neither `same` nor `other`. */
 export function selects(selector: Selector, member: Member, leader: Member): boolean {
   if (Array.isArray(selector)) return selector.includes(member.id);
   return Object.entries(selector).every(([key, value]) => {
@@ -74,9 +76,11 @@ export function selects(selector: Selector, member: Member, leader: Member): boo
 }
 
 /**
- * The highest LSN that a quorum has flushed, under every ruleset given: most advanced first,
- * nodes are added until the policy says yes; the LSN of the last one added is the quorum LSN.
- * The leader's own flushed LSN is among `flushed`. Zero if all of them together are no quorum.
+ * The highest LSN that a quorum has flushed under all given rulesets, or zero if all nodes together are not a quorum.
+ * Nodes are added in descending LSN order until they satisfy the rulesets, and the last one added determines the
+ * result. `flushed` includes the leader.
+ *
+ * For example, under `majority` with leader n1 at 0/60, n2 at 0/50 and n3 at 0/40, the quorum LSN is 0/50.
  */
 export function quorumLsn(
   rulesets: readonly Ruleset[],

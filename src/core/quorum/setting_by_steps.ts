@@ -1,4 +1,4 @@
-/** A setting for rules that tell so many followers apart that not all lists of them can be tried. */
+/** A `synchronous_standby_names` setting for rulesets with too many distinct followers for an exhaustive search. */
 
 import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
 import { copiesNeeded } from "./copies_needed.js";
@@ -10,10 +10,11 @@ interface Setting {
 }
 
 /**
- * It leaves out one follower after another, each time one without which the fewest copies are enough, until the setting is
- * exact. If none is, it takes the best one on that way. Each implies the rules, and there may be a better one.
+ * Greedy search: repeatedly removes the follower without which the fewest acks are required, until the setting is
+ * exact. If none is exact, returns the best one encountered. The result always implies the rulesets, but may not be
+ * optimal.
  *
- * @param kinds the followers, by kind. All together satisfy the rules.
+ * @param kinds the followers by equivalence class. Together they must satisfy the rulesets.
  */
 export function settingBySteps(
   rulesets: readonly Ruleset[],
@@ -25,7 +26,7 @@ export function settingBySteps(
     const need = Math.max(1, copiesNeeded(rulesets, leader, followers).always);
     return { followers, need, merit: meritOf(followers.length, need, all.length) };
   };
-  // No part of the list that is too small for the setting may ever be enough, even if all other nodes have a copy.
+  // Exact means that fewer than `need` listed followers are never sufficient, even together with all unlisted nodes.
   const isExact = ({ followers, need }: Omit<Setting, "exact">) => {
     const others = all.filter((id) => !followers.includes(id));
     return copiesNeeded(rulesets, leader, followers, others).least >= need;
@@ -46,15 +47,15 @@ export function settingBySteps(
   return { followers: best.followers, need: best.need, exact: true };
 }
 
-/** Which of several settings `ANY need (followers)` is the best one, if each implies the rules. */
+/** Ranks `ANY need (followers)` settings that all imply the rulesets. */
 export interface Merit {
-  /** How many of the followers can each be lost alone, without a new choice. */
+  /** The number of followers whose individual failure requires no change of the setting. */
   readonly survives: number;
-  /** How many sets of followers let a commit through. */
+  /** The number of follower sets that release a commit. */
   readonly accepts: number;
 }
 
-/** @param followers all that there are: `size` of them are on the list. */
+/** @param followers the total number of followers, of which `size` are listed. */
 export function meritOf(size: number, need: number, followers: number): Merit {
   let sets = 0;
   for (let k = need; k <= size; k++) sets += choose(size, k);

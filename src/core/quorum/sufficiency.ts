@@ -1,12 +1,14 @@
-/** Whether a recruitment is large enough for an election (docs/development/protocol.md#sufficient-recruitments). */
+/** Whether a recruitment is sufficient for an election (docs/development/protocol.md#sufficient-recruitments). */
 
 import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
 import { kindsOf, setsThatPass } from "./alike.js";
 import { satisfied } from "./policy.js";
 
 /**
- * Revocation: no eligible leader outside `recruited` could form a quorum from nodes outside it.
- * The nodes outside are all members that have not promised, so no earlier leader can commit with them.
+ * Revocation: no eligible leader outside `recruited` can form a quorum from the members outside it. Only those members
+ * have not promised, so no earlier leader can commit.
+ *
+ * For example, if five eligible nodes require two copies, {n4, n5} does not revoke: n1 can still commit with n2.
  */
 export function revokes(ruleset: Ruleset, recruited: ReadonlySet<NodeId>): boolean {
   const leftOver = new Set<NodeId>();
@@ -19,7 +21,7 @@ export function revokes(ruleset: Ruleset, recruited: ReadonlySet<NodeId>): boole
 
 const leadersKnown = new WeakMap<Ruleset, readonly (readonly NodeId[])[]>();
 
-/** The members that may lead, by kind: of those that are left over, one can form a quorum if another of its kind can. */
+/** The eligible members by equivalence class. It is enough to test one unrecruited member of each class. */
 function leadersOf(ruleset: Ruleset): readonly (readonly NodeId[])[] {
   const known = leadersKnown.get(ruleset);
   if (known !== undefined) return known;
@@ -29,28 +31,28 @@ function leadersOf(ruleset: Ruleset): readonly (readonly NodeId[])[] {
   return kinds;
 }
 
-/** Candidacy: `recruited` contains the very node to be promoted and a quorum for it. */
+/** Candidacy: `recruited` contains the candidate and a quorum for it. */
 export function carries(ruleset: Ruleset, recruited: ReadonlySet<NodeId>, candidate: NodeId): boolean {
   return recruited.has(candidate) && satisfied(ruleset, candidate, recruited);
 }
 
 /**
- * Whether a recruitment lets `candidate` be promoted: revocation and candidacy under *each* ruleset in force. The
- * newest alone is not enough (docs/development/protocol.md#h1).
+ * Whether a recruitment allows promoting `candidate`: revocation and candidacy hold under *each* ruleset in effect.
+ * Checking only the newest is not enough (docs/development/protocol.md#h1).
  */
 export function suffices(rulesets: readonly Ruleset[], recruited: ReadonlySet<NodeId>, candidate: NodeId): boolean {
   return rulesets.every((ruleset) => revokes(ruleset, recruited) && carries(ruleset, recruited, candidate));
 }
 
-/** Whether a recruitment lets any of its nodes be promoted. */
+/** Whether a recruitment allows promoting any of its nodes. */
 export function sufficesForAny(rulesets: readonly Ruleset[], recruited: ReadonlySet<NodeId>): boolean {
   if (!rulesets.every((ruleset) => revokes(ruleset, recruited))) return false;
   return [...recruited].some((candidate) => rulesets.every((ruleset) => carries(ruleset, recruited, candidate)));
 }
 
 /**
- * Which nodes are missing for an election, to tell the operator: the smallest sets that, added to `recruited`, let some
- * node be promoted. Empty if no set of members would do.
+ * The smallest sets of members that, added to `recruited`, would allow an election. Reported to the operator. Empty if
+ * there is no such set.
  */
 export function missingFor(rulesets: readonly Ruleset[], recruited: ReadonlySet<NodeId>): NodeId[][] {
   const members = [...new Set(rulesets.flatMap((r) => r.cohort.map((m) => m.id)))].sort();
@@ -61,8 +63,8 @@ export function missingFor(rulesets: readonly Ruleset[], recruited: ReadonlySet<
 }
 
 /**
- * Whether no election under this ruleset can succeed while these nodes refuse. It asks for all other nodes together:
- * what the largest set cannot do, no part of it can.
+ * Whether the refusal of these nodes prevents every election under this ruleset. By monotonicity it is enough to test
+ * all other members together.
  */
 export function blocks(ruleset: Ruleset, refusing: ReadonlySet<NodeId>): boolean {
   const others = new Set(ruleset.cohort.map((m) => m.id).filter((id) => !refusing.has(id)));

@@ -1,4 +1,7 @@
-/** What a ruleset survives if all its members are well: the same maths as commits and elections. */
+/**
+ * The fault tolerance of a ruleset when all members are healthy, computed with the same functions as commits and
+ * elections.
+ */
 
 import { lookUp } from "../look_up.js";
 import { namesLeader } from "../ruleset/policy.js";
@@ -9,22 +12,22 @@ import { satisfied } from "./policy.js";
 import { sufficesForAny } from "./sufficiency.js";
 
 export interface Survival {
-  /** Copies that each commit has at least, the leader's included. */
+  /** The minimum number of copies of each commit, including the leader's. */
   readonly copies: number;
-  /** So many followers may be lost, whichever they are, and the leader's commits go on. */
+  /** The number of arbitrary followers that can fail without blocking commits. */
   readonly followers: number;
-  /** So many nodes may be lost, whichever they are, and the others can elect a leader that takes writes. */
+  /** The number of arbitrary nodes that can fail while the rest can still elect a leader that accepts writes. */
   readonly nodes: number;
 }
 
-/** Nodes that are lost at the same time. */
+/** A simultaneous failure of some nodes. */
 export interface Loss {
   readonly lost: readonly NodeId[];
-  /** The label that all of them have, and no other node. */
+  /** The label that exactly these nodes have. */
   readonly label?: { readonly key: string; readonly value: string };
-  /** Commits go on under every leader that is left. */
+  /** Commits continue under every remaining leader. */
   readonly commits: boolean;
-  /** The others can elect a leader that takes writes. */
+  /** The remaining nodes can elect a leader that accepts writes. */
   readonly elections: boolean;
 }
 
@@ -35,7 +38,7 @@ export function survivalOf(ruleset: Ruleset): Survival {
     [ruleset],
     leadersOf(ruleset, ids).map(({ id }) => id),
   );
-  // Leaders of one kind have the same quorums, up to an exchange of nodes that are alike.
+  // Leaders in one equivalence class have the same quorums, up to exchanging equivalent nodes.
   const worst = (ask: (leader: NodeId) => number) => Math.min(...leaders.map(([first = ""]) => ask(first)));
   return {
     copies: worst((leader) => {
@@ -55,18 +58,21 @@ export function survivalOf(ruleset: Ruleset): Survival {
   };
 }
 
-/** How many of the nodes that are there may be lost, whichever they are, and the others can elect a leader. */
+/** The number of arbitrary available nodes that can fail while the rest can still elect a leader. */
 export function lossesLeft(ruleset: Ruleset, there: readonly NodeId[]): number {
   return jointLossesLeft([ruleset], there);
 }
 
-/** The same while several rulesets bind. */
+/** Like `lossesLeft`, for several rulesets in effect. */
 export function jointLossesLeft(rulesets: readonly Ruleset[], there: readonly NodeId[]): number {
   const stalls = (lost: readonly NodeId[]) => !sufficesForAny(rulesets, others(there, lost));
   return Math.max(0, leastThat(rulesets, there, fewestThatStall(rulesets, there), stalls) - 1);
 }
 
-/** With fewer nodes lost the others elect a leader: they have a quorum, and those that are away have none. */
+/**
+ * A lower bound: after fewer failures the remaining nodes have a quorum and the failed nodes have none, so an election
+ * succeeds.
+ */
 function fewestThatStall(rulesets: readonly Ruleset[], there: readonly NodeId[]): number {
   const without = there.length - copiesToLead(rulesets, there).always + 1;
   const against = rulesets.map((ruleset) => {
@@ -76,14 +82,17 @@ function fewestThatStall(rulesets: readonly Ruleset[], there: readonly NodeId[])
   return Math.min(without, ...against);
 }
 
-/** The size of the largest set of nodes that may be lost: one whole zone, where any two nodes would be too many. */
+/**
+ * The size of the largest tolerated set of failed nodes. A whole zone may be tolerated even if two arbitrary nodes are
+ * not.
+ */
 export function largestLoss(ruleset: Ruleset): number {
   const ids = ruleset.cohort.map(({ id }) => id);
   const sets = setsThatPass("largest", kindsOf([ruleset], ids), (lost) => canElect(ruleset, others(ids, lost)));
   return sets[0]?.length ?? 0;
 }
 
-/** Every single node, every place of more than one node, and every two nodes. */
+/** The failures of every single node, every multi-node failure domain, and every pair of nodes. */
 export function lossesOf(ruleset: Ruleset): Loss[] {
   const ids = ruleset.cohort.map(({ id }) => id);
   const losing = (lost: readonly NodeId[]): Loss => {
@@ -102,7 +111,7 @@ export function lossesOf(ruleset: Ruleset): Loss[] {
   ];
 }
 
-/** The nodes without which the others can elect no leader. */
+/** The nodes that every election requires. */
 export function neededBy(ruleset: Ruleset): NodeId[] {
   const ids = ruleset.cohort.map(({ id }) => id);
   return ids.filter((id) => !canElect(ruleset, others(ids, [id])));
@@ -116,7 +125,7 @@ function placesOf(cohort: readonly Member[]) {
       lost: cohort.filter(({ labels }) => lookUp(labels, key) === value).map(({ id }) => id),
       label: { key, value },
     }));
-    // One label that all nodes have, or another one on each, says nothing new.
+    // A label that is equal on all nodes, or different on each, adds no scenario.
     return values.length > 1 && places.some(({ lost }) => lost.length > 1) ? places : [];
   });
 }
@@ -133,12 +142,12 @@ function others(ids: readonly NodeId[], lost: readonly NodeId[]): ReadonlySet<No
   return new Set(ids.filter((id) => !lost.includes(id)));
 }
 
-/** Sets that are tried at most. Where the rules tell very many nodes apart, the answer is then lower than it could be. */
+/** Maximum number of sets to try. If the rulesets distinguish very many nodes, the result is only a lower bound. */
 const TRIED_MAX = 1024;
 
 /**
- * The size of the smallest set of these nodes that passes; one more than there are nodes if none does.
- * @param least no smaller set passes.
+ * The size of the smallest subset of these nodes that satisfies `passes`; the number of nodes plus one if none does.
+ * @param least a known lower bound.
  */
 function leastThat(
   rulesets: readonly Ruleset[],
@@ -157,7 +166,7 @@ function leastThat(
   return ids.length + 1;
 }
 
-/** Every way to take so many nodes in all, up to an exchange of those of one kind. */
+/** Every set of `size` nodes, up to exchanging equivalent nodes. */
 function* someOfEach(kinds: readonly (readonly NodeId[])[], size: number): Generator<NodeId[]> {
   const [kind, ...rest] = kinds;
   if (kind === undefined) {

@@ -1,28 +1,28 @@
-/** `synchronous_standby_names`, by which Postgres releases a commit (docs/development/protocol.md#commits). */
+/** Formats and parses `synchronous_standby_names` (docs/development/protocol.md#commits). */
 
 import type { Term } from "../log/position.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { NativeRule } from "./enforcement.js";
 
 /**
- * The name under which a follower of this term streams: a connection of another term never counts
- * (docs/development/postgres.md#trap-1).
+ * The application name of a follower in this term. It includes the term, so that a connection from another term never
+ * counts (docs/development/postgres.md#trap-1).
  */
 export function followerName(id: NodeId, term: Term): string {
   return `${id}@${term}`;
 }
 
-/** The follower that streams under this name. */
+/** The node that uses this application name. */
 export function followerOf(name: string): NodeId {
   return name.replace(/@\d+$/, "");
 }
 
-/** The text of the setting. Names are quoted, since they contain `@`. */
+/** Names are quoted because they contain `@`. */
 export function formatNames(rule: NativeRule, term: Term): string {
   return `ANY ${rule.need} (${rule.followers.map((id) => `"${followerName(id, term)}"`).join(", ")})`;
 }
 
-/** The reverse of `formatNames`; null for names that a leader of this term did not make. */
+/** The inverse of `formatNames`; null if a leader of this term cannot have generated the text. */
 export function parseNames(text: string, term: Term): Pick<NativeRule, "need" | "followers"> | null {
   const names = [...text.matchAll(/"([^"]+)"/g)].map(([, name = ""]) => name);
   const rule = { need: Number(/^ANY (\d+) /.exec(text)?.[1]), followers: names.map(followerOf) };

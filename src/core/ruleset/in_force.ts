@@ -1,30 +1,33 @@
-/** Reads the ruleset records of a log: which rulesets bind a recruitment and a leader (docs/development/protocol.md#h2). */
+/**
+ * Derives from a node's ruleset records which rulesets a recruitment and a leader must satisfy
+ * (docs/development/protocol.md#h2).
+ */
 
 import { assert } from "../assert.js";
 import type { NodeId, NodeIdentity, Ruleset, RulesetNumber, RulesetRecord } from "./ruleset.js";
 import { compareNumbers, sameRuleset } from "./ruleset.js";
 
-/** The rules in force, by the records of one log. */
+/** The rulesets in effect according to one node's WAL. */
 export interface InForce {
-  /** The ruleset last marked decided. */
+  /** The last decided ruleset. */
   readonly decided: Ruleset;
   readonly decidedNumber: RulesetNumber;
   /** The proposal of the decided ruleset, with its writer. */
   readonly base: Pending;
-  /** The ruleset that a new leader proposes again: the last one that is not void. */
+  /** The last ruleset that is not void. A new leader proposes it again. */
   readonly newest: Ruleset;
   readonly newestNumber: RulesetNumber;
   readonly newestDecided: boolean;
-  /** The later proposals that are neither marked nor void, oldest first. */
+  /** The later proposals that are neither decided nor void, oldest first. */
   readonly pending: readonly Pending[];
   /**
-   * The decided one and every later one that is not void, without repetitions of the same content. A recruitment must
-   * satisfy each of them, and so must every commit meanwhile.
+   * The decided ruleset and every later one that is not void, without duplicates. Every recruitment and every commit
+   * must satisfy all of them.
    */
   readonly rulesInForce: readonly Ruleset[];
-  /** The same, with the newest ruleset as the last one: what a new leader must satisfy and enforce. */
+  /** `rulesInForce` followed by the newest ruleset: what a new leader must satisfy and enforce. */
   readonly all: readonly Ruleset[];
-  /** The newest proposal by which nodes were given up; null if there is none. */
+  /** The newest proposal that force-removed nodes, or null. */
   readonly givenUpBy: Pending | null;
 }
 
@@ -36,12 +39,16 @@ export interface Pending {
   readonly givenUp?: readonly NodeIdentity[];
 }
 
-/** Each list is read once: every event asks, and the lists seldom change. */
+/** Cached per array: the result is needed on every event, and the records rarely change. */
 const readBefore = new WeakMap<readonly RulesetRecord[], { readonly rules: InForce | undefined }>();
 
 /**
- * Reads a log's records, oldest first. A log's first ruleset counts as decided (docs/development/protocol.md#bootstrap).
- * Undefined for a log without any ruleset: such a log counts as empty.
+ * Evaluates ruleset records, oldest first. The first ruleset counts as decided
+ * (docs/development/protocol.md#bootstrap). Returns undefined if there is no ruleset, in which case the data counts as
+ * empty.
+ *
+ * For example, after (2, 0) decided, (2, 1) proposed and (3, 0) proposed, all three apply. The decided marker of (3, 0)
+ * supersedes the other two.
  */
 export function inForce(records: readonly RulesetRecord[]): InForce | undefined {
   const before = readBefore.get(records);
@@ -58,14 +65,15 @@ function readRecords(records: readonly RulesetRecord[]): InForce | undefined {
   for (const record of records) {
     switch (record.state) {
       case "proposed": {
-        assert(record.ruleset !== null, "a proposed record carries its ruleset");
-        // A leader that did not see its own write return writes the same record again.
+        assert(record.ruleset !== null, "a proposed record must contain a ruleset");
+        // A leader that received no result for a write repeats the same record.
         const known = [...(decided === undefined ? [] : [decided]), ...pending];
         if (known.some((k) => compareNumbers(k.number, record.number) === 0)) break;
         const { number, ruleset, writtenBy, givenUp } = record;
         const proposal = { number, ruleset, writtenBy, ...(givenUp === undefined ? {} : { givenUp }) };
         if (givenUp !== undefined) givenUpBy = proposal;
-        // A leader that found records deleted writes them again, behind newer ones: then the mark after them decides.
+        // A leader rewrites deleted records, possibly after newer ones. In that case the following marker determines
+        // what is decided.
         const isNewest = decided === undefined || compareNumbers(number, decided.number) > 0;
         if (givenUp !== undefined && isNewest) {
           decided = proposal;
@@ -85,8 +93,8 @@ function readRecords(records: readonly RulesetRecord[]): InForce | undefined {
         break;
       }
       case "void":
-        // A void ends this proposal and all before it. The leader that writes it has already proposed its own ruleset,
-        // under a higher number.
+        // A void marker cancels this proposal and all earlier undecided ones. Its writer has already proposed its own
+        // ruleset, with a higher number.
         pending = laterThan(record.number, pending);
         break;
     }
@@ -112,8 +120,8 @@ function laterThan(number: RulesetNumber, pending: readonly Pending[]): Pending[
 }
 
 /**
- * The records that still bind: the proposal last decided, and the later ones that are not void. Nodes tell each other
- * only these, since a log gets two records with each term. `inForce` reads the same from both lists.
+ * The records that still apply: the last decided proposal and the later ones that are not void. Nodes exchange only
+ * these, because every term adds two records. `inForce` returns the same result for both lists.
  */
 export function compact(records: readonly RulesetRecord[]): readonly RulesetRecord[] {
   const before = compactBefore.get(records);
@@ -123,7 +131,7 @@ export function compact(records: readonly RulesetRecord[]): readonly RulesetReco
   return kept;
 }
 
-/** The same list gives the very same result, so that `===` tells a change. */
+/** The same input array yields the same output array, so that `===` detects changes. */
 const compactBefore = new WeakMap<readonly RulesetRecord[], readonly RulesetRecord[]>();
 
 function compactly(records: readonly RulesetRecord[]): readonly RulesetRecord[] {
@@ -131,7 +139,7 @@ function compactly(records: readonly RulesetRecord[]): readonly RulesetRecord[] 
   if (rules === undefined) return [];
   const { base, pending, givenUpBy } = rules;
   const binding = [base, ...pending].map(asProposed);
-  // The nodes that were given up are known for ever.
+  // The list of force-removed nodes is kept permanently.
   if (givenUpBy === null || givenUpBy === base) return binding;
   const [decided, ...undecided] = binding;
   return decided === undefined ? [] : [asProposed(givenUpBy), decided, asDecided(decided), ...undecided];
@@ -147,8 +155,9 @@ function asDecided({ number, writtenBy }: RulesetRecord): RulesetRecord {
 }
 
 /**
- * The records that a table must hold before the leader adds another one, which would count as decided if it were the
- * first. They include the decided mark: so they say the same as before, whatever is left of the old records in front.
+ * The records that the table must contain before the leader appends another, which would count as decided if it were
+ * the first. They include the decided marker, so they have the same meaning regardless of which older records remain
+ * before them.
  */
 export function recordsInForce(records: readonly RulesetRecord[]): readonly RulesetRecord[] {
   const binding = compact(records);

@@ -1,6 +1,7 @@
 /**
- * A wiped node that comes back under its name is another node (docs/development/protocol.md#h8). The *live* incarnation of a name
- * is the one that may stream under it. Its copy never counts in a ruleset that names another incarnation.
+ * A wiped node that returns under its old name is a different node (docs/development/protocol.md#h8). The *live*
+ * incarnation of a name is the one allowed to stream under it. Its acks never count in a ruleset that lists another
+ * incarnation.
  */
 
 import { lookUp } from "../look_up.js";
@@ -11,7 +12,7 @@ export type { NodeIdentity } from "./ruleset.js";
 
 export type LiveIncarnations = Readonly<Record<NodeId, Incarnation>>;
 
-/** The live incarnation of a name: the one that the leader let in, else the one that the newest ruleset names. */
+/** The live incarnation of a name: the one that the leader admitted, or else the one in the newest ruleset. */
 export function liveIncarnation(
   rulesets: readonly Ruleset[],
   liveIncarnations: LiveIncarnations,
@@ -21,8 +22,8 @@ export function liveIncarnation(
 }
 
 /**
- * The rulesets, oldest first, with each member renamed that is not the live incarnation of its name. Such a member
- * still counts for the size of its cohort, and no node can hold a copy for it.
+ * Returns the rulesets, oldest first, with every member renamed that is not the live incarnation of its name. Such a
+ * member still counts toward the number of members, but no node can acknowledge for it.
  */
 export function withLiveIncarnations(
   rulesets: readonly Ruleset[],
@@ -42,22 +43,22 @@ export function withLiveIncarnations(
   );
 }
 
-/** No name of a node contains it. */
+/** Cannot occur in a node name. */
 const GONE = "/";
 
-/** Whether `withLiveIncarnations` renamed this member: no node holds a copy for it, so it is no follower. */
+/** Whether `withLiveIncarnations` renamed this member. No node acknowledges for it, so it is not a follower. */
 function isGone(id: NodeId): boolean {
   return id.includes(GONE);
 }
 
-/** All members but the leader, and but those whose name another incarnation now has; sorted. */
+/** All members except the leader and superseded incarnations, sorted. */
 export function followersOf(rulesets: readonly Ruleset[], leader: NodeId): NodeId[] {
   const ids = new Set<NodeId>();
   for (const { cohort } of rulesets) for (const { id } of cohort) if (id !== leader && !isGone(id)) ids.add(id);
   return [...ids].sort();
 }
 
-/** The same with their incarnations: each gets a slot. */
+/** Like `followersOf`, with incarnations. Each of these followers gets a replication slot. */
 export function followerIdentities(rulesets: readonly Ruleset[], leader: NodeId): NodeIdentity[] {
   const incarnations = new Map(
     rulesets.flatMap(({ cohort }) => cohort).map(({ id, incarnation }) => [id, incarnation]),

@@ -1,17 +1,18 @@
-/** What people write who know durability from another system, and which policy says it here. */
+/** The policy to suggest for a durability setting that is written in another system's syntax. */
 
 export interface Meant {
-  /** Why it is no policy. */
+  /** Why the input is not a valid policy. */
   readonly cause: string;
-  /** The policy to write instead. */
+  /** The policy to use instead. */
   readonly write: string;
 }
 
-const ALONE = "leaves commits on the leader alone, and they are lost with it";
-const NO_NUMBER = "does not say how many copies are enough";
-const WHEN_A_COPY_COUNTS = "is a value of synchronous_commit: it says when a copy counts, not how many are enough";
-/** Postgres and its managers count standbys. */
-const STANDBYS = "counts standbys, and a policy counts the leader's copy too";
+const ALONE = "would keep commits only on the leader, so its failure would lose them";
+const NO_NUMBER = "does not specify how many copies are required";
+const WHEN_A_COPY_COUNTS =
+  "is a value of synchronous_commit, which specifies when a copy counts, not how many are required";
+/** PostgreSQL and other HA managers count standbys only. */
+const STANDBYS = "counts standbys only, but a policy also counts the leader";
 
 const atLeast = (copies: number) => `{ at_least: ${Math.max(2, copies)} }`;
 
@@ -19,31 +20,31 @@ const WORDS: ReadonlyMap<string, readonly [cause: string, write: string]> = new 
   ...each("async asynchronous none no off false local leader primary single", ALONE, atLeast(2)),
   ...each("sync synchronous yes on true strict quorum", NO_NUMBER, "majority"),
   ...each("remote_apply remote_write", WHEN_A_COPY_COUNTS, "majority"),
-  ...each("raft paxos", "is a protocol, and its quorum a majority", "majority"),
-  ...each("cross_cell other_cell multi_cell cross_zone multi_zone", "is called other_zone here", "other_zone"),
+  ...each("raft paxos", "is a consensus protocol that uses a majority quorum", "majority"),
+  ...each("cross_cell other_cell multi_cell cross_zone multi_zone", "is called other_zone in Quorate", "other_zone"),
 ]);
 
 function each(words: string, cause: string, write: string): [string, readonly [string, string]][] {
   return words.split(" ").map((word) => [word, [cause, write]]);
 }
 
-/** Texts with a number, and the policy for it. */
+/** Patterns that contain a number, and the equivalent policy. */
 const TEXTS: readonly (readonly [form: RegExp, cause: string, write: (number: number) => string])[] = [
   [/^(?:any|first)[\s:=_]*(\d{1,6})\s*(?:\(.*\))?$/, STANDBYS, (n) => atLeast(n + 1)],
   [/^(\d{1,6})\s*\(.*\)$/, STANDBYS, (n) => atLeast(n + 1)],
-  [/^multi_cell_at_least_(\d{1,6})$/, "is called zones here", (n) => `{ zones: ${Math.max(2, n)} }`],
-  [/^at_least_(\d{1,6})$/, "is written with a colon here", atLeast],
-  [/^(?:at_least[\s:]+)?(\d{1,6}) of \d+$/, "is written without the number of nodes here", atLeast],
+  [/^multi_cell_at_least_(\d{1,6})$/, "is called zones in Quorate", (n) => `{ zones: ${Math.max(2, n)} }`],
+  [/^at_least_(\d{1,6})$/, "requires a colon before the number", atLeast],
+  [/^(?:at_least[\s:]+)?(\d{1,6}) of \d+$/, "must not include the total number of nodes", atLeast],
 ];
 
-/** Keys with a number. */
+/** Keys that take a number. */
 const COPIES = ["copies", "nodes", "quorum"];
 const STANDBYS_NEEDED = [
   ...["any", "first", "number", "replicas", "standbys", "followers"],
   ...["synchronous_node_count", "number_sync_standbys", "minsyncreplicas"],
 ];
 
-/** Undefined if the word is not known. */
+/** Returns undefined if the word is not recognized. */
 export function meantByWord(written: string | number | boolean): Meant | undefined {
   const text = String(written).trim();
   const word = text.toLowerCase();
@@ -62,18 +63,23 @@ export function meantByWord(written: string | number | boolean): Meant | undefin
 
 function meantByNumber(text: string): Meant {
   const copies = Number(text);
-  if (!Number.isInteger(copies) || copies < 0) return { cause: `${text} is no number of copies`, write: atLeast(2) };
-  return { cause: copies < 2 ? `${text} ${ALONE}` : `${text} does not say what it counts`, write: atLeast(copies) };
+  if (!Number.isInteger(copies) || copies < 0)
+    return { cause: `${text} is not a valid number of copies`, write: atLeast(2) };
+  return {
+    cause: copies < 2 ? `${text} ${ALONE}` : `${text} does not specify what is counted`,
+    write: atLeast(copies),
+  };
 }
 
-/** The same for a key that no policy has. */
+/** Like `meantByWord`, for an unknown policy key. */
 export function meantByKey(key: string, value: unknown): Meant | undefined {
   const number = typeof value === "string" && /^\s*\d{1,6}\s*$/.test(value) ? Number(value) : value;
   if (typeof number !== "number" || !Number.isInteger(number) || number < 0)
     return (
       meantByWord(key) ?? (typeof value === "string" || typeof value === "boolean" ? meantByWord(value) : undefined)
     );
-  if (COPIES.includes(key.toLowerCase())) return { cause: `${key} is called at_least here`, write: atLeast(number) };
+  if (COPIES.includes(key.toLowerCase()))
+    return { cause: `${key} is called at_least in Quorate`, write: atLeast(number) };
   if (STANDBYS_NEEDED.includes(key.toLowerCase())) return { cause: `${key} ${STANDBYS}`, write: atLeast(number + 1) };
   const word = meantByWord(key);
   if (word !== undefined || number < 2) return word;

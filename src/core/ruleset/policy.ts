@@ -1,9 +1,11 @@
-/** Which copies make a write durable, in the one form that files, messages, the WAL and `quorate status` have. */
+/** The durability policy, in the format shared by configuration files, messages, the WAL and `quorate status`. */
 
 import { lookUp } from "../look_up.js";
 import type { NodeId } from "./node_names.js";
 
-/** Thresholds over copies, joined by `all` and `any`: so a larger set of copies never gets a no. */
+/**
+ * Thresholds combined with `all` and `any`. Every rule is therefore monotone: additional copies never make it false.
+ */
 export type Rule =
   | "majority"
   | "all"
@@ -13,13 +15,13 @@ export type Rule =
   | { readonly all: readonly Rule[] }
   | { readonly any: readonly Rule[] };
 
-/** Copies, the leader's included; with `of` only those of the selected nodes count. */
+/** A number of copies, including the leader's. With `of`, only the selected nodes count. */
 export interface AtLeast {
   readonly at_least: number;
   readonly of?: Selector;
 }
 
-/** Copies under so many different values of a label. */
+/** Copies on nodes with at least this many distinct values of a label. */
 export interface Spread {
   readonly spread: string;
   readonly at_least: number;
@@ -31,35 +33,35 @@ export interface Weight {
 }
 
 /**
- * Nodes by name, or by one label: `{ zone: b }`. `{ same: zone }` and `{ other: zone }` select the nodes that have the
- * leader's value of it, and those that have another one.
+ * Selects nodes by name or by one label, as in `{ zone: b }`. `{ same: zone }` and `{ other: zone }` select the nodes
+ * whose value equals, or differs from, the leader's.
  */
 export type Selector = readonly NodeId[] | Readonly<Record<string, string>>;
 
-/** The keys that lead to a part of a policy. */
+/** The path to a part of a policy. */
 export type Path = readonly (string | number)[];
 
-/** With `leaders` each leader has a rule of its own, and no other node leads. */
+/** With `leaders`, each listed node has its own rule, and no other node may lead. */
 export type Policy = Rule | { readonly leaders: Readonly<Record<NodeId, Rule>> };
 
-/** Whether the policy lets this member lead at all. */
+/** Whether the policy allows this member to lead. */
 export function namesLeader(policy: Policy, id: NodeId): boolean {
   return typeof policy !== "object" || !("leaders" in policy) || Object.hasOwn(policy.leaders, id);
 }
 
-/** The rule for this leader; null if the policy does not let it lead. */
+/** The rule for this leader; null if the policy does not allow it to lead. */
 export function ruleFor(policy: Policy, leader: NodeId): Rule | null {
   if (typeof policy !== "object" || !("leaders" in policy)) return policy;
   return lookUp(policy.leaders, leader) ?? null;
 }
 
-/** How many copies a policy asks for that asks for nothing else; null for every other one. */
+/** The number of copies if the policy is a plain `at_least`; otherwise null. */
 export function copiesAlone(policy: Policy): number | null {
   const counts = typeof policy === "object" && "at_least" in policy && Object.keys(policy).length === 1;
   return counts ? policy.at_least : null;
 }
 
-/** One text of all policies that say the same. Founders compare it: `majority` and `at_least 2` never change. */
+/** The canonical text of a policy. Nodes compare it at bootstrap, so `majority` and `at_least 2` must never change. */
 export function policyText(policy: Policy): string {
   if (typeof policy === "string") return policy;
   const copies = copiesAlone(policy);
@@ -72,8 +74,8 @@ function inOrder(_: string, value: unknown): unknown {
 }
 
 /**
- * Copies on these nodes, as a file has it. The leader may be one of them, and its own copy alone is never enough: so two
- * nodes must have one in any case.
+ * Configuration text for a policy that requires copies on the selected nodes. The leader may be one of them and must
+ * never be a quorum alone, so the policy also requires two copies in total.
  */
 export function withSecondCopy(of: Selector, copies = 1): string {
   const selected = Array.isArray(of)

@@ -1,4 +1,4 @@
-/** Reads a policy as files, messages and the records in the WAL have it, and puts each preset into its full form. */
+/** Parses a policy from a configuration file, message or WAL record, and expands presets. */
 
 import { lookUp } from "../look_up.js";
 import { nearestWord } from "../nearest_word.js";
@@ -9,7 +9,7 @@ import { withSecondCopy } from "./policy.js";
 
 export type PolicyRead =
   | { readonly ok: true; readonly policy: Policy }
-  /** `path`: the keys that lead to the fault. `message`: the fault, a semicolon, and what to write. */
+  /** `path` locates the error. `message` consists of the error, a semicolon and a hint. */
   | { readonly ok: false; readonly path: Path; readonly message: string };
 
 const PRESETS: Readonly<Record<string, Rule>> = {
@@ -21,12 +21,12 @@ const PRESETS: Readonly<Record<string, Rule>> = {
 
 export const PRESET_NAMES = Object.keys(PRESETS);
 const KEYS = ["at_least", "zones", "spread", "label", "weight", "all", "any", "leaders"];
-const FORMS = `write ${PRESET_NAMES.join(", ")}, { at_least: N } or { zones: N }, or a tree of these`;
+const FORMS = `use ${PRESET_NAMES.join(", ")}, { at_least: N } or { zones: N }, or a combination of these`;
 
-/** `at_least:2`, as a command line has it, and what becomes of `at_least: 2` in quotes or braces. */
+/** Matches the command-line form `at_least:2`, and `at_least: 2` in quotes or braces. */
 const IN_ONE_WORD = /^\{?\s*(at_least|zones)\s*[:= ]\s*([\w.-]+)\s*\}?$/i;
 
-/** More parts than anyone can read, and few enough to judge a message by them. */
+/** More than any readable policy needs, and small enough to bound the cost of validating a message. */
 const PARTS_MAX = 64;
 const LEVELS_MAX = 6;
 const NAMED_MAX = 64;
@@ -58,7 +58,7 @@ export function readPolicy(value: unknown): PolicyRead {
   }
 }
 
-/** The keys by which a file has what stands at `path` in the full form of its policy. */
+/** Maps a path in the expanded policy to the corresponding path in the original input. */
 export function pathAsWritten(value: unknown, path: Path): Path {
   const [step, ...rest] = path;
   const map = unfolded(value);
@@ -80,8 +80,9 @@ function unfolded(value: unknown): unknown {
 
 function ruleAt(path: Path, written: unknown, parts: { left: number }): Rule {
   parts.left--;
-  if (parts.left < 0) throw new Fault(path, `a policy of more than ${PARTS_MAX} parts; write a shorter one`);
-  if (path.length > 2 * LEVELS_MAX) throw new Fault(path, `more than ${LEVELS_MAX} levels of all and any; write fewer`);
+  if (parts.left < 0) throw new Fault(path, `policy has more than ${PARTS_MAX} parts; simplify it`);
+  if (path.length > 2 * LEVELS_MAX)
+    throw new Fault(path, `all and any are nested more than ${LEVELS_MAX} levels deep; use fewer levels`);
   const value = unfolded(written);
   if (typeof value === "string") return presetAt(path, value);
   if (!isMap(value)) throw new Fault(path, whyNoPolicy(value));
@@ -94,7 +95,7 @@ function ruleAt(path: Path, written: unknown, parts: { left: number }): Rule {
     if (!Array.isArray(list) || list.length === 0)
       throw new Fault(
         [...path, key],
-        `${shown(list)} is no list of policies; write it like ${key}: [majority, { zones: 2 }]`,
+        `${shown(list)} is not a list of policies; use a list such as ${key}: [majority, { zones: 2 }]`,
       );
     if (areNodes(list)) throw new Fault([...path, key], nodesAlone(list, key));
     const rules = list.map((part, i) => ruleAt([...path, key, i], part, parts));
@@ -137,20 +138,20 @@ function presetAt(path: Path, value: string): Rule {
 }
 
 function told({ cause, write }: Meant): string {
-  return `${cause}; write ${write}`;
+  return `${cause}; use ${write}`;
 }
 
-/** Of a value that is neither a text nor a map. */
+/** The error message for a value that is neither a string nor a map. */
 function whyNoPolicy(value: unknown): string {
   const meant = typeof value === "number" || typeof value === "boolean" ? meantByWord(value) : undefined;
   if (meant !== undefined) return told(meant);
   if (!Array.isArray(value) || value.length === 0) return `${shown(value)} is not a policy; ${FORMS}`;
   return areNodes(value)
     ? nodesAlone(value, "any")
-    : `${shown(value)} is not a policy; join several by { all: [...] } or { any: [...] }`;
+    : `${shown(value)} is not a policy; combine policies with { all: [...] } or { any: [...] }`;
 }
 
-/** Whether a list has nodes in the place of policies. */
+/** Whether a list contains node names instead of policies. */
 function areNodes(list: readonly unknown[]): boolean {
   const isNode = (part: unknown) =>
     typeof part === "string" &&
@@ -164,21 +165,25 @@ function areNodes(list: readonly unknown[]): boolean {
 function nodesAlone(list: readonly unknown[], key: "all" | "any"): string {
   const ids = list.map(String);
   const [copies, where] = key === "all" ? [ids.length, "each"] : [1, "one"];
-  return `${shown(ids)} names nodes, and no policy; write ${withSecondCopy(ids, copies)} for a copy on ${where} of them`;
+  return (
+    `${shown(ids)} is a list of nodes, not a policy; use ${withSecondCopy(ids, copies)} to require a copy on ` +
+    `${where} of them`
+  );
 }
 
 /** `{ at_least: 2 }`, `{ at_least: 1, of: … }` or `{ at_least: { copies: 1, of: … } }`. */
 function copiesAt(path: Path, value: Readonly<Record<string, unknown>>): Rule {
   if (!Object.hasOwn(value, "at_least")) {
     const [[foreign, its] = []] = Object.entries(value);
-    if (foreign === undefined) throw new Fault(path, `an empty policy; ${FORMS}`);
-    if (foreign === "leaders") throw new Fault([...path, foreign], "leaders inside a rule; write it at the top alone");
+    if (foreign === undefined) throw new Fault(path, `policy is empty; ${FORMS}`);
+    if (foreign === "leaders")
+      throw new Fault([...path, foreign], "leaders is not allowed inside a rule; use it only at the top level");
     const meant = nearestWord(foreign, KEYS);
     const preset = [foreign, its].find((word) => typeof word === "string" && Object.hasOwn(PRESETS, word));
     const known = Object.entries(value).flatMap(([key, part]) => meantByKey(key, part) ?? []);
     const elsewhere = meant === undefined && preset === undefined ? known[0] : undefined;
     if (elsewhere !== undefined) throw new Fault([...path, foreign], told(elsewhere));
-    const word = preset === undefined ? FORMS : `write the word ${String(preset)} alone`;
+    const word = preset === undefined ? FORMS : `use ${String(preset)} as a plain value`;
     throw new Fault(
       [...path, foreign],
       `unknown policy ${JSON.stringify(foreign)}; ${meant === undefined ? word : `did you mean ${meant}?`}`,
@@ -195,38 +200,41 @@ function copiesAt(path: Path, value: Readonly<Record<string, unknown>>): Rule {
   return withSelector([...path, "at_least"], inner, value.of);
 }
 
-/** @param path of the number; the selector stands beside it. */
+/** @param path the path of the number. The selector is its sibling. */
 function withSelector(path: Path, written: unknown, of: unknown): Rule {
   if (of === undefined) return { at_least: numberAt(path, written) };
   const selector = selectorAt([...path.slice(0, -1), "of"], of);
-  return { at_least: numberAt(path, written, `write ${withSecondCopy(selector)}`), of: selector };
+  return { at_least: numberAt(path, written, `use ${withSecondCopy(selector)}`), of: selector };
 }
 
-const SELECTORS = "write nodes, as [n1, n2], or one label, as { zone: b }, { same: zone } or { other: zone }";
+const SELECTORS =
+  "use a list of nodes such as [n1, n2], or one label such as { zone: b }, { same: zone } or { other: zone }";
 
 function selectorAt(path: Path, value: unknown): Selector {
   if (Array.isArray(value)) {
-    if (value.length === 0 || value.length > NAMED_MAX) throw new Fault(path, `${value.length} nodes; ${SELECTORS}`);
+    if (value.length === 0 || value.length > NAMED_MAX)
+      throw new Fault(path, `invalid number of nodes: ${value.length}; ${SELECTORS}`);
     return [...new Set(value.map((id: unknown, i) => nodeAt([...path, i], id)))].sort();
   }
   const [[key, label] = [], ...more] = isMap(value) ? Object.entries(value) : [];
-  if (key === undefined || more.length > 0) throw new Fault(path, `${shown(value)} selects no nodes; ${SELECTORS}`);
+  if (key === undefined || more.length > 0)
+    throw new Fault(path, `${shown(value)} is not a valid node selector; ${SELECTORS}`);
   return { [labelAt(path, key)]: labelAt([...path, key], label) };
 }
 
 function nodeAt(path: Path, id: unknown): string {
   if (typeof id === "string" && isNodeName(id)) return id;
-  throw new Fault(path, `${shown(id)} is no name of a node; ${NAME_RULE}`);
+  throw new Fault(path, `${shown(id)} is not a valid node name; ${NAME_RULE}`);
 }
 
 function labelAt(path: Path, value: unknown): string {
   if (typeof value === "string" && LABEL.test(value)) return value;
-  throw new Fault(path, `${shown(value)} is no label; write a text, as in { zone: b }`);
+  throw new Fault(path, `${shown(value)} is not a valid label; use a string, as in { zone: b }`);
 }
 
-function numberAt(path: Path, value: unknown, insteadOfNone = "write 2 or more"): number {
+function numberAt(path: Path, value: unknown, insteadOfNone = "use 2 or more"): number {
   const number = wholeAt(path, value);
-  if (number < 1) throw new Fault(path, `${number} protects nothing; ${insteadOfNone}`);
+  if (number < 1) throw new Fault(path, `${number} provides no durability; ${insteadOfNone}`);
   return number;
 }
 
@@ -234,24 +242,25 @@ function weightAt(path: Path, value: unknown): number {
   const weight = wholeAt(path, value);
   if (weight >= 0) return weight;
   const example = "{ weight: { n1: 0, n2: 1, n3: 1 }, at_least: 2 }";
-  throw new Fault(
-    path,
-    `${weight} is no weight, since no copy makes a commit less safe; write 0 for a copy that does not count, as in ${example}`,
-  );
+  throw new Fault(path, `weight ${weight} is negative; use 0 for a node that does not count, as in ${example}`);
 }
 
 function wholeAt(path: Path, value: unknown): number {
   const number = typeof value === "string" && /^\s*\d{1,7}\s*$/.test(value) ? Number(value) : value;
   if (typeof number !== "number" || !Number.isInteger(number))
-    throw new Fault(path, `${shown(value)} is not a whole number; write one, as in ${String(path.at(-1))}: 2`);
-  if (number > NUMBER_MAX) throw new Fault(path, `${number} is too large; write ${NUMBER_MAX} or less`);
+    throw new Fault(path, `${shown(value)} is not an integer; use an integer, as in ${String(path.at(-1))}: 2`);
+  if (number > NUMBER_MAX) throw new Fault(path, `${number} is too large; use ${NUMBER_MAX} or less`);
   return number;
 }
 
 function entriesAt(path: Path, value: unknown, form: string): [string, unknown][] {
   const entries = isMap(value) ? Object.entries(value) : [];
   if (entries.length > 0 && entries.length <= NAMED_MAX) return entries;
-  throw new Fault(path, `${entries.length > 0 ? entries.length : shown(value)} nodes; write them like ${form}`);
+  throw new Fault(
+    path,
+    `invalid map of nodes: ${entries.length > 0 ? `${entries.length} entries` : shown(value)}; use a map such as ` +
+      `${form}`,
+  );
 }
 
 function onlyKeys(path: Path, value: object, known: readonly string[]): void {
@@ -259,8 +268,8 @@ function onlyKeys(path: Path, value: object, known: readonly string[]): void {
   if (foreign === undefined) return;
   const meant = nearestWord(foreign, known);
   const advice =
-    meant === undefined ? "join two policies by { all: [...] } or { any: [...] }" : `did you mean ${meant}?`;
-  throw new Fault([...path, foreign], `${foreign} does not belong beside ${known.join(" and ")}; ${advice}`);
+    meant === undefined ? "combine policies with { all: [...] } or { any: [...] }" : `did you mean ${meant}?`;
+  throw new Fault([...path, foreign], `${foreign} is not allowed together with ${known.join(" and ")}; ${advice}`);
 }
 
 function isMap(value: unknown): value is Readonly<Record<string, unknown>> {

@@ -6,8 +6,8 @@ import { type Policy, policyText } from "./policy.js";
 export type { NodeId };
 
 /**
- * A random number, drawn when a node's state file is created. Rulesets name incarnations, so a wiped node that comes
- * back under its old name is a stranger.
+ * A random number generated with a node's state file. Rulesets list incarnations, so a wiped node that returns under
+ * its old name is an unknown node.
  */
 export type Incarnation = string;
 
@@ -17,13 +17,16 @@ export interface Member {
   readonly labels: Readonly<Record<string, string>>;
   /** Whether this member may lead. */
   readonly eligible: boolean;
-  /** Among nodes with the same log the one with the highest priority leads. Left out: 1. */
+  /** Among nodes with the same position, the one with the highest priority is elected. Defaults to 1. */
   readonly priority?: number;
-  /** It keeps WAL and no data: it never leads, and no node clones it. Earlier versions refuse a record that has the field. */
+  /**
+   * A witness stores WAL but no data. It never leads and is never a clone source. Earlier versions reject a record with
+   * this field.
+   */
   readonly witness?: true;
 }
 
-/** Whose copies count, and how many of them are enough. */
+/** The members and the durability policy. */
 export interface Ruleset {
   readonly policy: Policy;
   /** Sorted by id. */
@@ -35,21 +38,21 @@ export interface RulesetNumber {
   readonly subterm: number;
 }
 
-/** A node in one incarnation. */
+/** One incarnation of a node. */
 export interface NodeIdentity {
   readonly id: NodeId;
   readonly incarnation: Incarnation;
 }
 
-/** One row of the append-only history in the WAL. `ruleset` is null for marks (decided, void). */
+/** One row of the append-only ruleset history in the WAL. `ruleset` is null in decided and void markers. */
 export interface RulesetRecord {
   readonly number: RulesetNumber;
   readonly state: "proposed" | "decided" | "void";
   readonly ruleset: Ruleset | null;
   readonly writtenBy: NodeId;
   /**
-   * Only of a proposal without members that an operator gave up: it counts as decided, and ends all rulesets before it
-   * (docs/development/protocol.md#force-removing-lost-nodes). It names all nodes that were ever given up.
+   * Set only on a proposal that force-removes members, and lists all nodes ever force-removed. Such a proposal counts
+   * as decided and supersedes all earlier rulesets (docs/development/protocol.md#force-removing-lost-nodes).
    */
   readonly givenUp?: readonly NodeIdentity[];
 }
@@ -57,18 +60,18 @@ export interface RulesetRecord {
 export interface InitialNode {
   readonly id: NodeId;
   readonly labels: Readonly<Record<string, string>>;
-  /** Keeps WAL and promises, counts as a copy, never leads. */
+  /** Stores WAL and promises and counts toward the quorum, but never leads. */
   readonly witness?: boolean;
-  /** False: its copy counts, and it never leads. */
+  /** If false, the node counts toward the quorum but never leads. */
   readonly lead?: boolean;
   readonly priority?: number;
 }
 
-/** What a configuration file says a new cluster starts with; incarnations are learned from the nodes. */
+/** The configured ruleset for a new cluster. The incarnations are obtained from the nodes. */
 export interface InitialRuleset {
   readonly policy: Policy;
   readonly nodes: readonly InitialNode[];
-  /** An operator says that the cluster exists: this node founds none, and none is founded with it. */
+  /** The operator declares that the cluster exists, so this node takes part in no bootstrap. */
   readonly founded?: boolean;
 }
 
@@ -81,7 +84,7 @@ export function memberOf(ruleset: Ruleset, id: NodeId): Member | undefined {
   return ruleset.cohort.find((member) => member.id === id);
 }
 
-/** The member of this name in the first of several rulesets that has one. */
+/** The member with this name in the first ruleset that has one. */
 export function memberAmong(rulesets: readonly Ruleset[], id: NodeId): Member | undefined {
   for (const ruleset of rulesets) {
     const member = memberOf(ruleset, id);
@@ -90,7 +93,7 @@ export function memberAmong(rulesets: readonly Ruleset[], id: NodeId): Member | 
   return undefined;
 }
 
-/** Whether two rulesets say the same. Cohorts are sorted by id, labels by nothing: they are compared as maps. */
+/** Whether two rulesets are equal. Members are sorted by id. Labels are unordered, and compared as maps. */
 export function sameRuleset(a: Ruleset, b: Ruleset): boolean {
   if (a === b) return true;
   return (
@@ -123,13 +126,13 @@ function sameLabels(a: Readonly<Record<string, string>>, b: Readonly<Record<stri
   return keys.length === Object.keys(b).length && keys.every((key) => lookUp(a, key) === lookUp(b, key));
 }
 
-/** A configuration is fixed while its sidecar runs, and its text is part of every status. */
+/** Cached, because the configuration is fixed while the sidecar runs and its text is part of every status. */
 const initialTexts = new WeakMap<InitialRuleset, string>();
 
-/** The text of a node that knows that the cluster exists: no initial ruleset has it. */
+/** Sent instead of the initial ruleset by a node for which the cluster already exists. Matches no initial ruleset. */
 export const FOUNDS_NOTHING = "founded already";
 
-/** One canonical text of an initial ruleset: nodes found a cluster only if their texts are equal. */
+/** The canonical text of an initial ruleset. Nodes bootstrap a cluster only if their texts are equal. */
 export function initialRulesetText(initial: InitialRuleset): string {
   const known = initialTexts.get(initial);
   if (known !== undefined) return known;
@@ -150,7 +153,7 @@ function textOf(initial: InitialRuleset): string {
   return `${policyText(initial.policy)}; ${nodes.map((n) => `${n.id}${marks(n)}{${labels(n.labels)}}`).join(" ")}`;
 }
 
-/** The nodes of such a text, for people; null if it founds nothing. */
+/** The nodes listed in the output of `initialRulesetText`, for display; null for `FOUNDS_NOTHING`. */
 export function foundersNamed(text: string): NodeId[] | null {
   if (text === FOUNDS_NOTHING) return null;
   const plain = text.replace(/"(?:[^"\\]|\\.)*"/g, "");
@@ -159,7 +162,10 @@ export function foundersNamed(text: string): NodeId[] | null {
   );
 }
 
-/** Patroni's tag `noloadbalance`, as a label, with the words that Patroni takes for true. A leader does not heed it. */
+/**
+ * Whether Patroni's `noloadbalance` tag is set as a label, with any value that Patroni treats as true. Ignored on a
+ * leader.
+ */
 export function keepsReadersAway(labels: Readonly<Record<string, string>> | undefined): boolean {
   return /^(true|yes|on|1)$/i.test(lookUp(labels, "noloadbalance") ?? "");
 }

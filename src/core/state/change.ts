@@ -4,45 +4,46 @@ import type { LiveIncarnations, NodeIdentity } from "../ruleset/members.js";
 import type { Policy } from "../ruleset/policy.js";
 import type { NodeId, Ruleset, RulesetNumber } from "../ruleset/ruleset.js";
 
-/** What the rules are to be: an order, once the leader has held it against the present ones. */
+/** The requested ruleset, after the leader has resolved the request against the current one. */
 export interface RulesWanted {
-  /** Null keeps the present policy. */
+  /** Null keeps the current policy. */
   readonly policy: Policy | null;
-  /** The whole new cohort; null keeps the present one. */
+  /** All members of the new ruleset. Null keeps the current members. */
   readonly cohort: readonly WantedMember[] | null;
-  /** How long to wait for the new quorum to be connected and caught up, in ms; 0 to be refused at once. */
+  /** How long to wait for the new quorum to connect and catch up, in ms. With 0 the change is refused instead. */
   readonly waitMs: number;
-  /** Why, for the history. */
+  /** The reason, recorded in the history. */
   readonly cause: string;
 }
 
-/** A member of the new cohort. Null keeps a present member's value; for a new member it takes what the node shows. */
+/** A member of the new ruleset. Null keeps an existing member's value, and uses the value that a new member reports. */
 export interface WantedMember {
   readonly id: NodeId;
-  /** A wiped member becomes one again, under the incarnation that it shows when the change begins. */
+  /** Readmits a wiped member, under the incarnation that it reports when the change starts. */
   readonly again: boolean;
   readonly labels: Readonly<Record<string, string>> | null;
-  /** A new node may lead unless this says no. */
+  /** A new node is eligible unless this is false. */
   readonly eligible: boolean | null;
   readonly priority: number | null;
 }
 
 /**
- * A change of the rules under way, and its stages (docs/development/protocol.md#ruleset-changes):
+ * A ruleset change in progress (docs/development/protocol.md#ruleset-changes). Its stages are:
  *
- * - waiting: until the new quorum is connected and caught up.
- * - joining: the leader sets names that satisfy the old and the new rules.
- * - writing → proposed: the record of the new ruleset is in the leader's WAL.
- * - marking → marked: the decided mark is in the leader's WAL.
- * - enforcing: the leader sets the names of the new rules alone.
- * - voiding → voided: the leader takes the change back, and the void is in its WAL. Never once it has asked for the
- * mark:
- *   a follower with the mark and without the void elects by the new rules alone, while the old ones acknowledge.
+ * - waiting: until the new quorum is connected and has caught up.
+ * - joining: the leader sets `synchronous_standby_names` to imply the old and the new ruleset.
+ * - writing, proposed: the proposal is being written, then is in the leader's WAL.
+ * - marking, marked: the decided marker is being written, then is in the leader's WAL.
+ * - enforcing: the leader sets `synchronous_standby_names` for the new ruleset alone.
+ * - voiding, voided: the change is rolled back; the void marker is being written, then is in the leader's WAL.
+ *
+ * A change is never voided once the write of the decided marker has started. A follower with the decided marker but not
+ * the void marker would elect under the new ruleset alone, while the old one acknowledges commits.
  */
 export type Change = Waiting | Joint | Voided;
 
 interface Asked {
-  /** Names the operator's call; null for a change that the leader makes by itself. */
+  /** Identifies the operator's call; null for a change that the leader initiated. */
   readonly call: string | null;
   readonly request: RulesWanted;
   readonly sinceMs: number;
@@ -50,81 +51,81 @@ interface Asked {
 
 export interface Waiting extends Asked {
   readonly stage: "waiting";
-  /** When the change is refused if it still waits. */
+  /** The time at which the change is refused if it is still waiting. */
   readonly untilMs: number;
-  /** Why it waits, as last logged. */
+  /** What the change is waiting for, as last logged. */
   readonly noted: string;
 }
 
 export interface Joint extends Asked {
   readonly stage: "joining" | "writing" | "proposed" | "marking" | "marked" | "enforcing" | "voiding";
-  /** The decided ruleset that the leader returns to if the change fails. */
+  /** The decided ruleset to which the leader returns if the change fails. */
   readonly before: Ruleset;
   readonly target: Ruleset;
   readonly number: RulesetNumber;
-  /** The end of the proposal and of the mark in the leader's WAL, once they are there. */
+  /** The end LSNs of the proposal and the decided marker in the leader's WAL, once written. */
   readonly proposedLsn: Lsn | null;
   readonly markedLsn: Lsn | null;
-  /** When the leader takes the change back, unless it is marked. */
+  /** The time at which the leader rolls the change back, unless it is marked. */
   readonly untilMs: number;
-  /** The leader takes the change back earlier: it will not mark it, even if the missing nodes come. */
+  /** The change is rolled back before its deadline. It will not be marked even if the missing nodes return. */
   readonly givenUp: boolean;
 }
 
 /**
- * The old rules alone are in force again. The operator is answered only once the void is durable under them. Until then
- * a successor may have the proposal without the void, and would finish the change.
+ * Only the old ruleset is in effect again. The operator receives a response only once the void marker is durable under
+ * it. Until then a successor might have the proposal without the marker, and would complete the change.
  */
 export interface Voided extends Asked {
   readonly stage: "voided";
   readonly number: RulesetNumber;
-  /** The end of the void in the leader's WAL. */
+  /** The end LSN of the void marker in the leader's WAL. */
   readonly voidLsn: Lsn;
-  /** Why it was taken back. */
+  /** Why the change was rolled back. */
   readonly refusal: OrderRefusal;
 }
 
-/** Whether a record of the change is written, or about to be, and not known to be durable. */
+/** Whether a record of the change is written, or about to be, and not yet known to be durable. */
 export function awaitsQuorum(change: Change | null): boolean {
   return change !== null && change.stage !== "waiting" && change.stage !== "enforcing";
 }
 
-/** Whether the leader can still take the change back: it has not asked for the decided mark. */
+/** Whether the leader can still roll the change back: it has not started to write the decided marker. */
 export function mayBeGivenUp(change: Change | null): change is Joint {
   if (change === null || change.stage === "waiting" || change.stage === "voided" || change.givenUp) return false;
   return change.stage === "joining" || change.stage === "writing" || change.stage === "proposed";
 }
 
 /**
- * Whether the leader takes the change back. Its proposal is never marked, so it binds only elections that find it, and
- * the rules before it bind these as well.
+ * Whether the leader is rolling the change back. The proposal will never be marked decided, so it constrains only the
+ * elections that find it, and the preceding ruleset constrains those as well.
  */
 export function isGivenUp(change: Change | null): change is Joint {
   if (change === null || change.stage === "waiting" || change.stage === "voided") return false;
   return change.givenUp || change.stage === "voiding";
 }
 
-/** What a leader knows of the rules beyond those in force, and of the followers that it serves. */
+/** The leader's state for ruleset changes and for the followers that it serves. */
 export interface RulesInOffice {
-  /** The last subterm that a ruleset of this term was numbered with, void ones included. */
+  /** The last subterm assigned in this term, including void rulesets. */
   readonly subterm: number;
-  /** The change of the rules under way. */
+  /** The ruleset change in progress. */
   readonly change: Change | null;
-  /** The incarnation that may stream under each name: only its copy counts. */
+  /** The incarnation allowed to stream under each name. Only its acks count. */
   readonly liveIncarnations: LiveIncarnations;
-  /** Nodes that an operator has asked to join in this term, and that no ruleset names yet. */
+  /** Nodes that an operator has asked to join in this term, and that are not yet in any ruleset. */
   readonly invited: readonly NodeId[];
   /** The followers that have a slot. */
   readonly served: readonly NodeIdentity[];
-  /** The followers that have a slot once the operation under way is done. */
+  /** The followers that will have a slot when the running operation finishes. */
   readonly serving: readonly NodeIdentity[];
   /**
-   * After this sidecar has adopted a running leader: when it drops the slots that only the previous sidecar served.
-   * Before that it may not have heard all followers again. Null once that is done, and in every other term.
+   * After reattaching to a running primary: the time at which to drop the slots that only the previous sidecar served.
+   * Until then some followers may not have reconnected. Null once done, and in all other terms.
    */
   readonly sweepAtMs: number | null;
-  /** A wiped node does not become a member again before this time. */
+  /** The earliest time at which a wiped node is readmitted. */
   readonly replaceAtMs: number;
-  /** The proposal that the recruitment proved void is marked void. */
+  /** The void marker has been written for the proposal that the recruitment proved void. */
   readonly voidWritten: boolean;
 }

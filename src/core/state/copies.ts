@@ -1,17 +1,16 @@
 /**
- * Copies the three large parts of the state, field by field.
+ * Copies the three large parts of the state field by field.
  *
- * Every step makes several. V8 copies an object of more than some twenty fields by `{ ...object, ...change }` in its
- * slow way: on Node 20 that takes 385 ns, and the copies here take 50. The fields stand in the order in which they are
- * first made, so that recordings stay as they were. If a field is missing here, even an optional one, the file does not
- * compile.
+ * Every step makes several copies. For objects with more than about twenty fields, V8 takes a slow path for `{
+ * ...object, ...change }`: 385 ns on Node 20, against 50 ns here. The fields are in creation order, which keeps
+ * recordings unchanged. Omitting a field, even an optional one, is a compile error.
  */
 
 import type { Leading } from "./leading.js";
 import type { LocalPostgres } from "./postgres.js";
 import type { Volatile } from "./state.js";
 
-/** All fields, also those that may be absent. */
+/** Requires every field, including optional ones. */
 type Complete<T> = { [K in keyof Required<T>]: T[K] };
 
 export function changedVolatile(v: Volatile, change: Partial<Volatile>): Volatile {

@@ -5,64 +5,62 @@ import type { Attempt, Move, Pause, PromiseMade } from "../messages/nodes.js";
 import { BOOT_UNKNOWN, NEVER_PAUSED } from "../messages/nodes.js";
 import type { Incarnation, NodeId } from "../ruleset/ruleset.js";
 
-/** What the state file holds: all that this node must not forget. */
+/** The contents of the state file: everything that must survive a crash. */
 export interface Durable {
   readonly cluster: string;
   readonly node: NodeId;
   readonly incarnation: Incarnation;
-  /** Of this node's data; null before it has any. */
+  /** The system identifier of this node's data; null until it has data. */
   readonly systemIdentifier: string | null;
-  /**
-   * No coordinator and no leader of a lower term gets anything from this node. A term is promised to one attempt, ever.
-   */
+  /** This node rejects coordinators and leaders of lower terms. Each term is promised to at most one attempt, ever. */
   readonly promise: Promised;
   /**
-   * The last promises, oldest first, the present one included: by them the other nodes notice that this one has
-   * forgotten a promise. Empty until the next promise in a file of a version that did not keep them.
+   * The recent promises, oldest first, including the current one. Peers use them to detect that this node has lost a
+   * promise. In a file from a version that did not store them, empty until the next promise.
    */
   readonly promises: readonly PromiseMade[];
   /**
-   * This node was rewound or restored from a snapshot, and may lack WAL that it acknowledged: no vote until it has
-   * caught up.
+   * This node was rewound or restored from a snapshot, and may lack WAL that it acknowledged. It does not vote until it
+   * has caught up.
    */
   readonly nonVoter: boolean;
-  /** The highest term under which this node began a promotion: it begins at most one a term. */
+  /** The highest term in which this node started a promotion. It starts at most one per term. */
   readonly promotionStarted: Term;
-  /** The term under which this node ran initdb, until that log has a ruleset record; else 0. */
+  /** The term in which this node ran initdb, until the data has a ruleset record; otherwise 0. */
   readonly founding: Term;
-  /** The term under which the first clone of this node was about to become its data; else 0. */
+  /** The term in which this node's first clone was about to be swapped in; otherwise 0. */
   readonly joining: Term;
-  /** This node's data once held a copy that may have counted. If it is gone, the node does not vote. */
+  /** This node once had data that may have counted toward a quorum. If that data is lost, the node does not vote. */
   readonly hadData: boolean;
   /**
-   * The longest lease that this node may have granted and that may still run, in ms. It is on disk before the node
-   * grants it: after a restart the node must still honour it, also if its configured lease is shorter by then. Absent
-   * in files of versions without leases.
+   * The longest possibly unexpired lease that this node may have granted, in ms. It is persisted before the grant,
+   * because the node must honor it after a restart, even if the configured lease is then shorter. Absent in files from
+   * versions without leases.
    */
   readonly leaseMs?: number;
-  /** This node heard that the cluster exists before it held any data, so it founds none. Absent in older files. */
+  /** This node observed the cluster before it had data, so it takes part in no bootstrap. Absent in older files. */
   readonly sawCluster?: boolean;
   /**
-   * An operator adopts the data of this system as the beginning of the cluster. Null again once the log of this node has a
+   * An operator is bootstrapping the cluster from the data of this system. Reset to null once this node's WAL has a
    * ruleset. Absent in older files.
    */
   readonly adopting?: Adopting | null;
-  /** An operator gave this node up, and it heard so from a member: it takes part in nothing. Absent in older files. */
+  /** A member reported that this node was force-removed, so it no longer participates. Absent in older files. */
   readonly givenUp?: boolean;
   /**
-   * Where this file lies, once no other copy of it can count; a copy lies elsewhere. `LEFT`: another copy has become the node.
-   * Absent in older files.
+   * The location of this file, recorded once no duplicate of it can count. A duplicate has a different location. `LEFT`
+   * means that another instance has become the node. Absent in older files.
    */
   readonly place?: string | undefined;
-  /** The last move of this node that it has heard of. Absent: none. */
+  /** The last known relocation of this node, if any. */
   readonly moved?: Move;
-  /** The last move of each other node. Absent: none. */
+  /** The last relocation of each other node, if any. */
   readonly moves?: readonly MoveOf[];
-  /** Whether elections are paused, as far as this node has heard. */
+  /** The latest known pause state of elections. */
   readonly pause: Pause;
 }
 
-/** The `place` of a copy that the node has left. */
+/** The `place` of an instance that has been superseded by a relocation. */
 export const LEFT = "";
 
 export interface MoveOf extends Move {
@@ -76,7 +74,7 @@ export interface Adopting {
 
 export interface Promised {
   readonly term: Term;
-  /** Null before the first promise, and for a forgotten promise that this node learned again from its peers. */
+  /** Null before the first promise, and for a lost promise that this node recovered from its peers. */
   readonly attempt: Attempt | null;
 }
 
@@ -99,9 +97,9 @@ export function freshDurable(cluster: string, node: NodeId, incarnation: Incarna
 }
 
 /**
- * Drops a promise that no leader can ever have needed (`TERM_REAL_MAX`). Older sidecars promised any term to anybody, so that
- * one message could use up all terms. The promise before it is in force again. If the file does not have that one, the node
- * has no vote until it has caught up.
+ * Drops a promise that no leader can ever have needed (`TERM_REAL_MAX`). Older sidecars promised any term to any
+ * sender, so one message could exhaust all terms. The previous promise applies again. If the file does not contain it,
+ * the node does not vote until it has caught up.
  */
 export function withoutUnrealPromise(durable: Durable): Durable {
   if (durable.promise.term <= TERM_REAL_MAX && durable.promotionStarted <= TERM_REAL_MAX) return durable;
@@ -117,24 +115,22 @@ export function withoutUnrealPromise(durable: Durable): Durable {
   };
 }
 
-/** The last promises, oldest first, with one more. */
+/** Adds a promise to the list of recent promises, oldest first. */
 export function withPromise(promises: readonly PromiseMade[], made: PromiseMade): readonly PromiseMade[] {
   const all = [...promises.filter((p) => !same(p, made)), made];
   return all.sort((a, b) => (a.term < b.term ? -1 : a.term > b.term ? 1 : 0)).slice(-PROMISES_KEPT);
 }
 
 /**
- * Whether a node that names these promises has forgotten `seen`, whose term must not be above the last of them. Only
- * the last few promises are named: a `seen` that is older than all of them proves nothing.
+ * Whether a node that reports these promises has lost `seen`, whose term must not exceed the last of them. Only recent
+ * promises are reported, so a `seen` older than all of them proves nothing.
  */
 export function hasForgotten(promises: readonly PromiseMade[], seen: PromiseMade): boolean {
   const [oldest] = promises;
   return oldest !== undefined && seen.term >= oldest.term && !promises.some((p) => same(p, seen));
 }
 
-/**
- * One sidecar promises a term once. If another start of the sidecar promises it again, the first promise was forgotten.
- */
+/** A sidecar promises each term once. If a later start of the sidecar promises it again, the first promise was lost. */
 function same(a: PromiseMade, b: PromiseMade): boolean {
   return a.term === b.term && a.sidecarStart === b.sidecarStart;
 }

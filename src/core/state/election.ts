@@ -4,7 +4,7 @@ import type { Attempt, Blocked, CatchUpRequest, PromoteRequest, RecruitAnswer, R
 import type { Policy } from "../ruleset/policy.js";
 import type { Incarnation, NodeId, NodeIdentity, Ruleset, RulesetNumber, RulesetRecord } from "../ruleset/ruleset.js";
 
-/** The election that this node coordinates, or the pause before the next one. */
+/** The election that this node is coordinating, or the delay before the next one. */
 export type Election =
   | { readonly stage: "idle"; readonly notBeforeMs: number; readonly failedAttempts: number }
   | Recruiting
@@ -21,18 +21,18 @@ export interface Recruiting {
   readonly askAgainMs: number;
   readonly graceUntilMs: number;
   readonly askLateMs: number;
-  /** Until when the coordinator awaits every answer: after a start a missing one may cost a clone. */
+  /** The coordinator waits for all replies until this time, because after startup a missing reply may cause a clone. */
   readonly awaitAllUntilMs: number;
   readonly asked: readonly NodeId[];
-  /** Nodes that only a status names are asked as well, since the answers of the others did not suffice. */
+  /** The replies were not sufficient, so nodes that appear only in a status are recruited as well. */
   readonly widened: boolean;
   readonly answers: Readonly<Record<NodeId, RecruitAnswer>>;
-  /** When each answer came. */
+  /** The arrival time of each reply. */
   readonly answeredMs: Readonly<Record<NodeId, number>>;
   readonly refusals: Readonly<Record<NodeId, Refusal>>;
-  /** The catch-ups of this attempt that failed. */
+  /** The failed catch-ups of this attempt. */
   readonly failedCatchUps: readonly FailedCatchUp[];
-  /** Since when the election waits for the replay of its candidate; null: it does not. */
+  /** The time since which the election has been waiting for its candidate's replay, or null. */
   readonly awaitsReplaySinceMs: number | null;
   readonly failedAttempts: number;
 }
@@ -44,7 +44,7 @@ export interface CatchingUp {
   readonly candidate: NodeId;
   readonly request: CatchUpRequest;
   readonly proposal: Proposal;
-  /** The answers, to choose again if this candidate fails. */
+  /** The recruitment, kept in order to choose again if this candidate fails. */
   readonly recruiting: Recruiting;
   readonly askAgainMs: number;
   readonly giveUpMs: number;
@@ -67,7 +67,7 @@ export interface Promoting {
   readonly failedAttempts: number;
 }
 
-/** One node's part in a recruitment. */
+/** One node's reply in a recruitment. */
 export interface Answer {
   readonly id: NodeId;
   readonly incarnation: Incarnation;
@@ -75,42 +75,45 @@ export interface Answer {
   readonly rulesets: readonly RulesetRecord[];
   readonly voter: boolean;
   readonly systemIdentifier: string | null;
-  /** Of a witness: where its log begins. */
+  /** Witness only: the start of its WAL. */
   readonly walFrom?: Lsn;
-  /** Set if the node has replayed only this far. Its rulesets may then be older than its position. */
+  /** Set if replay has reached only this LSN. The rulesets may then be older than the position. */
   readonly replayLsn?: Lsn;
   readonly initial: string;
-  /** No rules that the coordinator knows name this node: its answer shows data, and counts for nothing. */
+  /**
+   * The node is in no ruleset known to the coordinator. Its reply proves that data exists, but does not count
+   * otherwise.
+   */
   readonly stranger: boolean;
 }
 
 export interface Proposal {
   readonly candidate: NodeId;
-  /** The newest position that was reported: the candidate is promoted at exactly this one. */
+  /** The newest reported position. The candidate is promoted at exactly this position. */
   readonly position: Position;
-  /** The node from which the candidate first takes the newest log; null if it has that log. */
+  /** The node from which the candidate must first catch up; null if it already has the newest WAL. */
   readonly catchUpFrom: NodeId | null;
   /** Every ruleset the recruitment had to satisfy. */
   readonly rulesInForce: readonly Ruleset[];
   readonly ruleset: Ruleset;
-  /** The newest proposal that this recruitment proved void; null if there is none. */
+  /** The newest proposal that this recruitment proved void, or null. */
   readonly voids: RulesetNumber | null;
   readonly founding: boolean;
   readonly recruited: readonly NodeId[];
-  /** All nodes that were ever given up, if some are by this proposal. */
+  /** Set if this proposal force-removes nodes: all nodes ever force-removed. */
   readonly givenUp?: readonly NodeIdentity[];
 }
 
-/** Members that an operator gives up. */
+/** The members that an operator is force-removing. */
 export interface GivingUp {
   readonly members: readonly NodeIdentity[];
-  /** Of the others; null: the present one, or `majority`. */
+  /** The policy for the remaining members. If null, the current policy or `majority`. */
   readonly policy: Policy | null;
-  /** Their copies count for nothing, but one of them may have the newest log that is left. */
+  /** Observers do not count toward the quorum, but one may have the newest remaining WAL. */
   readonly observers: readonly NodeId[];
 }
 
-/** A catch-up that failed, because of the source (it has removed the WAL, or went away) or of the candidate. */
+/** A catch-up that failed because of the source (WAL removed, or unreachable) or the candidate. */
 export interface FailedCatchUp {
   readonly candidate: NodeId;
   readonly source: NodeId;

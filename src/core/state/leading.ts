@@ -9,54 +9,54 @@ import type { ProbeKind } from "../messages/probes.js";
 import type { NodeId, Ruleset, RulesetNumber } from "../ruleset/ruleset.js";
 import type { RulesInOffice } from "./change.js";
 
-/** The term that this node leads. */
+/** The state of a leader in its term. */
 export interface Leading extends RulesInOffice {
   readonly term: Term;
   readonly request: PromoteRequest;
   readonly stage: "promoting" | "writing" | "establishing" | "established";
   readonly history: History | null;
   readonly systemIdentifier: string | null;
-  /** Every ruleset that a commit must satisfy now. */
+  /** Every ruleset that a commit must currently satisfy. */
   readonly rulesInForce: readonly Ruleset[];
-  /** `synchronous_standby_names` as last put in force. */
+  /** The last applied `synchronous_standby_names`. */
   readonly syncStandbyNames: string;
-  /** The followers out of which these names are chosen; null for all of them. */
+  /** The followers from which the setting is chosen; null for all. */
   readonly counted: readonly NodeId[] | null;
   readonly ruleset: Ruleset;
   readonly number: RulesetNumber;
-  /** The end of the leader's first ruleset record: a quorum must have it before the leader is established. */
+  /** The end LSN of the leader's first ruleset record. A quorum must flush it before the leader is established. */
   readonly firstRecord: Lsn | null;
   /**
-   * The decided mark: not written, being written, at an LSN that a quorum does not have yet, durable. `lost`: it was
-   * durable, and a user has deleted it or its proposal.
+   * The decided marker: not written, being written, at an LSN that no quorum has flushed yet, or durable. `lost` means
+   * that it was durable, and a user has deleted it or its proposal.
    */
   readonly mark: "none" | "writing" | Lsn | "durable" | "lost";
   readonly senders: Readonly<Record<NodeId, SenderState>>;
   readonly flushLsn: Lsn;
   readonly quorumLsn: Lsn;
   readonly followSentMs: Readonly<Record<NodeId, number>>;
-  /** Why each node refused to follow, as it was noted last: the call is repeated for as long as the node refuses. */
+  /** Each node's last logged reason for refusing `Follow`, which is repeated for as long as the node refuses. */
   readonly followRefused: Readonly<Record<NodeId, string>>;
   readonly startedMs: number;
   readonly promotedMs: number;
   readonly establishedMs: number | null;
-  /** The checkpoint after the promotion: not asked for, under way as this operation, done. */
+  /** The checkpoint after the promotion: not yet requested, running as this operation, or done. */
   readonly checkpoint: "due" | OpId | "done";
-  /** Since when a member has refused this leader because of a higher promise; null if none does. */
+  /** The time since which a member has been refusing this leader because of a higher promise, or null. */
   readonly refusedSinceMs: number | null;
-  /** The LSN that each non-voter must flush before it votes again; `end` is null until the next look at Postgres. */
+  /** The LSN that each non-voter must flush to regain its vote. `end` is null until the next poll of PostgreSQL. */
   readonly catchUpTargets: Readonly<Record<NodeId, { readonly sidecarStart: string; readonly end: CatchUpEnd | null }>>;
 }
 
 export interface SenderState {
   readonly pid: SenderSeen["pid"];
   readonly flushLsn: Lsn;
-  /** Since when this connection is there, and keeps up. */
+  /** The time since which this connection has existed and kept up. */
   readonly sinceMs: number;
   readonly changedMs: number;
-  /** Since when it has flushed nothing although the leader has more WAL; null if it lacks none. */
+  /** The time since which it has flushed nothing although the leader has more WAL; null if it has all WAL. */
   readonly owesSinceMs: number | null;
-  /** Since when it has been far behind what a quorum has flushed; null if it is not. */
+  /** The time since which it has been far behind the quorum LSN, or null. */
   readonly lagsSinceMs: number | null;
 }
 
@@ -71,23 +71,24 @@ export interface ProbeFailure {
   readonly confirmed: boolean;
 }
 
-/** Whether a quorum keeps up with this leader, in ms of the leader's own clock. */
+/** Tracks whether a quorum keeps up with this leader. Times are in ms of the leader's clock. */
 export interface Progress {
   readonly term: Term;
   readonly quorumLsn: Lsn;
   readonly advancedMs: number;
-  /** Since when WAL has waited for a quorum; null while none waits. */
+  /** The time since which WAL has been waiting for a quorum, or null. */
   readonly demandedMs: number | null;
-  /** Since when the leader's Postgres has not answered a query; null while it answers. */
+  /** The time since which a query to the primary has had no response, or null. */
   readonly silentSinceMs: number | null;
   /** The health probes of the local server, also on a follower; null for one that succeeds. */
   readonly probes: Readonly<Record<ProbeKind, ProbeFailure | null>>;
-  /** When the followers were last too busy with their disks to take WAL; null: never. */
+  /** The last time that the followers were blocked on their disks and could not receive WAL, or null. */
   readonly disksBusyMs: number | null;
-  /** This node gave up its term for lack of progress, and leaves elections to the others until then. */
+  /** After stepping down for lack of progress, this node leaves elections to the others until this time. */
   readonly standsDownUntilMs: number;
   /**
-   * Until then it gives up no other term: another leader may not cure the fault, and must not be tried again and again.
+   * It does not step down for that reason again before this time. Another leader may not fix the fault, and repeated
+   * failovers must be avoided.
    */
   readonly mustLeadUntilMs: number;
 }

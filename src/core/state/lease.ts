@@ -6,27 +6,33 @@ import type { Timings } from "../timings.js";
 import type { Durable } from "./durable.js";
 
 /**
- * What a node knows of leases (docs/development/protocol.md#leases), in ms of its own clock. A sidecar that restarts has forgotten
- * what it granted: `restartedUntilMs` and `restartedTerm` stand for that.
+ * A node's lease state (docs/development/protocol.md#leases), in ms of its own clock. A restarted sidecar has lost its
+ * grants, and `restartedUntilMs` and `restartedTerm` are upper bounds for them.
  */
 export interface LeaseState {
-  /** As a leader: when it last asked in this term. */
+  /** Leader: the time of its last lease request in this term. */
   readonly askedMs: number | null;
-  /** As a leader: the nodes that have granted it a lease in this term, and until when it may count on each. */
+  /** Leader: the grants received in this term, and until when it may rely on each. */
   readonly received: Readonly<Record<NodeId, ReceivedLease>>;
-  /** As a leader about to be established: leases that earlier leaders may still hold. */
+  /** Leader that is not yet established: leases that earlier leaders may still hold. */
   readonly awaited: readonly AwaitedLease[];
-  /** As an adopted leader: until when the grants to its previous sidecar let it serve; 0 once it holds its own. */
+  /**
+   * Reattached leader: the time until which the grants to its previous sidecar let it serve; 0 once it holds its own
+   * lease.
+   */
   readonly servesUntilMs: number;
-  /** As a leader whose sidecar is about to restart: since when it asks for a longer lease; else null. */
+  /**
+   * Leader before a planned sidecar restart: the time since which it has been requesting an extended lease; otherwise
+   * null.
+   */
   readonly leavingSinceMs: number | null;
-  /** Whether it was logged that this leader waits for leases. */
+  /** Whether the wait for earlier leases has been logged. */
   readonly noted: boolean;
-  /** As a follower: the leases that it has granted, by leader. */
+  /** Follower: its grants, by leader. */
   readonly granted: Readonly<Record<NodeId, GrantedLease>>;
-  /** Until when a lease may run that the previous sidecar of this node granted. */
+  /** The latest expiry of any lease that this node's previous sidecar granted. */
   readonly restartedUntilMs: number;
-  /** The term that this node had promised when its sidecar started: no leader of a later one got that lease. */
+  /** The promised term when the sidecar started. No leader of a later term can hold such a lease. */
   readonly restartedTerm: Term;
 }
 
@@ -37,21 +43,21 @@ export interface ReceivedLease {
 
 export interface GrantedLease {
   readonly term: Term;
-  /** The leader's own stamp, which the answer echoes. */
+  /** The leader's timestamp, which the grant echoes. */
   readonly stampMs: number;
-  /** How much of it the leader may count on, by its clock. */
+  /** The duration on which the leader may rely, by its own clock. */
   readonly leaseMs: number;
   readonly untilMs: number;
 }
 
 export interface AwaitedLease {
-  /** Null: a leader from before the granter's sidecar started, which the granter has forgotten. */
+  /** Null if the lease was granted before the grantor's sidecar restarted, so that the holder is unknown. */
   readonly leader: NodeId | null;
   readonly term: Term;
   readonly untilMs: number;
 }
 
-/** A node that never promised anything cannot have granted anything either. */
+/** A node that has never promised a term cannot have granted a lease. */
 export function freshLeaseState(timings: Timings, { promise, leaseMs = 0 }: Durable, nowMs: number): LeaseState {
   const promised = promise.term > TERM_NONE;
   const restartedUntilMs = promised ? nowMs + holdMs(Math.max(timings.leaseMs, leaseMs)) : nowMs;

@@ -5,61 +5,71 @@ import type { NodeId } from "../ruleset/ruleset.js";
 import type { GivingUp } from "./election.js";
 
 /**
- * A switchover or failover, on the node that took the order: waiting (until it is safe to begin; nothing is done yet) →
- * draining (the leader's door is shut, and the target takes the rest of the log) → electing (until a leader of a higher
- * term is established). A failover begins with the last stage.
+ * A switchover or failover, on the node that accepted the request. Its stages are:
+ *
+ * - waiting: until it is safe to start. Nothing has changed yet.
+ * - draining: the leader rejects clients, and the target receives the remaining WAL.
+ * - electing: until a leader of a higher term is established. A failover starts in this stage.
  */
 export interface LeaderTransfer {
   readonly kind: "switchover" | "failover";
   readonly stage: "waiting" | "draining" | "electing";
-  /** The operator's call to answer; null if the leader hands over by itself. */
+  /** The operator's call; null if the leader initiated the switchover. */
   readonly call: string | null;
-  /** The node that is to lead; null until one is chosen, or if any node but `from` may. */
+  /** The node to promote. Null until one is chosen, or if any node except `from` may win. */
   readonly to: NodeId | null;
-  /** The leader to be replaced, and its term; null and 0 if none is known. */
+  /** The leader to replace and its term; null and 0 if unknown. */
   readonly from: NodeId | null;
   readonly term: Term;
   readonly cause: string;
   readonly sinceMs: number;
   readonly untilMs: number;
-  /** Why it waits, for people; empty if it does not. */
+  /** What the request is waiting for, for display; empty if it is not waiting. */
   readonly waitsFor: string;
-  /** How many times the leader's Postgres was looked at since its door is shut. */
+  /** The number of polls of the primary since client access was closed. */
   readonly looks: number;
   readonly givingUp?: GivingUp;
-  /** Since when the poolers are asked to hold their clients; absent: they are not. */
+  /** The time at which the poolers were asked to pause their clients; absent if no pause is requested. */
   readonly askedMs?: number;
-  /** When they were first asked: the leader lets them go while it waits for something else, and then asks again. */
+  /**
+   * The time of the first such request. The leader resumes the poolers while it waits for something else, and then asks
+   * again.
+   */
   readonly firstAskedMs?: number;
-  /** Transactions behind poolers hold it up, and do not stop it. */
+  /** Transactions running through poolers delay the switchover, but do not cause a refusal. */
   readonly force?: boolean;
 }
 
 /**
- * A restart of this node's Postgres: flushing (a checkpoint, so that it stops quickly; nothing is done yet) → due (it
- * is stopped as soon as no other operation runs on it, and no client of a pooler reads there) → returning (it starts, and
- * dials its leader). A leader hands over instead of the first two stages: that restarts its Postgres too, since a
- * former leader always does.
+ * A restart of this node's PostgreSQL server. Its stages are:
+ *
+ * - flushing: a checkpoint shortens the shutdown. Nothing has changed yet.
+ * - due: the server is stopped once no other operation is running and no pooler client is reading from it.
+ * - returning: the server starts and connects to the leader.
+ *
+ * A leader switches over instead of the first two stages, since a former leader always restarts PostgreSQL.
  */
 export interface RestartOrder {
   readonly stage: "handing_over" | "flushing" | "due" | "returning";
   readonly call: string;
   readonly force: boolean;
-  /** The term that this node led when the order came; null if it did not lead. */
+  /** The term that this node led when the request arrived; null if it was not the leader. */
   readonly led: Term | null;
   readonly flush: OpId | null;
-  /** The postmaster that is to end; null if none was seen. */
+  /** The postmaster to stop; null if none was observed. */
   readonly postmasterPid: number | null;
   readonly untilMs: number;
   readonly cause: string;
-  /** Since when the poolers are asked to lead their readers elsewhere, and who still reads; absent: they are not. */
+  /**
+   * When the poolers were asked to route readers elsewhere, and which readers remain; absent if they were not asked.
+   */
   readonly asked?: { readonly atMs: number; readonly waitsFor: string };
 }
 
-/** A candidate takes the newest log from another node before its promotion. */
+/** A candidate fetches the newest WAL from another node before its promotion. */
 export interface CatchUp {
   readonly request: CatchUpRequest;
   readonly calls: readonly string[];
-  /** The operation on Postgres; null until it is started. */
+  /** The PostgreSQL operation; null until it has started. */
   readonly op: OpId | null;
 }

@@ -11,20 +11,21 @@ export interface Receiver {
   readonly leader: NodeId;
   readonly term: Term;
   readonly dialledMs: number;
-  /** Null while nothing streams. */
+  /** Null while not streaming. */
   readonly streamsSinceMs: number | null;
-  /** It has streamed for a while, and has lost that connection. */
+  /** The standby streamed for some time, and then lost the connection. */
   readonly wasServed?: true;
 }
 
-/** What this sidecar knows of its Postgres. */
+/** The sidecar's view of its PostgreSQL server. */
 export interface LocalPostgres {
   /**
-   * `wrong_system_id`: the directory holds another system than the state file says, and is left alone.
-   * `rewind_incomplete`: a rewind began and is not known to have ended well. The directory is no log, Postgres is never
-   * started on it, and only a clone replaces it.
-   * `unadopted`: a Postgres that no sidecar has made is there, and is left alone until an operator adopts it.
-   * `wal_damaged`: the last start failed because of damaged WAL, so the position is unknown (`keeper/damaged_wal.ts`).
+   * - `wrong_system_id`: the system identifier differs from the state file. The directory is left untouched.
+   * - `rewind_incomplete`: a rewind started and is not known to have succeeded. The data has no valid position,
+   *   PostgreSQL is never started on it, and only a clone replaces it.
+   * - `unadopted`: no sidecar created the data. It is left untouched until an operator adopts it.
+   * - `wal_damaged`: the last start failed because of damaged WAL, so the position is unknown
+   *   (`keeper/damaged_wal.ts`).
    */
   readonly data: "absent" | "present" | "wrong_system_id" | "rewind_incomplete" | "unadopted" | "wal_damaged";
   /** Set while `data` is `wal_damaged`. */
@@ -33,77 +34,77 @@ export interface LocalPostgres {
   readonly unadopted: Unadopted | null;
   readonly process: "stopped" | "running";
   /**
-   * This sidecar has proof that no former primary of this node serves clients. A dead postmaster is none: its children
-   * may live on.
+   * It is proven that no former primary on this node is serving clients. A dead postmaster is no proof, because its
+   * children may still be running.
    */
   readonly primaryGone: boolean;
-  /** The next standstill begins with a start from the last whole record alone. */
+  /** The next time replication is stopped, PostgreSQL first restarts from its last complete record. */
   readonly afresh: boolean;
-  /** Set while Postgres stands still: it is in recovery, and receives nothing. */
+  /** Set while replication is stopped: PostgreSQL is in recovery and receives no WAL. */
   readonly finalPosition: FinalPosition | null;
-  /** The leader that Postgres was told to stream from, and when it last began to dial it. */
+  /** The leader from which PostgreSQL is configured to stream, and when it last started to connect. */
   readonly receiver: Receiver | null;
   /**
-   * The term whose leader does not serve this node although its history contains the position: the WAL is lost, so
-   * clone.
+   * The term whose leader does not serve this node although its history contains the position. The WAL is assumed to be
+   * gone, so the node clones.
    */
   readonly slotLostInTerm: Term;
-  /** The last term under which this node tried to rewind its data: it tries once a term. */
+  /** The last term in which this node attempted a rewind. It makes one attempt per term. */
   readonly rewindTerm: Term;
-  /** As reported with the last final position; null if nothing was. */
+  /** As reported with the last final position, or null. */
   readonly rejoinOptions: RejoinOptions | null;
   readonly streaming: boolean;
-  /** At the last look. */
+  /** As of the last poll. */
   readonly receiverBusy: boolean;
   readonly door: "shut" | "open";
   readonly op: { readonly id: OpId; readonly what: string; readonly term: Term } | null;
   readonly retryAtMs: number;
-  /** A dead leader's Postgres starts at this time, or earlier: `keeper/keeper.ts` `leavesRoom`. */
+  /** The latest time at which a failed primary is restarted. See `leavesRoom` in `keeper/keeper.ts`. */
   readonly restartAtMs: number;
   readonly failures: number;
   readonly fault: string | null;
   readonly clone: Clone | null;
   /** Clones that failed within the last hour, oldest first. */
   readonly clonesFailed: readonly CloneFailure[];
-  /** Old data kept beside a swapped-in clone until the clone streams. */
+  /** The old data is kept beside a swapped-in clone until the clone streams. */
   readonly previousDataKept: boolean;
   readonly position: Position;
   readonly rulesets: readonly RulesetRecord[];
   readonly flushLsn: Lsn | null;
   readonly replayLsn: Lsn | null;
-  /** Of a witness: where its log begins. */
+  /** Witness only: the start of its WAL. */
   readonly walFrom: Lsn | null;
   readonly postmasterPid: number | null;
   readonly observing: string;
-  /** Settings that wait for a restart, of the running process or of an earlier one. */
+  /** Settings pending a restart, from the running process or an earlier one. */
   readonly settings: SettingsSeen | null;
   readonly troubles: readonly Trouble[];
-  /** Null until the disks were looked at. */
+  /** Null until the first disk check. */
   readonly room: Room | null;
-  /** Nodes that this one could not follow. */
+  /** Nodes that this node could not follow. */
   readonly unreached: readonly NodeId[];
-  /** Of the last time that it led. */
+  /** From this node's last term as leader. */
   readonly findings: Findings;
 }
 
 export interface FinalPosition {
   readonly position: Position;
-  /** Set while replay has not reached the position: where it was when the position was read. */
+  /** Set while replay has not reached the position: the replay LSN at the time the position was read. */
   readonly replayLsn: Lsn | null;
-  /** As far as replayed; null if a user has dropped them from data that counted once. */
+  /** The records replayed so far; null if a user has dropped them from data that once counted toward a quorum. */
   readonly rulesets: readonly RulesetRecord[] | null;
-  /** As reported: what Postgres has beyond the position. */
+  /** What PostgreSQL has beyond the position, as reported by the adapter. */
   readonly partialRecord: boolean;
   readonly receivedMore: boolean;
   readonly emptyTimelines: readonly Term[];
-  /** Postgres was to start again because of that. */
+  /** A restart to discard that has already been requested. */
   readonly afresh: boolean;
 }
 
 export interface Clone {
   readonly op: OpId;
   readonly leader: NodeId;
-  /** The node that is copied: the leader, or a follower of it. */
+  /** The node being cloned: the leader or one of its followers. */
   readonly source: NodeId;
   readonly term: Term;
   readonly startedMs: number;
@@ -112,10 +113,10 @@ export interface Clone {
   readonly ready: { readonly position: Position; readonly systemIdentifier: string } | null;
 }
 
-/** The local Postgres receives no WAL, and its position is unknown until the next standstill. */
+/** The local server receives no WAL, and its position is not final until replication is next stopped. */
 export const NOT_STREAMING = Object.freeze({ finalPosition: null, receiver: null, streaming: false });
 
-/** No postmaster runs. */
+/** No postmaster is running. */
 export const STOPPED = Object.freeze({ process: "stopped", ...NOT_STREAMING, door: "shut" });
 
 function dataSeen(data: BootData): LocalPostgres["data"] {
@@ -123,7 +124,7 @@ function dataSeen(data: BootData): LocalPostgres["data"] {
   return data.rewindIncomplete === true ? "rewind_incomplete" : data.present ? "present" : "absent";
 }
 
-/** What a sidecar knows when it starts: which directories exist. */
+/** The state at sidecar startup, when only the existing directories are known. */
 export function postgresUnseen(data: BootData): LocalPostgres {
   return {
     data: dataSeen(data),
@@ -163,11 +164,11 @@ export function postgresUnseen(data: BootData): LocalPostgres {
   };
 }
 
-/** A clone that failed by itself. One that a newer leader made useless is none. */
+/** A failed clone. A clone made obsolete by a newer leader does not count. */
 export interface CloneFailure {
   readonly term: Term;
-  /** By this node's clock. */
+  /** On this node's clock. */
   readonly atMs: number;
-  /** The source, if it has corrupt pages; else null. */
+  /** The source, if it has corrupt pages; otherwise null. */
   readonly corruptSource: NodeId | null;
 }

@@ -31,22 +31,25 @@ export interface NodeConfig {
   /** For display only. Absent in the simulator, so that its traces do not depend on the release. */
   readonly quorateVersion?: string;
   readonly dataDir: string;
-  /** Of a cluster that this node may help to found. Absent: its host lacks it. */
+  /** The locale for a cluster that this node may bootstrap. Absent if the host lacks it. */
   readonly locale?: string;
-  /** A witness keeps WAL and promises, and counts as a copy. It has no Postgres, serves no clients and never leads. */
+  /**
+   * A witness stores WAL and promises and counts toward the quorum. It runs no PostgreSQL, serves no clients and never
+   * leads.
+   */
   readonly witness?: boolean;
   readonly sidecarPid: number;
-  /** Wall clock minus the monotonic one, in ms: only for what people read. */
+  /** Wall clock minus monotonic clock, in ms. For display only. */
   readonly unixOffsetMs: number;
-  /** Whether this node, as a leader, serves observers, and makes a wiped node a member again. */
+  /** Whether this node, as leader, serves observers and readmits wiped nodes. */
   readonly admitObservers: boolean;
-  /** The nodes that the configuration names as observers. */
+  /** The nodes configured as observers. */
   readonly observers: readonly NodeId[];
-  /** A diverged node with less data than this clones, since that is quick. Absent: REWIND_FROM_BYTES. */
+  /** A diverged node with less data than this is cloned, which is fast enough. Defaults to `REWIND_FROM_BYTES`. */
   readonly rewindFromBytes?: number;
-  /** The names under which this node has data, while it has none under the present ones: it founds nothing. */
+  /** Set if this node has data only under another cluster or node name. It then takes part in no bootstrap. */
   readonly dataUnder?: OtherName;
-  /** What tells this node's state directory from a copy of it; absent where that is not known. */
+  /** The location that distinguishes this node's state directory from a copy of it; absent if unknown. */
   readonly place?: string;
 }
 
@@ -61,54 +64,60 @@ export interface State {
   readonly volatile: Volatile;
 }
 
-/** Lost in a crash, without harm. */
+/** State that can safely be lost in a crash. */
 export interface Volatile {
   readonly nowMs: number;
   readonly jitter: number;
   readonly startedMs: number;
   readonly stopping: boolean;
-  /** How soon this sidecar is back, if it ends to be restarted while its Postgres goes on; else 0. */
+  /**
+   * Set before a planned sidecar restart, during which PostgreSQL keeps running: the time until it returns. Otherwise
+   * 0.
+   */
   readonly backWithinMs: number;
-  /** Why this node left office last; null if it has not since this sidecar started. */
+  /** Why this node last stepped down; null if it has not since this sidecar started. */
   readonly leftWhy: string | null;
   readonly nextOp: OpId;
   readonly postgres: LocalPostgres;
-  /** The recruitment that this node has promised and not yet answered. */
+  /** The recruitment that this node has promised but not yet replied to. */
   readonly pending: PendingRecruit | null;
   readonly following: Following | null;
   readonly leading: Leading | null;
   readonly lease: LeaseState;
   readonly progress: Progress;
-  /** The log that this node, a candidate, takes from another one before it can be promoted. */
+  /** The catch-up that this node, as candidate, must finish before its promotion. */
   readonly catchUp: CatchUp | null;
   readonly election: Election;
   readonly suspicion: Suspicion | null;
-  /** The switchover or failover that this node carries out. */
+  /** The switchover or failover that this node is performing. */
   readonly leaderTransfer: LeaderTransfer | null;
   readonly restart: RestartOrder | null;
-  /** The poolers that listen to this node. */
+  /** The poolers connected to this node. */
   readonly poolers: readonly Pooler[];
-  /** When this node last saw a leader in office, or its own start. Null while it sees one. */
+  /** The last time this node observed an established leader, or its own start. Null while it observes one. */
   readonly leaderSeenMs: number | null;
-  /** This node was held up itself, and takes nobody's silence for a sign before this time. */
+  /** This node was itself stalled, and suspects no unresponsive peer before this time. */
   readonly deafUntilMs: number;
   readonly peers: Readonly<Record<NodeId, Peer>>;
-  /** When each peer was last heard. It changes with each word, and `peers` only with news. Read it through `clock.ts`. */
+  /**
+   * The time of each peer's last status. Updated on every status, whereas `peers` changes only with the content. Read
+   * it through `clock.ts`.
+   */
   readonly heardMs: Readonly<Record<NodeId, number>>;
-  /** No ruleset in force names this node, as far as it knows. */
+  /** This node is in none of the rulesets in effect that it has received. */
   readonly notInCohort: boolean;
   readonly blocked: Blocked | null;
-  /** Since when an election has been both wanted and possible; null while it is not. */
+  /** The time since which an election has been both needed and possible, or null. */
   readonly possibleSinceMs: number | null;
-  /** Code and nodes of the last block that was logged. */
+  /** The code and nodes of the last logged `blocked`. */
   readonly blockedNoted: string;
-  /** The last sender that was refused as a stranger or for its leap, and logged. */
+  /** The last sender whose refusal, as an unknown node or for an excessive term, was logged. */
   readonly strangerNoted: string;
   readonly phases: ElectionPhases | null;
   readonly rejoin: RejoinFacts | null;
-  /** What was last published, to see what changed since. */
+  /** The last published status, for detecting changes. */
   readonly published: { readonly status: NodeStatus; readonly standsStill: boolean } | null;
-  /** A change that others only display is not published yet: it waits for further changes. */
+  /** A display-only change is unpublished, waiting to be batched with further changes. */
   readonly publishSoon: boolean;
   readonly publishedMs: number;
 }
@@ -116,10 +125,10 @@ export interface Volatile {
 export interface PendingRecruit {
   readonly term: Term;
   readonly attempt: Attempt;
-  /** When its first call arrived. */
+  /** The arrival time of the first call. */
   readonly sinceMs: number;
   readonly calls: readonly string[];
-  /** Of the last call: see `RecruitRequest`. Null: the coordinator runs an earlier version. */
+  /** From the last call; see `RecruitRequest`. Null if the coordinator runs an earlier version. */
   readonly acceptsUnreplayed: boolean | null;
 }
 
@@ -128,39 +137,42 @@ export interface Following {
   readonly attempt: Attempt;
   readonly leader: NodeId;
   readonly ready: { readonly history: History; readonly systemIdentifier: string } | null;
-  /** Where the leader's timeline begins; null if that is not known before it is ready. */
+  /** The start of the leader's timeline; null if unknown until the leader is ready. */
   readonly beginsAt: Position | null;
   readonly sinceMs: number;
-  /** When the leader last sent `Follow`. It repeats it to each node that it serves and that does not stream. */
+  /** The time of the leader's last `Follow`, which it repeats to each node that it serves and that is not streaming. */
   readonly calledMs: number;
 }
 
-/** Why this node wants another leader. */
+/** Why this node considers an election necessary. */
 export interface Suspicion {
   /** The term of the suspected leader; 0 if none was ever known. */
   readonly term: Term;
   readonly leader: NodeId | null;
-  /** The leader itself says so: no corroboration is needed. */
+  /** The leader itself reported this, so no confirmation is needed. */
   readonly firstHand: boolean;
   readonly cause: string;
   readonly sinceMs: number;
 }
 
 export interface Peer {
-  /** The name that it connects under. */
+  /** The name under which the peer connects. */
   readonly id: NodeId;
   readonly status: NodeStatus | null;
   readonly connected: boolean;
   readonly lost: string | null;
-  /** Since when the peer has been trying to win the term that it tries for now. On a witness: anew as its catch-up gets further. */
+  /**
+   * The time since which the peer has been coordinating its current term. On a witness, reset whenever that peer's
+   * catch-up progresses.
+   */
   readonly electingSinceMs: number;
-  /** The last promise that this incarnation showed, and the start of its sidecar that showed it. */
+  /** The last promise that this incarnation reported, and the sidecar start that reported it. */
   readonly seen: (Seen & { readonly under: string }) | null;
-  /** The peer has forgotten that promise: it was restored from a snapshot, and does not know it yet. */
+  /** The peer has lost that promise: it was restored from a snapshot, and has not detected that yet. */
   readonly forgotPromise: boolean;
 }
 
-/** The state that a sidecar starts with: its state file, and nothing known of other nodes. */
+/** The state at sidecar startup: the state file, and no information from other nodes. */
 export function initialState(config: NodeConfig, onDisk: Durable, data: BootData, nowMs: number): State {
   const durable = withoutUnrealPromise(onDisk);
   return {
@@ -204,7 +216,7 @@ export function initialState(config: NodeConfig, onDisk: Durable, data: BootData
   };
 }
 
-/** The members that have come to another place, as this node remembers them. */
+/** The peers whose relocations are recorded in the state file. */
 function peersOnDisk({ moves = [] }: Durable, nowMs: number): Readonly<Record<NodeId, Peer>> {
   const peers = moves.map(({ node, incarnation, term, sidecarStart }): [NodeId, Peer] => [
     node,

@@ -11,8 +11,8 @@ import type { LocalPostgres } from "./postgres.js";
 import type { State, Volatile } from "./state.js";
 
 /**
- * One step under way. The machines read and replace parts of the state and add effects; `step` alone turns the result
- * into `{ state, output }`. Nothing outlives the step, so `step` stays a pure function.
+ * The working state of one step. The state machines read and replace parts of the state and add effects, and `step`
+ * turns the result into `{ state, output }`. Nothing outlives the step, so `step` remains a pure function.
  */
 export class StepContext {
   readonly config: State["config"];
@@ -34,7 +34,7 @@ export class StepContext {
     return this.current.volatile;
   }
 
-  /** What this step began with, to see what changes in it. */
+  /** The volatile state at the start of this step, for detecting changes. */
   get before(): Volatile {
     return this.begun.volatile;
   }
@@ -47,7 +47,7 @@ export class StepContext {
     return this.volatile.nowMs;
   }
 
-  /** When the last step was taken. */
+  /** The time of the previous step. */
   get lastStepMs(): number {
     return this.begun.volatile.nowMs;
   }
@@ -60,7 +60,7 @@ export class StepContext {
     return this.current;
   }
 
-  /** Changes the state file. All effects of this step wait until it is on disk. */
+  /** Updates the durable state. The effects of this step wait until it is on disk. */
   promise(change: Partial<Durable>): void {
     const { promise, promises } = this.durable;
     const term = change.promise?.term ?? promise.term;
@@ -81,7 +81,7 @@ export class StepContext {
 
   setPostgres(change: Partial<LocalPostgres>): void {
     const { postgres } = this.volatile;
-    // Most looks at Postgres show nothing new: keep the very same object then, so that `===` tells a change.
+    // Most polls change nothing. Keep the same object in that case, so that `===` detects changes.
     if (sameFields(postgres, change)) return;
     this.set({ postgres: changedPostgres(postgres, change) });
   }
@@ -94,14 +94,14 @@ export class StepContext {
     this.after.push({ kind: "note", level, mark, text, data });
   }
 
-  /** Starts an exclusive operation on the local Postgres: the next one waits for its report. */
+  /** Starts an exclusive operation on the local PostgreSQL server. The next one waits for its report. */
   operate(action: PostgresAction, term: Term): number {
     const id = this.background(action);
     this.setPostgres({ op: { id, what: action.kind, term } });
     return id;
   }
 
-  /** Starts an operation that runs beside the exclusive ones. */
+  /** Starts an operation that runs concurrently with the exclusive ones. */
   background(action: PostgresAction): number {
     const id = this.volatile.nextOp;
     this.set({ nextOp: id + 1 });
@@ -110,9 +110,9 @@ export class StepContext {
   }
 }
 
-/** Changes what this leader knows of its term. Most looks at Postgres show nothing new, as in `setPostgres`. */
+/** Updates the leader state. Like `setPostgres`, keeps the same object if nothing changes. */
 export function updateLeading(ctx: StepContext, change: Partial<Leading>): void {
   const { leading } = ctx.volatile;
-  assert(leading !== null, "only a leader's term is updated");
+  assert(leading !== null, "cannot update the leader state on a node that is not the leader");
   if (!sameFields(leading, change)) ctx.set({ leading: changedLeading(leading, change) });
 }

@@ -1,14 +1,14 @@
 import { largestLoss, survivalOf } from "../quorum/survival.js";
 import { outlookText, type RulesShown, rulesShown } from "./outlook.js";
 
-/** One judgement of a whole cluster, shared by `quorate status`, `quorate explain` and the web page. */
+/** The overall health of a cluster, shared by `quorate status`, `quorate explain` and the web page. */
 export type ClusterState = "healthy" | "degraded" | "no_leader";
 
 /**
- * Troubles that leave the cluster healthy: as lasting ones they would hide all later ones. No administrator can mend that
- * Postgres before 17 keeps logical slots on no other node, nor that an apply worker confirms rows as its postmaster dies.
- * A sidecar reads its file only when it starts: after a change of the rules each file is behind for a while. And a machine
- * may be slow for a while. And the letters of a cluster stay as they are. And an administrator wants the move that is under way.
+ * Problems that do not make the cluster degraded, because they last and would mask later ones. An administrator cannot
+ * fix that PostgreSQL before 17 keeps logical slots on one node only, that an apply worker confirms rows while its
+ * postmaster dies, or the locale of a cluster. A sidecar reads its configuration only at startup, so the files are
+ * outdated for a while after a ruleset change. A host may be temporarily slow, and a running migration is intentional.
  */
 const ONLY_WARNINGS: readonly unknown[] = [
   ...["logical_slot_kept_by_leader_alone", "subscription_may_lose_rows", "move_under_way", "moved_away"],
@@ -29,14 +29,14 @@ export function misroutesClients({ code }: { readonly code?: unknown }): boolean
   return MISROUTING.includes(code);
 }
 
-/** The facts that the judgement needs: a part of what `quorate status -o json` prints. */
+/** The input for the health evaluation: a subset of the output of `quorate status -o json`. */
 export interface Judged {
   readonly leader: string | null;
   readonly established: boolean;
   readonly term: number | null;
   readonly paused: boolean;
   readonly ruleset: RulesShown["ruleset"];
-  /** The largest sets of nodes whose loss the cluster survives now. */
+  /** The largest sets of nodes whose failure the cluster currently tolerates. */
   readonly survives?: readonly (readonly string[])[] | undefined;
   readonly change?: unknown;
   readonly poolers?:
@@ -55,34 +55,37 @@ export interface Judged {
 }
 
 /**
- * Healthy: a leader is established, elections are not paused, every other member votes and streams from the leader, no
- * member tells of a trouble, the cluster survives what its policy and its members allow, and all poolers follow the leader.
- * Nodes that no ruleset names do not count.
+ * A cluster is healthy if a leader is established, elections are not paused, every other member votes and streams from
+ * the leader, no member reports a problem, the fault tolerance is as high as the ruleset allows, and all poolers route
+ * to the leader. Nodes outside the ruleset are ignored.
  */
 export function clusterState(judged: Judged): ClusterState {
   if (judged.leader === null || !judged.established) return "no_leader";
   return whyDegraded(judged) === null ? "healthy" : "degraded";
 }
 
-/** What keeps a cluster with a leader from being healthy, in a few words; null if nothing does. */
+/** A short reason why a cluster with a leader is degraded; null if it is healthy. */
 function whyDegraded(judged: Judged): string | null {
   const { paused, ruleset, nodes } = judged;
   if (paused) return "elections are paused";
   const cohort = nodes.filter(({ id }) => ruleset === null || ruleset.cohort.includes(id));
   const unknown = ruleset?.cohort.filter((id) => !nodes.some((node) => node.id === id)) ?? [];
   const amiss = [...cohort.filter((node) => !isFine(judged, node)).map(({ id }) => id), ...unknown];
-  if (amiss.length > 0) return `see ${amiss.join(" and ")}`;
-  if (survivesLess(judged)) return "fewer nodes may fail than its policy allows";
+  if (amiss.length > 0) return `check ${amiss.join(" and ")}`;
+  if (survivesLess(judged)) return "fault tolerance is lower than the policy allows";
   const pooler = judged.poolers?.find(({ problems }) => problems?.some(misroutesClients));
-  return pooler === undefined ? null : `see pooler ${pooler.name}`;
+  return pooler === undefined ? null : `check pooler ${pooler.name}`;
 }
 
-/** Whether it gets each write from its leader. */
+/** Whether the node replicates from the leader. */
 export function follows({ role }: { readonly role: string }): boolean {
   return role === "follower" || role === "witness";
 }
 
-/** A witness has none, also while it is no member: then its role is that of any other node. */
+/**
+ * False for a witness. Its role cannot be used for this, because a witness that is not a member has the same role as
+ * any other node.
+ */
 export function hasPostgres({ wal_from: log }: { readonly wal_from?: unknown }): boolean {
   return log === undefined;
 }
@@ -98,7 +101,7 @@ function isFine({ leader, term }: Judged, node: Judged["nodes"][number]): boolea
   );
 }
 
-/** While the rules change, a commit has to satisfy the old ones too: that passes by itself. */
+/** Ignores the temporary reduction during a ruleset change, when commits must also satisfy the old ruleset. */
 function survivesLess(judged: Judged): boolean {
   const { survives, change } = judged;
   const rules = survives === undefined || change != null ? null : rulesShown(judged);
@@ -106,15 +109,16 @@ function survivesLess(judged: Judged): boolean {
 }
 
 /**
- * The first line that people read: the state, and what is wrong with it. A cluster that is well, but can never lose a
- * node, says so.
+ * The first line of the status output: the cluster state and its cause. Also points out a healthy cluster that
+ * tolerates no node failure.
  */
 export function headline(judged: Judged & { readonly blocked: { readonly code: string } | null }): string {
   const { leader, established, blocked } = judged;
-  if (blocked?.code === "not_adopted") return "no cluster yet: an old Postgres waits for its adoption";
-  if (leader === null) return "no leader: no writes";
-  if (!established) return "no writes yet";
-  if (blocked !== null) return "every commit waits";
+  if (blocked?.code === "not_adopted")
+    return "not bootstrapped: an existing PostgreSQL server is waiting to be adopted";
+  if (leader === null) return "no leader: writes are unavailable";
+  if (!established) return "not accepting writes yet";
+  if (blocked !== null) return "commits are blocked";
   const why = whyDegraded(judged);
   if (why !== null) return `degraded: ${why}`;
   const rules = rulesShown(judged);

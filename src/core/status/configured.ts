@@ -1,6 +1,6 @@
 /**
- * What the configuration file says and the rules in force do not. A cluster is founded with the policy and the nodes of
- * its files. From then on only orders change its rules.
+ * Detects differences between the configuration file and the ruleset in effect. The configured policy and nodes are
+ * used only at bootstrap. Afterwards, only administrative requests change the ruleset.
  */
 
 import type { Trouble } from "../messages/postgres_facts.js";
@@ -12,7 +12,7 @@ import { memberOf, PRIORITY_DEFAULT, priorityOf } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 
-/** A policy as it stands in the file: YAML takes JSON, and reads better with fewer quotes. */
+/** Formats a policy for a configuration file: JSON, which is valid YAML, without unnecessary quotes. */
 export function policyWritten(policy: Policy): string {
   if (typeof policy === "string") return policy;
   return JSON.stringify(policy, inShort, 1)
@@ -25,7 +25,7 @@ function inShort(_: string, value: unknown): unknown {
   return isSpread && value.spread === "zone" ? { zones: value.at_least } : value;
 }
 
-/** What a file or the rules say of a member, in a few words. */
+/** The attributes of a member, from a configuration file or a ruleset. */
 export interface MemberWritten {
   readonly id: NodeId;
   readonly labels: Readonly<Record<string, string>>;
@@ -40,13 +40,13 @@ export function memberText({ labels, lead, priority }: MemberWritten): string {
   return [...places.sort(), ...(lead ? [] : ["never leads"]), ...ranks].join(", ");
 }
 
-/** The members of which a file says something else than the rules in force; empty if there are none. */
+/** Describes the members whose configuration differs from the ruleset in effect; empty if there are none. */
 export function membersThatDiffer(file: readonly MemberWritten[], rules: readonly MemberWritten[]): string {
   const differing = file.flatMap((node) => {
     const member = rules.find(({ id }) => id === node.id);
     if (member === undefined) return [];
     const [written, now] = [memberText(node), memberText(member)];
-    return now === written ? [] : [`${node.id}: ${written} (in force: ${now})`];
+    return now === written ? [] : [`${node.id}: ${written} (in effect: ${now})`];
   });
   const more = differing.length > NAMED_MAX ? [`${differing.length - NAMED_MAX} more`] : [];
   return [...differing.slice(0, NAMED_MAX), ...more].join("; ");
@@ -55,9 +55,13 @@ export function membersThatDiffer(file: readonly MemberWritten[], rules: readonl
 const NAMED_MAX = 4;
 
 const PUT_IN_FORCE =
-  "`quorate policy set FILE` puts the rules of a file in force; if the file was mended since the sidecar started, restart the sidecar";
+  "run `quorate policy set FILE` to apply the configuration; if the file was corrected after the sidecar " +
+  "started, restart the sidecar";
 
-/** An administrator who writes another policy or other labels believes in copies that are not made: that is a trouble. */
+/**
+ * Reports a configured policy or labels that are not in effect. This is a problem because the administrator may rely on
+ * copies that do not exist.
+ */
 export function rulesIgnored({ config, volatile }: State): readonly Trouble[] {
   const rules = decidedRules(volatile.postgres.rulesets);
   if (rules === undefined) return NOTHING_IGNORED;
@@ -68,7 +72,7 @@ export function rulesIgnored({ config, volatile }: State): readonly Trouble[] {
   return troubles;
 }
 
-/** The last result of each sidecar: the decided rules stay the same object, also when new records repeat them. */
+/** The last result for each sidecar. The decided ruleset remains the same object even when new records repeat it. */
 const lastIgnored = new WeakMap<State["config"], { readonly rules: Ruleset; readonly troubles: readonly Trouble[] }>();
 
 const NOTHING_IGNORED: readonly Trouble[] = [];
@@ -79,7 +83,9 @@ function ignoredBy(config: State["config"], rules: Ruleset): readonly Trouble[] 
   if (policyText(rules.policy) !== policyText(initial.policy))
     troubles.push({
       code: "policy_ignored",
-      text: `its file says \`policy: ${policyWritten(initial.policy)}\`, but the policy in force is ${policyWritten(rules.policy)}`,
+      text:
+        `the configuration file has \`policy: ${policyWritten(initial.policy)}\`, but the policy in effect is ` +
+        `${policyWritten(rules.policy)}`,
       next: PUT_IN_FORCE,
     });
   const members = rules.cohort.map((m) => ({ ...m, lead: m.eligible, priority: priorityOf(m) }));
@@ -88,7 +94,7 @@ function ignoredBy(config: State["config"], rules: Ruleset): readonly Trouble[] 
     lead: node.lead !== false && node.witness !== true,
     priority: priorityOf(node),
   }));
-  // The node itself tells of it: the order that ends it differs from the one that puts a file in force.
+  // Maintenance mode is reported separately, by the node itself, because a different command ends it.
   const inMaintenance = written.filter((node) => {
     const member = members.find(({ id }) => id === node.id);
     return node.lead && member?.lead === false && memberText({ ...member, lead: true }) === memberText(node);
@@ -96,8 +102,12 @@ function ignoredBy(config: State["config"], rules: Ruleset): readonly Trouble[] 
   if (inMaintenance.some(({ id }) => id === config.self))
     troubles.push({
       code: "in_maintenance",
-      text: `${config.self} does not lead, as for a maintenance, although its file lets it`,
-      next: `\`quorate maintenance ${config.self} --end\` lets it lead again; leave it as it is while \`quorate move\` is under way`,
+      text:
+        `${config.self} is in maintenance mode: it is not eligible to be leader, although its configuration file ` +
+        "allows it",
+      next:
+        `run \`quorate maintenance ${config.self} --end\` to make it eligible again, but not while \`quorate ` +
+        `move\` is in progress`,
     });
   const differ = membersThatDiffer(
     written.filter((node) => !inMaintenance.includes(node)),
@@ -106,7 +116,7 @@ function ignoredBy(config: State["config"], rules: Ruleset): readonly Trouble[] 
   if (differ !== "")
     troubles.push({
       code: "members_ignored",
-      text: `its file says other things of members than the rules in force: ${differ}`,
+      text: `member settings in the configuration file differ from the ruleset in effect: ${differ}`,
       next: PUT_IN_FORCE,
     });
   return troubles;
@@ -117,21 +127,25 @@ function decidedRules(records: readonly RulesetRecord[]): Ruleset | undefined {
   return rules?.newestDecided === true ? rules.newest : undefined;
 }
 
-/** Logs what the file says in vain, whenever the rules change. */
+/** Logs the configuration that is not in effect, whenever the ruleset changes. */
 export function noteConfigured(ctx: StepContext): void {
   const { rulesets } = ctx.postgres;
   const before = ctx.before.postgres.rulesets;
   if (rulesets === before) return;
   const [was, now] = [decidedRules(before), decidedRules(rulesets)];
   if (now === undefined || was === now || JSON.stringify(was) === JSON.stringify(now)) return;
-  for (const { code, text, next } of rulesIgnored(ctx.state())) ctx.note("warn", code, `${text}; next: ${next}`);
+  for (const { code, text, next } of rulesIgnored(ctx.state())) ctx.note("warn", code, `${text}. Hint: ${next}`);
   const named = ctx.config.initial.nodes.map(({ id }) => id);
   const unnamed = now.cohort.map(({ id }) => id).filter((id) => !named.includes(id));
   const extra = named.filter((id) => memberOf(now, id) === undefined);
   const differences = [
-    ...(unnamed.length === 0 ? [] : [`does not name ${unnamed.join(", ")}`]),
-    ...(extra.length === 0 ? [] : [`names ${extra.join(", ")}, no member (quorate join would make it one)`]),
+    ...(unnamed.length === 0 ? [] : [`omits ${unnamed.join(", ")}`]),
+    ...(extra.length === 0 ? [] : [`lists non-members: ${extra.join(", ")} (use quorate join to add them)`]),
   ];
   if (differences.length > 0)
-    ctx.note("info", "members_differ", `the members are not those of its file, which ${differences.join(" and ")}`);
+    ctx.note(
+      "info",
+      "members_differ",
+      `cluster membership differs from the configuration file, which ${differences.join(" and ")}`,
+    );
 }

@@ -1,7 +1,7 @@
 /**
- * The slots that a follower keeps in case it is elected: one for each other member (docs/development/postgres.md#replication-slots). So a
- * member that is away during a failover still finds the WAL that it lacks. No decision depends on these slots: a
- * missing or lost one costs a clone.
+ * A replication slot that a follower maintains for another member in case it is elected
+ * (docs/development/postgres.md#replication-slots). It retains the WAL for a member that is down during a failover. No
+ * decision depends on these slots: a missing or lost one only causes a clone.
  */
 
 import type { Lsn } from "../log/lsn.js";
@@ -13,11 +13,14 @@ import { isFresh } from "../view/peers.js";
 
 export interface KeptSlot {
   readonly node: NodeIdentity;
-  /** The member has all WAL of this log up to here. Null: not known now, and its slot stays where it is. */
+  /**
+   * The LSN up to which the member has this node's WAL. Null if currently unknown, in which case the slot is not
+   * advanced.
+   */
   readonly has: Lsn | null;
 }
 
-/** Null while this node does not stream, or knows no ruleset: then no slot changes. */
+/** Null while this node is not streaming or has no ruleset. No slot is changed in that case. */
 export function keptSlots(state: State): readonly KeptSlot[] | null {
   const { config, volatile } = state;
   const { following, postgres } = volatile;
@@ -30,7 +33,7 @@ export function keptSlots(state: State): readonly KeptSlot[] | null {
   return [...members.values()].map((node) => ({ node, has: hasAll(state, node, following.term) }));
 }
 
-/** A member that does not stream under the same term may have diverged: its position says nothing about this log. */
+/** A member that is not streaming in the same term may have diverged, so its position cannot be used. */
 function hasAll(state: State, { id, incarnation }: NodeIdentity, term: bigint): Lsn | null {
   const peer = lookUp(state.volatile.peers, id);
   if (!isFresh(state, peer) || peer.status.incarnation !== incarnation || peer.status.term !== term) return null;

@@ -1,9 +1,9 @@
-/** What a node saw of its cluster within the last hour, for people: no decision uses it. */
+/** Samples of the cluster state over the last hour, for display only. */
 import { lookUp } from "../look_up.js";
 import type { State } from "../state/state.js";
 import { knownLeader } from "../view/leaders.js";
 
-/** A part of what `quorate status -o json` prints. */
+/** A subset of the output of `quorate status -o json`. */
 interface Seen {
   readonly leader: string | null;
   readonly established: boolean;
@@ -16,18 +16,18 @@ interface Seen {
 }
 
 export interface Sight {
-  /** In ms since 1970. */
+  /** Unix time in ms. */
   readonly at_ms: number;
-  /** The leader that took writes; null: there was none. */
+  /** The established leader, or null. */
   readonly leader: string | null;
-  /** There was a leader, and every commit waited for followers. */
+  /** There was a leader, but commits were blocked waiting for followers. */
   readonly waits: boolean;
-  /** How many bytes of the log each node lacked; null: it was not heard, or no leader was known. */
+  /** Each node's replication lag in bytes; null if it was unreachable or no leader was known. */
   readonly behind: Readonly<Record<string, number | null>>;
 }
 
 export const SIGHTS_KEPT_MS = 3_600_000;
-/** A leader that changes all the time adds sights out of turn. */
+/** Limits the extra samples that frequent leader changes add. */
 const SIGHTS_MAX = 720;
 
 export function sightOf({ leader, established, blocked, nodes }: Seen, atMs: number): Sight {
@@ -37,7 +37,7 @@ export function sightOf({ leader, established, blocked, nodes }: Seen, atMs: num
   return { at_ms: Math.round(atMs), leader: leads, waits, behind: Object.fromEntries(behind) };
 }
 
-/** Differs once another sight is due: it costs less than a sight. */
+/** A key that changes when an extra sample is due. Cheaper to compute than a sample. */
 export function standingOf(state: State): string {
   const { blocked, leading, peers, suspicion } = state.volatile;
   const known = knownLeader(state);
@@ -49,7 +49,7 @@ export function standingOf(state: State): string {
 
 /** @param sights oldest first. */
 export function withSight(sights: readonly Sight[], sight: Sight): readonly Sight[] {
-  // A clock that was set back would leave sights of the future.
+  // Also drop samples from the future, in case the clock was set back.
   const kept = sights.filter(({ at_ms: atMs }) => atMs > sight.at_ms - SIGHTS_KEPT_MS && atMs < sight.at_ms);
   return [...kept, sight].slice(-SIGHTS_MAX);
 }

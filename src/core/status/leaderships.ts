@@ -1,4 +1,4 @@
-/** Which node led when and why, read from the log of one node. The command line and HTTP share this answer. */
+/** The leader history, derived from one node's ruleset records. Shared by the CLI and the HTTP API. */
 
 import type { History } from "../log/history.js";
 import type { Lsn } from "../log/lsn.js";
@@ -23,29 +23,32 @@ export interface Leadership {
   readonly cause: string;
   /** When its first record was written: ISO 8601, by the leader's clock. */
   readonly at: string;
-  /** When the first record of the next term was written; null for the last term. */
+  /** When the first record of the next term was written; null for the latest term. */
   readonly endedAt: string | null;
-  /** Where its timeline begins; null if the history does not tell, and for a log's first timeline. */
+  /** The start of its timeline; null for the first timeline, or if the timeline history does not include it. */
   readonly lsn: Lsn | null;
-  /** Whether the log proves that the leader was established. Without proof it may have been, or not. */
+  /** Whether the records prove that the leader was established. False means unknown. */
   readonly established: boolean;
-  /** Null if the leader ended before it wrote this, a few seconds after it was established. */
+  /** Null if the leader stopped before writing it, which happens a few seconds after it is established. */
   readonly evidence: TermEvidence | null;
-  /** Changes of the rules in this term, oldest first. */
+  /** The ruleset changes in this term, oldest first. */
   readonly changes: readonly LoggedRecord[];
 }
 
-/** What one node's log holds. */
+/** The history stored on one node. */
 export interface LeadershipLog {
   /** Oldest first. */
   readonly records: readonly LoggedRecord[];
-  /** In any order, one a term. */
+  /** One per term, in any order. */
   readonly evidence: readonly TermEvidence[];
 }
 
-/** @param history of the leader that the node follows or is; null if it knows none. @returns oldest first. */
+/**
+ * Returns the terms, oldest first.
+ * @param history the timeline history of the current leader; null if unknown.
+ */
 export function leaderships(log: LeadershipLog, history: History | null): readonly Leadership[] {
-  // A log grows for years and HTTP clients ask for it, so each record is looked at once.
+  // The history grows for years and HTTP clients request it, so process each record only once.
   const records = new Map<Term, LoggedRecord[]>();
   const firsts = new Map<Term, LoggedRecord>();
   for (const record of log.records) {
@@ -53,7 +56,7 @@ export function leaderships(log: LeadershipLog, history: History | null): readon
     const own = records.get(term);
     if (own === undefined) records.set(term, [record]);
     else own.push(record);
-    // The leader writes a deleted record again under the same number.
+    // The leader rewrites a deleted record under the same number.
     if (record.state === "proposed" && subterm === 0 && !firsts.has(term)) firsts.set(term, record);
   }
   const evidenceOf = new Map(log.evidence.map((known) => [known.term, known]));
@@ -75,7 +78,7 @@ export function leaderships(log: LeadershipLog, history: History | null): readon
   });
 }
 
-/** A timeline has the number of its term, and begins where the one before ends. */
+/** Each timeline has the number of its term, and starts where its parent ends. */
 function beginningsOf(history: History | null): ReadonlyMap<Term, Lsn> {
   const { ancestors, timeline } = history ?? { ancestors: [], timeline: null };
   const begun = ancestors.map(({ end }, i) => [ancestors[i + 1]?.timeline ?? timeline, end] as const);

@@ -1,4 +1,4 @@
-/** What a cluster could survive if all its members were well. */
+/** Describes the fault tolerance of a cluster whose members are all healthy. */
 import { neededBy, survivalOf } from "../quorum/survival.js";
 import { readPolicy } from "../ruleset/read_policy.js";
 import type { Ruleset } from "../ruleset/ruleset.js";
@@ -8,12 +8,12 @@ export type PolicyShown = string | object;
 
 type Labels = Readonly<Record<string, string>>;
 
-/** The part of a status that says which rules are in force. */
+/** The part of the status output that describes the ruleset in effect. */
 export interface RulesShown {
   readonly ruleset: {
     readonly policy?: PolicyShown | undefined;
     readonly cohort: readonly string[];
-    /** Missing in the answers of earlier versions, whose policies look at no label. */
+    /** Absent in responses from earlier versions, whose policies use no labels. */
     readonly members?: readonly { readonly id: string; readonly labels: Labels; readonly lead: boolean }[] | undefined;
   } | null;
   readonly nodes: readonly {
@@ -23,7 +23,7 @@ export interface RulesShown {
   }[];
 }
 
-/** Null if no rules are known, or a policy of a later version. */
+/** Null if no ruleset is known, or if its policy is from a later version. */
 export function rulesShown({ ruleset, nodes }: RulesShown, without?: string): Ruleset | null {
   const read = ruleset === null ? null : readPolicy(ruleset.policy);
   if (ruleset === null || read === null || !read.ok) return null;
@@ -38,16 +38,15 @@ export function rulesShown({ ruleset, nodes }: RulesShown, without?: string): Ru
   return { policy: read.policy, cohort };
 }
 
-/** What the rules survive, for people. */
 export function outlookText(rules: Ruleset): string {
   const members = rules.cohort.length;
-  if (members === 1) return "there is one node alone: if it fails, writes stop";
+  if (members === 1) return "the cluster has a single node: if it fails, writes stop";
   const { copies, nodes } = survivalOf(rules);
-  if (nodes > 0) return `the cluster survives the loss of any ${nodes === 1 ? "node" : `${nodes} nodes`}`;
+  if (nodes > 0) return `the cluster tolerates the loss of any ${nodes === 1 ? "node" : `${nodes} nodes`}`;
   if (copies >= members)
-    return `every commit needs ${members === 2 ? "both" : `all ${members}`} nodes: if one of them fails, writes stop`;
+    return `every commit requires ${members === 2 ? "both" : `all ${members}`} nodes: if one of them fails, writes stop`;
   const needed = neededBy(rules);
   return needed.length === members
     ? "if the leader fails, no node can take over"
-    : `without ${needed.join(" or ")} no leader can be elected`;
+    : `no leader can be elected if ${needed.join(" or ")} fails`;
 }

@@ -1,4 +1,4 @@
-/** When this node tells the others its status. */
+/** Decides when this node publishes its status. */
 
 import type { NodeStatus } from "../messages/nodes.js";
 import { hasPassed } from "../state/clock.js";
@@ -9,11 +9,11 @@ import { leaseParts, makeStatus } from "./status.js";
 import { type Differences, differences } from "./told_when.js";
 
 /**
- * Publishes a status that has changed: at once if other nodes act on the change, at the pace of the heartbeat if only
- * positions moved. Changes that are only shown wait a little: each message takes processor time from a failover.
+ * Publishes a changed status: immediately if other nodes act on the change, and at the heartbeat interval if only
+ * positions advanced. Display-only changes are delayed briefly, because each message takes CPU time from a failover.
  */
 export function publishIfChanged(ctx: StepContext): void {
-  // Rounded down: a lease must not count from later than the request for it.
+  // Round down: a lease must not be counted from later than its request.
   if (stampDue(ctx.state())) ctx.set({ lease: { ...ctx.volatile.lease, askedMs: Math.floor(ctx.nowMs) } });
   const current = currentStatus(ctx.state());
   const { status } = current;
@@ -34,7 +34,7 @@ export function publishIfChanged(ctx: StepContext): void {
 
 const EVERYTHING: Differences = { acted: true, shown: true, paced: true };
 
-/** A status, the state that it was made from, and how it differs from the one that was published last. */
+/** A status, the state from which it was built, and its differences from the last published status. */
 interface CachedStatus {
   readonly durable: State["durable"];
   readonly volatile: State["volatile"];
@@ -45,18 +45,19 @@ interface CachedStatus {
 }
 
 /**
- * The last status of each sidecar. Most steps change nothing in it, and making it each time took a tenth of a step.
- * `step` stays a function: a status depends only on the lease and on what `isUnchangedButLease` compares.
+ * The last status of each sidecar. Most steps do not change it, and rebuilding it took a tenth of a step's time. `step`
+ * remains pure, because a status depends only on the lease and on what `isUnchangedButLease` compares.
  */
 const lastStatus = new WeakMap<State["config"], CachedStatus>();
 
-/** The status of now: the same object as last time if nothing in it has changed. */
+/** Returns the current status, reusing the previous object if nothing has changed. */
 export function currentStatus(state: State): CachedStatus {
   const before = lastStatus.get(state.config);
   const { durable, volatile } = state;
   const renewed = before !== undefined && isUnchangedButLease(before, state);
   if (renewed && before.volatile.lease === volatile.lease) return before;
-  // A lease is renewed several times a second. All other parts stay the same objects then: the transport relies on it.
+  // A lease is renewed several times a second. All other fields then keep their identity, which the transport relies
+  // on.
   const status = renewed ? { ...before.status, ...leaseParts(state) } : makeStatus(state, before?.status);
   const seen = Object.values(volatile.peers).map((peer) => peer.seen);
   const now: CachedStatus = { durable, volatile, seen, status, comparedWith: null, changed: EVERYTHING };
@@ -64,7 +65,7 @@ export function currentStatus(state: State): CachedStatus {
   return now;
 }
 
-/** A change may wait for many steps until it is told, and is looked for once. */
+/** A change may stay unpublished for many steps, so the comparison is cached. */
 function changedSince(published: NodeStatus | undefined, now: CachedStatus): Differences {
   if (published === undefined) return EVERYTHING;
   if (now.comparedWith !== published) {
@@ -74,7 +75,7 @@ function changedSince(published: NodeStatus | undefined, now: CachedStatus): Dif
   return now.changed;
 }
 
-/** Whether every part of the state that `makeStatus` reads, but the lease, is the same object, or value, as before. */
+/** Whether every part of the state that `makeStatus` reads, except the lease, is identical to the cached one. */
 function isUnchangedButLease(cached: CachedStatus, { durable, volatile: v }: State): boolean {
   const was = cached.volatile;
   if (
@@ -92,7 +93,7 @@ function isUnchangedButLease(cached: CachedStatus, { durable, volatile: v }: Sta
   )
     return false;
   if (was.peers === v.peers) return true;
-  // A status tells what was seen of the peers, not when. Peers are only ever added, so their order stays.
+  // A status includes the peer records, but not the contact times. Peers are only ever added, so their order is stable.
   const peers = Object.values(v.peers);
   return peers.length === cached.seen.length && peers.every((peer, i) => peer.seen === cached.seen[i]);
 }

@@ -1,7 +1,7 @@
 import type { OrderRefusal } from "../messages/operators.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 
-/** What `quorate status` shows of a cluster, as far as a restart of one sidecar depends on it. */
+/** The part of `quorate status` that determines whether a sidecar can safely restart. */
 export interface SeenCluster {
   readonly leader: NodeId | null;
   readonly ruleset: { readonly cohort: readonly NodeId[] } | null;
@@ -9,8 +9,8 @@ export interface SeenCluster {
 }
 
 /**
- * Why the sidecar of this node should not begin anew now. Only a leader's can cost writes.
- * @param anew why its Postgres would start anew as well; null: that runs on.
+ * Returns why this node's sidecar should not restart now, or null. Only a restart on the leader can interrupt writes.
+ * @param anew why PostgreSQL would also restart; null if it keeps running.
  */
 export function whyNotReload(seen: SeenCluster, id: NodeId, anew: string | null): OrderRefusal | null {
   if (seen.leader !== id) return null;
@@ -18,8 +18,8 @@ export function whyNotReload(seen: SeenCluster, id: NodeId, anew: string | null)
     return {
       code: "starts_anew",
       missing: [],
-      reason: `${id} leads, and its Postgres would start anew: ${anew}`,
-      nextStep: "reload the other nodes first, then quorate switchover, then reload this one",
+      reason: `${id} is the leader, and the reload would restart PostgreSQL: ${anew}`,
+      nextStep: "reload the other nodes first, run quorate switchover, then reload this node",
     };
   const members = seen.ruleset?.cohort ?? [];
   const away = members.filter((member) => {
@@ -30,7 +30,9 @@ export function whyNotReload(seen: SeenCluster, id: NodeId, anew: string | null)
   return {
     code: "others_away",
     missing: away,
-    reason: `${id} leads, and ${away.join(" and ")} cannot vouch for it meanwhile`,
-    nextStep: "wait until quorate status ends with 0",
+    reason:
+      `${id} is the leader, and cannot rely on ${away.join(" and ")} during the reload (unreachable or not ` +
+      "streaming)",
+    nextStep: "wait until quorate status exits with code 0",
   };
 }

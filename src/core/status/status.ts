@@ -1,4 +1,4 @@
-/** The status that a node publishes: other nodes act on some of it, and people read the rest. */
+/** Builds the status that a node publishes. Peers act on some fields, and the rest are for display. */
 
 import { TERM_NONE } from "../log/position.js";
 import { lookUp } from "../look_up.js";
@@ -24,7 +24,7 @@ import { currentPosition, postgresState, settingsShown } from "../view/postgres.
 import { foundingText, foundsNothing, hasLostItsData, hasLostItsRulesets, hasVote } from "../view/self.js";
 import { rulesIgnored } from "./configured.js";
 
-/** The change of the rules under way, as people see it. */
+/** The ruleset change in progress, for display. */
 export function changeShown({ change, ruleset }: Leading): ChangeShown | null {
   if (change === null) return null;
   const { stage, request } = change;
@@ -38,17 +38,17 @@ export function changeShown({ change, ruleset }: Leading): ChangeShown | null {
   };
 }
 
-/** `synchronous_standby_names`, as people see it; null while the names in force are not known. */
+/** `synchronous_standby_names` for display; null while the applied setting is unknown. */
 export function enforcedShown(leading: Leading, self: NodeId): Enforced | null {
   if (leading.syncStandbyNames === "") return null;
   const compiled = enforcementFor(leading.rulesInForce, self, leading.liveIncarnations, leading.counted);
   return { names: leading.syncStandbyNames, exact: compiled.ok && compiled.rule.exact };
 }
 
-/** A status depends on its state alone, and a load balancer may ask for the same one hundreds of times. */
+/** A status depends only on the state, and a load balancer may request the same one hundreds of times. */
 const made = new WeakMap<State, NodeStatus>();
 
-/** The status of now: what this node tells the other nodes and people. */
+/** The current status of this node. */
 export function statusOf(state: State): NodeStatus {
   const status = made.get(state) ?? makeStatus(state);
   made.set(state, status);
@@ -58,9 +58,9 @@ export function statusOf(state: State): NodeStatus {
 type Complete = { -readonly [K in keyof NodeStatus]: NodeStatus[K] };
 
 /**
- * What a status always has stands in one literal, and what may be absent is added behind it: so most statuses have the same
- * shape, which makes them quick to make, to read and to compare.
- * @param before the last one: parts that say the same stay the same objects, so that other nodes hear no news in them.
+ * The required fields are created in one literal and the optional ones are appended. Most statuses then share one V8
+ * object shape, which makes them fast to build, read and compare.
+ * @param before the previous status. Its unchanged parts are reused, so that they are not treated as changes.
  */
 export function makeStatus(state: State, before?: NodeStatus): NodeStatus {
   const { config, durable, volatile } = state;
@@ -144,14 +144,14 @@ function factsOf({ config, volatile }: State): NodeFacts {
   };
 }
 
-/** All of a status that depends on `volatile.lease`. */
+/** The status fields that depend on `volatile.lease`. */
 export function leaseParts(state: State): Pick<NodeStatus, "leaseAsk" | "leaseGrant" | "awaitsMs"> {
   return { leaseAsk: askOf(state), leaseGrant: grantOf(state), awaitsMs: awaitedMs(state) };
 }
 
 type Configured = Pick<NodeFacts, "labels" | "lead" | "priority" | "locale" | "quorateVersion">;
 
-/** The configuration never changes, so this is read from it once. */
+/** Cached, because the configuration never changes. */
 const configured = new WeakMap<State["config"], Configured>();
 
 function configuredAs(config: State["config"]): Configured {
@@ -176,10 +176,12 @@ function troublesOf(state: State): readonly Trouble[] {
 }
 
 export const DATA_DIRECTORY_LOST =
-  "its data directory is gone: bring it back, or remove its state directory as well, and it joins as a new node";
+  "data directory is missing. Hint: restore it, or also remove the state directory so that the node joins as a " +
+  "new node";
 
 function whyNot(state: State): string | null {
-  if (state.durable.givenUp === true) return `an operator gave it up, so it takes part in nothing: ${GIVEN_UP_ADVICE}`;
+  if (state.durable.givenUp === true)
+    return `this node was force-removed and no longer participates in the cluster. Hint: ${GIVEN_UP_ADVICE}`;
   if (state.volatile.postgres.data === "wrong_system_id") return state.volatile.postgres.fault;
   if (state.volatile.postgres.data === "rewind_incomplete") return whyRewindIncomplete(state);
   const { data, unadopted, walDamage } = state.volatile.postgres;
@@ -188,59 +190,86 @@ function whyNot(state: State): string | null {
   if (hasLostItsData(state)) return DATA_DIRECTORY_LOST;
   if (isCopied(state)) return whyCopied(state);
   if (state.durable.nonVoter)
-    return "it was restored from a snapshot, rewound or re-cloned, and may lack what it acknowledged: it votes again once it has caught up with a leader";
+    return (
+      "this node was restored from a snapshot, rewound or re-cloned, and may lack WAL that it acknowledged; it " +
+      "votes again after catching up with a leader"
+    );
   if (hasLostItsRulesets(state))
-    return "its table of rulesets was dropped or emptied, so it does not know the rules in force: it votes again once it has received them from a leader";
+    return (
+      "the ruleset table was dropped or emptied, so the rulesets in effect are unknown; this node votes again " +
+      "after receiving them from a leader"
+    );
   return state.volatile.postgres.fault ?? whyEmpty(state);
 }
 
 function whyUntouched({ systemIdentifier, position }: Unadopted, exists: boolean): string {
   const next = exists
-    ? "the cluster exists, so bring back the state directory that belongs to this data, or move the data aside, and the node clones"
-    : "quorate adopt makes it the beginning of this cluster";
-  return `it holds a Postgres that its state file does not know (system ${systemIdentifier}, timeline ${position.timeline}), and has not touched it: ${next}`;
+    ? "the cluster already exists, so restore the state directory that belongs to this data, or move the data away " +
+      "so that the node is cloned"
+    : "run quorate adopt to bootstrap the cluster from this data";
+  return (
+    `unmanaged PostgreSQL data (system identifier ${systemIdentifier}, timeline ${position.timeline}) is not ` +
+    `recorded in the state file and was left untouched. Hint: ${next}`
+  );
 }
 
-/** An empty node that knows of an existing cluster waits for a leader to clone from. */
+/** An empty node for which the cluster already exists waits for a leader to clone from. */
 function whyEmpty(state: State): string | null {
   const { postgres, following, leading } = state.volatile;
   const { dataUnder } = state.config;
   const waits = postgres.data === "absent" && postgres.clone === null && following === null && leading === null;
   if (!waits || !foundsNothing(state)) return null;
   if (dataUnder !== undefined) return whyRenamed(state.config.self, dataUnder);
-  const told = state.config.initial.founded === true ? "its configuration says (founded: true)" : "it has seen";
-  return `it has no data, and ${told} that the cluster exists: it waits for a leader to clone from, and founds nothing`;
+  const told =
+    state.config.initial.founded === true ? "is configured with founded: true" : "has detected an existing cluster";
+  return `bootstrap skipped: this node has no data and ${told}; waiting for a leader to clone from`;
 }
 
-/** Its folder has both names. */
+/** The path of a node's directory contains both the cluster name and the node name. */
 function whyRenamed(self: NodeId, { cluster, node }: OtherName): string {
   const [what, whose, before] =
     node === self
       ? ["cluster", `cluster ${cluster}`, `\`cluster: ${cluster}\``]
       : ["node", `node ${node}`, `the name ${node}`];
-  return `it has no data under this name of the ${what}, and founds nothing: its data is that of ${whose}; next: write ${before} into its file again, or \`founded: false\` if this cluster is new`;
+  return (
+    `bootstrap skipped: this node has data for ${whose}, but the configuration has another ${what} name. Hint: ` +
+    `restore ${before} in the configuration file, or set \`founded: false\` if this is a new cluster`
+  );
 }
 
 function whyRewindIncomplete({ volatile: { postgres, rejoin } }: State): string {
   const [now, percent] = [postgres.op?.what === "rewind", rejoin?.percent ?? 0];
-  const what = now ? `its data is being rewound, ${percent} %` : "a rewind of its data was not finished";
-  return `${what}: it votes again once it has caught up with a leader`;
+  const what = now ? `rewind in progress (${percent}%)` : "a rewind of the data directory did not finish";
+  return `${what}; this node votes again after catching up with a leader`;
 }
 
-/** Why a node that runs on a copy of its `data_dir` has no vote, and what helps. */
+/** Why a node that runs on a copy of its `data_dir` has no vote, with a hint. */
 function whyCopied(state: State): string {
   const { config, durable, volatile } = state;
-  const only = `Only if no other copy will ever run: make the file ${config.dataDir}/state/${ONLY_COPY}, and restart the sidecar`;
+  const only =
+    `Only if no other copy will ever run: create the file ${config.dataDir}/state/${ONLY_COPY} and restart the ` +
+    "sidecar";
   if (durable.place === LEFT && durable.moved?.place !== config.place)
-    return `it runs on an old copy of its data_dir, and the node has moved: it comes back here once a leader hears only this copy; next: stop this sidecar for good, or the one in the other place. ${only}`;
+    return (
+      "stale data_dir: this node has since started from another location, and returns to this one only when a " +
+      `leader can reach no other instance. Hint: stop one of the two instances permanently. ${only}`
+    );
   if (!mayCoordinate(state, config.self, durable.incarnation))
-    return `its data_dir was copied from another place, and it is no member: the members do not remember where it is; next: move its data_dir aside, and it joins as a new node. ${only}`;
+    return (
+      "data_dir was copied from another location, and the relocation cannot be recorded because this node is not a " +
+      `member. Hint: move data_dir away so that the node joins as a new node. ${only}`
+    );
   const unaware = unawareOfMove(state);
   const isHeard = (id: NodeId) => isFresh(state, lookUp(volatile.peers, id));
   const silent = unaware.filter((id) => !isHeard(id)).join(" and ");
   const next =
-    silent === "" ? "this takes a moment, or the others run an older version of Quorate" : `next: start ${silent}`;
-  return `its data_dir was copied from another place, and ${unaware.join(" and ")} could still elect or commit with another copy: it votes once they have heard that it has moved; ${next}. ${only}`;
+    silent === ""
+      ? "This should take only a moment, unless they run an older version of Quorate"
+      : `Hint: start ${silent}`;
+  return (
+    `data_dir was copied from another location, and ${unaware.join(" and ")} could still elect or commit with ` +
+    `another copy; this node votes after they have recorded the relocation. ${next}. ${only}`
+  );
 }
 
 /** What `quorate status` reports for a node with damaged WAL: the error, and what happens or has to be done next. */
@@ -251,6 +280,13 @@ function whyWalDamaged({ config: { self }, volatile: { postgres } }: State, dama
   const failed = fault === null ? what : `${what}; ${fault}`;
   if (damage.obstacle !== null) return `${failed}; ${damage.obstacle}`;
   if (clonesFailed.length > 0)
-    return `${failed}; next: fix the cause of the failed clone. If there is no disk space for a second copy, \`sudo quorate reinit ${self}\` on its host removes the damaged data first`;
-  return `${failed}; next: keep the data, and bring the other nodes back: ${self} re-clones automatically once a leader has a quorum without it. If the policy has no such quorum, stop its sidecar and run \`quorate give-up ${self}\``;
+    return (
+      `${failed}. Hint: fix the cause of the failed clone. If there is no disk space for a second copy, \`sudo ` +
+      `quorate reinit ${self}\` on its host removes the damaged data first`
+    );
+  return (
+    `${failed}. Hint: keep the data, and bring the other nodes back online: ${self} re-clones automatically once a ` +
+    `leader has a quorum without it. If the policy has no such quorum, stop its sidecar and run \`quorate give-up ` +
+    `${self}\``
+  );
 }

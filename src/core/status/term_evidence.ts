@@ -1,4 +1,4 @@
-/** Why a term began and how long each step took, as its established leader knows it. No decision uses it. */
+/** Why a term began and how long each election phase took, as recorded by its established leader. For display only. */
 
 import { isEmptyPosition, type Term } from "../log/position.js";
 import { lookUp } from "../look_up.js";
@@ -11,19 +11,19 @@ export interface TermEvidence {
   readonly leader: NodeId;
   /** The node whose sidecar ran the election. */
   readonly coordinator: NodeId;
-  /** Why the coordinator began the election. */
+  /** Why the coordinator started the election. */
   readonly cause: string;
-  /** Why the coordinator chose this leader; absent if it did not say. */
+  /** Why the coordinator chose this leader; absent if not reported. */
   readonly chosen?: string;
   /** The nodes that had promised the term when the leader was chosen. */
   readonly recruited: readonly NodeId[];
-  /** The cluster was founded with this term. */
+  /** This term bootstrapped the cluster. */
   readonly founding: boolean;
-  /** It was founded with the data of a Postgres that ran before; absent: with none. */
+  /** The cluster was bootstrapped from existing data. */
   readonly adopted?: true;
-  /** When the election began, in ms since 1970 by the coordinator's clock; null if the coordinator did not say. */
+  /** The start of the election, as Unix time in ms on the coordinator's clock; null if not reported. */
   readonly startedUnixMs: number | null;
-  /** The coordinator's part, null like `startedUnixMs`. */
+  /** The coordinator's phases; null if not reported. */
   readonly detectMs: number | null;
   readonly recruitMs: number | null;
   readonly promoteMs: number;
@@ -31,8 +31,8 @@ export interface TermEvidence {
 }
 
 /**
- * Null unless this node is an established leader, and for up to two `detect` after that: the coordinator reports its
- * part only after it has learnt from this leader's status that the election is over.
+ * Null unless this node is an established leader. May remain null for up to 2 × `detect` after that, because the
+ * coordinator reports its phases only after this leader's status shows that the election is over.
  */
 export function termEvidence(state: State): TermEvidence | null {
   const { config, volatile } = state;
@@ -61,7 +61,10 @@ export function termEvidence(state: State): TermEvidence | null {
   };
 }
 
-/** Of a leader that coordinated its own election. Until that election ends, `phases` holds the leader's part alone. */
+/**
+ * The coordinator's phases, if the leader coordinated its own election. Until that election ends, `phases` contains
+ * only the leader's phases.
+ */
 function ownPart({ volatile }: State): ElectionPhases | null {
   return volatile.election.stage === "idle" ? volatile.phases : null;
 }

@@ -1,16 +1,19 @@
-/** Which changes of a status other nodes hear of at once, soon, or with the next heartbeat. */
+/** Classifies status changes by urgency: published immediately, after a short delay, or with the next heartbeat. */
 
 import { type Findings, NOTHING_FOUND } from "../messages/informational.js";
 import type { NodeStatus } from "../messages/nodes.js";
 import type { Unadopted } from "../messages/unadopted.js";
 
-/** Of one part of a status: what is compared with the last published one. A part without any goes along with others. */
+/**
+ * Extracts the values of a status field that are compared with the last published status. A field without extractors
+ * never triggers a publication.
+ */
 interface Compared<T> {
-  /** Other nodes act on it. */
+  /** Other nodes act on this value. */
   readonly acted?: (value: T, status: NodeStatus) => unknown;
-  /** Only people see it. */
+  /** This value is for display only. */
   readonly shown?: (value: T) => unknown;
-  /** It moves with each commit. */
+  /** This value changes with every commit. */
   readonly paced?: (value: T) => unknown;
 }
 
@@ -78,7 +81,7 @@ const PARTS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Comp
   troubles: { shown: textOf(({ text }) => text) },
   room: { acted: (room) => room?.lacking, shown: (room) => room?.freeBytes },
   unreached: { acted: (unreached) => unreached?.join("+") },
-  // It changes with each look under load, and the next repetition comes in time.
+  // Under load this changes with every poll, and the next heartbeat is soon enough.
   receiverBusy: GOES_ALONG,
   cannotConnect: ACTED,
   cannotFlush: ACTED,
@@ -94,7 +97,7 @@ function textOf<T>(text: (item: T) => string): (items: readonly T[] | undefined)
   return (items) => items?.map(text);
 }
 
-/** All but the position, which moves with each commit. */
+/** Everything except the position, which changes with every commit. */
 function unadoptedText({ systemIdentifier, running, primary, sample, compared, objections }: Unadopted): unknown[] {
   return [
     ...[systemIdentifier, running, primary, sample?.digest],
@@ -103,7 +106,7 @@ function unadoptedText({ systemIdentifier, running, primary, sample, compared, o
   ];
 }
 
-/** How two statuses differ, by the ways in which their parts are compared. */
+/** Whether two statuses differ, for each level of urgency. */
 export type Differences = { readonly [K in When]: boolean };
 
 const COMPARED_PARTS: readonly (readonly [keyof NodeStatus, Compared<never>])[] = [
@@ -119,7 +122,7 @@ export function differences(was: NodeStatus, is: NodeStatus): Differences {
   let paced = false;
   if (was !== is)
     for (const [key, part] of COMPARED_PARTS) {
-      // Most parts are the very same values as before, and need no text.
+      // Most fields are identical, and need no further comparison.
       if (was[key] === is[key]) continue;
       acted ||= differs(part.acted, key, was, is);
       shown ||= differs(part.shown, key, was, is);
@@ -132,7 +135,7 @@ function differs(part: Compared<never>[When], key: keyof NodeStatus, was: NodeSt
   if (part === undefined) return false;
   const before = part(was[key] as never, was);
   const now = part(is[key] as never, is);
-  // Texts and numbers say the same as themselves alone. Lists, and what may be absent, are compared by what they say.
+  // Strings and numbers are compared directly. Arrays and optional values are compared as text.
   if (before === now) return false;
   const type = typeof now;
   if (typeof before === type && type !== "object") return true;

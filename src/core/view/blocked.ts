@@ -1,7 +1,7 @@
 /**
- * Why nothing goes on, in words that fit the nodes as they are now. The maths of elections sees only that an answer is
- * missing. A node that is heard needs no start: its Postgres may be starting, cloning or failing, or it hears the leader
- * that this node misses.
+ * Adapts the reason for a blocked election or commit to the current state of the nodes. The election logic only
+ * determines that a reply is missing. But a reachable node does not need to be started: its PostgreSQL may be starting,
+ * cloning or failing, or it may reach a leader that this node cannot.
  */
 
 import { TERM_NONE } from "../log/position.js";
@@ -14,15 +14,15 @@ import { unadoptedNodes } from "./adoption.js";
 import { isFresh } from "./peers.js";
 import { postgresState } from "./postgres.js";
 
-/** What `decide` says if no node that answers has data. */
+/** The codes that `decide` returns if no replying node has data. */
 const WITHOUT_DATA: ReadonlySet<string> = new Set([
   ...["founding_incomplete", "founded_already", "different_configuration", "nobody"],
 ]);
 
-/** What is said while nodes are missing. */
+/** The codes that indicate missing nodes. */
 const WAITS_FOR_NODES: ReadonlySet<string> = new Set(["not_enough", "no_quorum", "founding_incomplete"]);
 
-/** @returns `before` if it says the same: then nothing is told anew. */
+/** @returns `before` if the result is equal to it, so that nothing is published again. */
 export function fitted(state: State, blocked: Blocked, before: Blocked | null = null): Blocked {
   const now = reworded(state, blocked);
   const same =
@@ -44,23 +44,30 @@ function reworded(state: State, blocked: Blocked): Blocked {
   if (heard.length === 0) return blocked;
   const silent = blocked.missing.filter((id) => !heard.includes(id));
   const full = heard.filter((id) => hasFullDisk(state, id));
-  const back = silent.length === 0 ? "" : `; or bring ${silent.join(" or ")} back`;
+  const back = silent.length === 0 ? "" : `; or bring ${silent.join(" or ")} back online`;
   if (full.length > 0) return { ...blocked, nextStep: `${makeRoom(full)}${back}` };
-  return { ...blocked, nextStep: `${heard.map((id) => `${id} runs, but ${doing(state, id)}`).join("; ")}${back}` };
-}
-
-function notAdopted(holders: readonly NodeId[]): Blocked {
-  const who = `${holders.join(" and ")} ${holders.length > 1 ? "hold" : "holds"}`;
   return {
-    code: "not_adopted",
-    reason: `${who} a Postgres that Quorate did not make, and has not touched`,
-    missing: [],
-    nextStep:
-      "quorate adopt makes it the beginning of this cluster; to found an empty one instead, move that data aside and start the sidecar again",
+    ...blocked,
+    nextStep: `${heard.map((id) => `${id} is running, but ${doing(state, id)}`).join("; ")}${back}`,
   };
 }
 
-/** The cluster exists, and nodes with its data run: nobody founds anything, and no data may be removed. */
+function notAdopted(holders: readonly NodeId[]): Blocked {
+  const who = `${holders.join(" and ")} ${holders.length > 1 ? "have" : "has"}`;
+  return {
+    code: "not_adopted",
+    reason: `${who} unmanaged PostgreSQL data, which Quorate has left untouched`,
+    missing: [],
+    nextStep:
+      "run quorate adopt to bootstrap the cluster from this data; to create an empty cluster instead, move the " +
+      "data away and restart the sidecar",
+  };
+}
+
+/**
+ * The cluster exists and nodes with its data are running, so the hint must suggest neither a bootstrap nor removing
+ * data.
+ */
 function dataNotReady(state: State, holders: readonly NodeId[]): Blocked {
   const each = holders.map((id) => `${id}: ${doing(state, id)}`).join("; ");
   const up = holders.every(
@@ -68,11 +75,13 @@ function dataNotReady(state: State, holders: readonly NodeId[]): Blocked {
   );
   const full = holders.filter((id) => hasFullDisk(state, id));
   const wait = up
-    ? "quorate explain shows what each of them says itself"
-    : "wait while Postgres starts; if that lasts, the log of the sidecar there says why it does not";
+    ? "run quorate explain to see what each of these nodes reports"
+    : "wait for PostgreSQL to start; if it does not, check the sidecar log on these nodes";
   return {
     code: "data_not_ready",
-    reason: `${holders.join(" and ")} ${holders.length > 1 ? "have" : "has"} the data, and cannot take part in an election yet (${each})`,
+    reason:
+      `${holders.join(" and ")} ${holders.length > 1 ? "have" : "has"} the data, but cannot take part in an ` +
+      `election yet (${each})`,
     missing: [],
     nextStep: full.length === 0 ? wait : makeRoom(full),
   };
@@ -91,50 +100,52 @@ export function hasFullDisk({ config, volatile }: State, id: NodeId): boolean {
   return lacksRoom(id === config.self ? volatile.postgres : lookUp(volatile.peers, id)?.status);
 }
 
-/** Promotions fail for want of room, and there is none yet. */
+/** Promotions have failed because of a full disk, and it is still full. */
 export function noRoomToLead(id: NodeId): Blocked {
   return {
     code: "disk_full",
-    reason: `${id} has the newest log and could lead, but its disk is full, and promotions have failed`,
+    reason: `${id} has the newest WAL, but could not be promoted because its disk is full`,
     missing: [],
     nextStep: makeRoom([id]),
   };
 }
 
-/** It was elected again and again, and would be once more. */
+/** The node was elected repeatedly without becoming established, and would win again. */
 export function notFollowed(id: NodeId): Blocked {
   return {
     code: "no_quorum",
-    reason: `${id} could lead, and too few nodes follow it: another election would change nothing`,
+    reason: `${id} could lead, but too few nodes are following it, and another election would not help`,
     missing: [],
-    nextStep: "mend what keeps the other nodes from cloning or streaming: a leader is established by itself then",
+    nextStep:
+      "fix the clone or replication errors on the standbys; the primary accepts writes as soon as a quorum is " +
+      "streaming",
   };
 }
 
 function makeRoom(ids: readonly NodeId[]): string {
-  return `make room on the full disk of ${ids.join(" and of ")}, or make it larger: a leader comes by itself then`;
+  return `free disk space on ${ids.join(" and ")}, or enlarge the disk; a leader is then elected automatically`;
 }
 
 function isHeard(state: State, id: NodeId): boolean {
   return id === state.config.self || isFresh(state, lookUp(state.volatile.peers, id));
 }
 
-/** What keeps a node that is heard from taking part. */
+/** Why a reachable node is not participating. */
 function doing(state: State, id: NodeId): string {
   const { config, durable, volatile } = state;
   if (id === config.self) {
     const { data, fault } = volatile.postgres;
     const foreign = data === "present" && !durable.hadData;
     const does = postgresState(state);
-    const now = does === "running" ? "it does not take part yet" : `its Postgres is ${does}`;
+    const now = does === "running" ? "it is not participating yet" : `its PostgreSQL server is ${does}`;
     return fault ?? (foreign ? "it has a data directory that it did not create" : now);
   }
   const status = lookUp(volatile.peers, id)?.status ?? null;
-  if (status === null) return "it has not told its state yet";
+  if (status === null) return "it has not reported its status yet";
   if (status.whyNot !== null) return status.whyNot;
-  if (status.postgres !== "running") return `its Postgres is ${status.postgres}`;
-  if (volatile.leading !== null) return "its Postgres does not stream yet";
+  if (status.postgres !== "running") return `its PostgreSQL server is ${status.postgres}`;
+  if (volatile.leading !== null) return "its PostgreSQL server is not streaming yet";
   if (status.leader !== null && status.leader !== config.self && status.suspects === TERM_NONE)
-    return `it hears ${status.leader}, which ${config.self} does not: repair that connection`;
-  return "it does not take part yet";
+    return `it can reach ${status.leader} while ${config.self} cannot: repair that connection`;
+  return "it is not participating yet";
 }

@@ -1,4 +1,4 @@
-/** Whether this node runs on a copy of its `data_dir`, and which members do not know it yet. */
+/** Whether this node runs on a copy of its `data_dir`, and which members have not yet recorded the relocation. */
 
 import { lookUp } from "../look_up.js";
 import type { Move } from "../messages/nodes.js";
@@ -9,24 +9,27 @@ import type { State } from "../state/state.js";
 import { membersHeard, rulesKnown } from "./membership.js";
 import { isFresh } from "./peers.js";
 
-/** An operator makes this file in the state directory to say that no other copy of it will ever run. */
+/** An operator creates this file in the state directory to attest that no other copy will ever run. */
 export const ONLY_COPY = "only-copy";
 
-/** Another copy of this node may still count: until that is settled, this one neither votes nor follows. */
+/**
+ * Whether a duplicate instance of this node may still count. Until that is ruled out, this one neither votes nor
+ * follows.
+ */
 export function isCopied({ config, durable }: Pick<State, "config" | "durable">): boolean {
   return config.place !== undefined && durable.place !== undefined && durable.place !== config.place;
 }
 
 /**
- * Whether no commit and no election can succeed without a member that knows of the move, or all members know: that is enough
- * where few copies make a quorum.
+ * Whether every commit and election needs a member that has recorded the relocation, or all other members have recorded
+ * it. The latter is sufficient where a small quorum makes the former impossible.
  */
 export function isKnownToHaveMoved(state: State): boolean {
   const aware = awareOfMove(state);
   return mayElectIt(state).every((id) => aware.has(id)) || revokesAll(state, aware);
 }
 
-/** The fewest members that have to hear of the move before this copy may vote. */
+/** The smallest set of members that must record the relocation before this instance may vote. */
 export function unawareOfMove(state: State): readonly NodeId[] {
   const aware = awareOfMove(state);
   const unaware = mayElectIt(state).filter((id) => !aware.has(id));
@@ -44,7 +47,10 @@ function mayElectIt(state: State): readonly NodeId[] {
   return [...new Set(named.map(({ id }) => id))].filter((id) => id !== self).sort();
 }
 
-/** A leader that has not heard of the move may need fewer nodes for a commit than an election takes. */
+/**
+ * Requires revocation, because a leader that has not recorded the relocation may need fewer nodes for a commit than an
+ * election does.
+ */
 function revokesAll(state: State, aware: ReadonlySet<NodeId>): boolean {
   return rulesKnown(state)?.rulesInForce.every((ruleset) => revokes(ruleset, aware)) ?? false;
 }
@@ -60,9 +66,12 @@ function isAware(state: State, id: NodeId): boolean {
   );
 }
 
-// Which copy of a node is the node, after it has moved with its `data_dir` (docs/development/protocol.md#copied-nodes).
+// Which instance is the node after a relocation of its `data_dir` (docs/development/protocol.md#copied-nodes).
 
-/** Two copies that moved without a word of each other have the same number: all nodes then take the same one for the node. */
+/**
+ * Two instances that relocated independently have the same number. The location breaks the tie, so that all nodes
+ * choose the same one.
+ */
 export function isNewer(move: Move, than: Move | undefined): boolean {
   if (than === undefined || move.number !== than.number) return move.number > (than?.number ?? 0);
   return move.place > than.place;
@@ -72,14 +81,14 @@ function sameMove(a: Move | undefined, b: Move | undefined): boolean {
   return a?.number === b?.number && a?.place === b?.place;
 }
 
-/** A move without whatever else the record holds. */
+/** Extracts only the relocation fields of a record. */
 export function moveIn({ number, place, term, sidecarStart }: Move): Move {
   return { number, place, term, sidecarStart };
 }
 
 /**
- * Whether a peer may be an old copy that has not heard of the last move: its copy must not count, since nodes that are away may
- * elect with the other one.
+ * Whether a peer may be a stale instance that has not received its node's last relocation. Its acks must not count,
+ * because unreachable nodes may hold an election with the other instance.
  */
 export function isUnawareOfItsMove({ durable, volatile }: Pick<State, "durable" | "volatile">, id: NodeId): boolean {
   const known = durable.moves?.find((move) => move.node === id);

@@ -1,4 +1,4 @@
-/** Whether another node could be elected, and whether the vote of a node that may lack what it acknowledged could do harm. */
+/** Whether another node could be elected, and whether it is safe for a node that may lack acknowledged WAL to vote. */
 
 import { lookUp } from "../look_up.js";
 import { kindsOf, someSet } from "../quorum/alike.js";
@@ -9,7 +9,10 @@ import type { State } from "../state/state.js";
 import { membersHeard, rulesKnown } from "./membership.js";
 import { isFresh } from "./peers.js";
 
-/** By the word of a leader, or of a follower that receives WAL: the leader itself may hear another copy of this node. */
+/**
+ * Whether a peer reports an established leader or is streaming from one. Followers count because the leader itself may
+ * be connected to a duplicate of this node.
+ */
 export function isLed(state: State): boolean {
   const { promise } = state.durable;
   return Object.values(state.volatile.peers).some(
@@ -19,15 +22,16 @@ export function isLed(state: State): boolean {
 }
 
 /**
- * Whether an election could succeed with this node whose other nodes miss a quorum: what that one acknowledged, this node may
- * lack. If not, a vote taken from it protects nothing, and two nodes need both votes.
+ * Whether an election could succeed with this node while its other nodes do not intersect every quorum. This node may
+ * lack what such a quorum acknowledged. Otherwise withholding its vote protects nothing, and a two-node cluster needs
+ * both votes.
  */
 export function mayTipElection(state: State): boolean {
   const { config, durable } = state;
   const rules = rulesKnown(state)?.rulesInForce ?? [];
   const voters = membersHeard(state).flatMap(([id, peer]) => (isFresh(state, peer) && peer.status.voter ? [id] : []));
   const reachAll = (ids: readonly string[]) => rules.every((ruleset) => revokes(ruleset, new Set(ids)));
-  // Without a voter of each quorum it cannot know that there are no newer rules.
+  // Without a voter from every quorum, newer rulesets cannot be ruled out.
   const isCertain = rules.some((ruleset) => memberOf(ruleset, config.self)?.incarnation === durable.incarnation);
   if (!isCertain || !reachAll(voters)) return true;
   const others = new Set(rules.flatMap(({ cohort }) => cohort.map(({ id }) => id)));
@@ -38,7 +42,7 @@ export function mayTipElection(state: State): boolean {
   );
 }
 
-/** Whether the nodes that are heard could elect another one than this. */
+/** Whether the reachable nodes could elect a node other than this one. */
 export function hasSuccessor(state: State): boolean {
   const { config, volatile } = state;
   const heard = Object.keys(volatile.peers).filter((id) => isFresh(state, lookUp(volatile.peers, id)));

@@ -1,4 +1,4 @@
-/** Which leader this node knows of, whether it sees it in office, and whose suspicion supports its own. */
+/** The highest term, the known leader and its state, and which peers confirm a suspicion. */
 
 import { TERM_LEAP_MAX, TERM_REAL_MAX } from "../limits.js";
 import type { Term } from "../log/position.js";
@@ -14,26 +14,29 @@ import type { StepContext } from "../state/step_context.js";
 import { mayLeadTerm, membersHeard } from "./membership.js";
 import { isFresh } from "./peers.js";
 
-/** The highest term that this node and the members show: the next attempt is one above it. */
+/** The highest term of this node and the members. The next attempt uses this term plus 1. */
 export function highestTerm(ctx: StepContext): Term {
   const { settled, shown } = termsShown(ctx);
   return max([settled, ...shown.filter((term) => term <= settled + TERM_LEAP_MAX)]);
 }
 
 /**
- * Whether a term is so high that one node alone shows it, or none: terms would be used up if this node took part in it.
- * A node that was away refuses for a moment, until it has heard two members.
+ * Whether a term is far above the others and reported by at most one node. Accepting such terms could exhaust them. A
+ * node that was down refuses a valid term only briefly, until two members have reported it.
  */
 export function isLeap(ctx: StepContext, term: Term): boolean {
   return term > highestTerm(ctx) + TERM_LEAP_MAX;
 }
 
-/** Whether the next attempt of this node outbids a promise of this term. */
+/** Whether this node's next attempt would outbid a promise of this term. */
 export function canOutbid(ctx: StepContext, term: Term): boolean {
   return term <= termsShown(ctx).settled + TERM_LEAP_MAX;
 }
 
-/** The highest term of each member heard, and the one that this node itself or two members show. */
+/**
+ * `shown` is the highest term of each known member. `settled` is the highest term of this node, or reported by two
+ * members.
+ */
 const termsIn = remembered((state: State): { readonly settled: Term; readonly shown: readonly Term[] } => {
   const { durable, volatile } = state;
   const { postgres } = volatile;
@@ -58,7 +61,7 @@ function termsShown(ctx: StepContext): ReturnType<typeof termsIn> {
   return termsIn(ctx.state());
 }
 
-/** The first leader's term must be new to the data that it is adopted with. */
+/** The first leader's term must be higher than every timeline in the adopted data. */
 function namedIn(unadopted: Unadopted | null | undefined): Term {
   return unadopted?.highestTimeline ?? TERM_NONE;
 }
@@ -71,11 +74,11 @@ function max(terms: readonly Term[]): Term {
   return terms.reduce((highest, term) => (term > highest ? term : highest), TERM_NONE);
 }
 
-/** The leader of the highest term that this node knows of. */
+/** The leader of the highest known term. */
 export interface KnownLeader {
   readonly leader: NodeId;
   readonly term: Term;
-  /** Since when this node leads or follows under this term; for any other leader, when it was last heard. */
+  /** When this node started to lead or follow in this term. For any other leader, the time of its last status. */
   readonly sinceMs: number;
 }
 
@@ -94,7 +97,7 @@ export const knownLeader = remembered((state: State): KnownLeader | null => {
   return known;
 });
 
-/** Whether a leader is in office: this node itself, or one that is heard and says that it is established. */
+/** Whether there is an active leader: this node, or a reachable node that reports that it is established. */
 export function seesLeader(state: State, known = knownLeader(state)): boolean {
   if (known === null) return false;
   if (known.leader === state.config.self) return true;
@@ -105,8 +108,9 @@ export function seesLeader(state: State, known = knownLeader(state)): boolean {
 }
 
 /**
- * Whether this node waits for the leader's sidecar, which said that it restarts (docs/development/protocol.md#sidecar-restarts):
- * for as long as the leader asked, within this node's own limit, and only while its Postgres streams to this node.
+ * Whether this node is waiting for the leader's sidecar to return from an announced restart
+ * (docs/development/protocol.md#sidecar-restarts). It waits for the requested time, up to its own limit, and only while
+ * WAL from that leader is streaming.
  */
 export function isExpectedBack({ volatile, config }: State, known: Pick<KnownLeader, "leader" | "term">): boolean {
   const peer = lookUp(volatile.peers, known.leader);
@@ -116,10 +120,10 @@ export function isExpectedBack({ volatile, config }: State, known: Pick<KnownLea
   return !isSilentFor({ volatile }, peer, Math.min(peer.status.backWithinMs, config.timings.backWithinMs));
 }
 
-/** What a node tells that knows of no leader at all: initdb's timeline, under which no node leads. */
+/** The suspected term of a node that has no known leader: initdb's timeline, which never has one. */
 const OF_NO_LEADER: Term = 1n;
 
-/** What this node tells the others of its suspicion: the highest term whose leader it holds to be gone. */
+/** The suspicion that this node reports: the highest term whose leader it considers failed. */
 export function suspectedTerm(state: State): Term {
   const { suspicion } = state.volatile;
   if (suspicion === null) return TERM_NONE;
@@ -127,8 +131,8 @@ export function suspectedTerm(state: State): Term {
 }
 
 /**
- * Whether the suspicion of another node supports this one: it suspects the same leader or a later one, or knows of none
- * at all. A node that hears its leader supports no suspicion.
+ * Whether another node's suspicion confirms this one: it suspects the same or a later leader, or has no known leader. A
+ * node that can reach its leader confirms no suspicion.
  */
 export function corroborates(suspects: Term, suspicion: Suspicion): boolean {
   if (suspects === TERM_NONE) return false;

@@ -5,8 +5,8 @@ import type { State } from "../state/state.js";
 import { isFresh } from "./peers.js";
 
 /**
- * The log position of the data node that is furthest behind, as it was last heard: a witness keeps WAL from there on. Null if one
- * was never heard of, since its position is not known then.
+ * The lowest last reported LSN of any data node. A witness retains WAL from there. Null if a data node has never
+ * reported its position.
  */
 export function lowestCopy({ config, volatile }: State): Lsn | null {
   const rules = inForce(volatile.postgres.rulesets);
@@ -22,7 +22,7 @@ export function lowestCopy({ config, volatile }: State): Lsn | null {
   return lowest;
 }
 
-/** Where the members with data stand that are heard and get WAL. They are not away, so a witness gives up nothing that they lack. */
+/** The flush LSNs of the reachable, streaming data nodes. A witness never removes WAL that one of them lacks. */
 export function streamingCopies(state: State): readonly Lsn[] {
   const { postgres, peers } = state.volatile;
   const members = inForce(postgres.rulesets)?.all.flatMap(({ cohort }) => cohort) ?? [];

@@ -1,9 +1,9 @@
 /**
- * Which nodes this node believes: the members (docs/development/protocol.md#unknown-nodes). A message of any other node, a stranger,
- * moves no promise, and what a stranger tells changes no election.
+ * Determines which nodes this node trusts (docs/development/protocol.md#unknown-nodes). A message from an unknown node
+ * changes no promise and affects no election.
  *
- * Members are the nodes, by name and incarnation, that the rules in this node's own log name. This node may be behind:
- * so it also believes newer rules if a member tells them, and the nodes that these name.
+ * Members are the nodes, by name and incarnation, in the rulesets in effect in this node's WAL. Because this node may
+ * be lagging, it also trusts newer rulesets that a member reports, and their members.
  */
 
 import type { Term } from "../log/position.js";
@@ -28,9 +28,9 @@ function hasTold(peer: Peer): peer is Heard {
 }
 
 interface Believed {
-  /** The rules of this node's own log, and newer ones that members tell. */
+  /** The rulesets in this node's WAL, and newer ones reported by members. */
   readonly proven: readonly InForce[];
-  /** The same, and those that any node tells while too few members are heard. */
+  /** `proven`, plus the rulesets reported by any node while too few members are reachable. */
   readonly rules: readonly InForce[];
   readonly newest: InForce | undefined;
   readonly members: readonly (readonly [NodeId, Heard])[];
@@ -42,7 +42,7 @@ const believed = remembered((state: State): Believed => {
   const isJudged = hasPassed(state, volatile.startedMs, config.timings.detectMs);
   const told: unknown[] = [volatile.postgres.rulesets, durable.incarnation, isJudged];
   const heard: [NodeId, Heard][] = [];
-  // One pass and no lists in between: this runs after most statuses.
+  // A single pass without intermediate arrays, because this runs after most statuses.
   for (const id in peers) {
     const peer = lookUp(peers, id);
     if (peer === undefined || !hasTold(peer)) continue;
@@ -60,13 +60,15 @@ const believed = remembered((state: State): Believed => {
 });
 
 interface Judged extends Omit<Believed, "members"> {
-  /** All that this depends on. Statuses change several times a second, and this part of them seldom does. */
+  /**
+   * The cache key: all inputs of the evaluation. Statuses change several times a second, but these fields rarely do.
+   */
   readonly told: readonly unknown[];
-  /** Of each peer that was heard: whether it is a member. */
+  /** For each peer with a status, whether it is a member. */
   readonly isNamedThere: readonly boolean[];
 }
 
-/** The last judgement of each sidecar. */
+/** The last evaluation of each sidecar. */
 const lastJudged = new WeakMap<State["config"], Judged>();
 
 function judge(state: State, heard: readonly [NodeId, Heard][], told: readonly unknown[]): Judged {
@@ -81,12 +83,12 @@ function newestOf(rules: readonly InForce[]): InForce | undefined {
   return others.reduce((a, b) => (a && compareNumbers(b.newestNumber, a.newestNumber) > 0 ? b : a), first);
 }
 
-/** A node without a ruleset in its log begins with the nodes that its configuration names. */
+/** A node without a ruleset in its WAL starts by trusting the nodes in its configuration. */
 function isRoot(state: State, id: NodeId): boolean {
   return inForce(state.volatile.postgres.rulesets) === undefined && isConfigured(state, id);
 }
 
-/** @param isBelieved which nodes are believed although no rules name them. */
+/** @param isBelieved selects the nodes that are trusted although they are in no ruleset. */
 function believedRules(
   { volatile: { postgres } }: State,
   heard: readonly [NodeId, Heard][],
@@ -109,9 +111,9 @@ function believedRules(
 }
 
 /**
- * Whether one of the members heard would know of newer rules, if there were any: a change is decided only on a quorum,
- * and every quorum contains one of these nodes. Else this node may have been away while the members were replaced, and
- * must not refuse their successors. So few members can neither elect a leader nor complete a commit.
+ * Whether one of the reachable members would have any newer ruleset: a change is decided only by a quorum, and every
+ * quorum contains one of them. Otherwise the members may have been replaced while this node was down, and it must not
+ * reject their successors. So few members can neither elect a leader nor commit.
  */
 function isConclusive(state: State, rules: readonly InForce[], heard: readonly [NodeId, Heard][]): boolean {
   const { config, durable, volatile } = state;
@@ -141,36 +143,39 @@ function isConfigured(state: State, id: NodeId): boolean {
   return state.config.initial.nodes.some((node) => node.id === id);
 }
 
-/** Before the first ruleset the configuration names the members, and no incarnation is known. */
+/** Before the first ruleset, the configuration defines the members and no incarnations are known. */
 function isNamed(state: State, rules: readonly InForce[], id: NodeId, incarnation: Incarnation): boolean {
   return rules.length === 0 ? isConfigured(state, id) : names(rules, id, incarnation);
 }
 
-/** The peers whose statuses count, each with the last one. */
+/** The peers whose statuses count, each with its last status. */
 export function membersHeard(state: State): Believed["members"] {
   return believed(state).members;
 }
 
-/** The other members whose Postgres runs, by their own word. */
+/** The other members that report a running PostgreSQL server. */
 export function runningMembers(state: State): readonly NodeId[] {
   return membersHeard(state).flatMap(([id, peer]) =>
     isFresh(state, peer) && peer.status.postgres === "running" ? [id] : [],
   );
 }
 
-/** Whether this node believes the other one, in this incarnation. */
+/** Whether this node trusts this incarnation of the other node. */
 export function isMember(state: State, { node, incarnation }: Pick<Sender, "node" | "incarnation">): boolean {
   return isNamed(state, believed(state).rules, node, incarnation);
 }
 
-/** The same by proven rules alone, for words that have a lasting effect on this node: it hears them again later. */
+/**
+ * Like `isMember`, using only proven rulesets. For messages with a lasting effect on this node, which are repeated
+ * later anyway.
+ */
 export function isProvenMember(state: State, { node, incarnation }: Pick<Sender, "node" | "incarnation">): boolean {
   return isNamed(state, believed(state).proven, node, incarnation);
 }
 
 /**
- * Whether this node believes that the other one leads this term. A leader that removes itself from the rules leads on
- * until the change is durable: those rules name it as their writer.
+ * Whether this node accepts the other node as leader of this term. A leader that removes itself continues to lead until
+ * the change is durable, and is recognized as the writer of that ruleset.
  */
 export function mayLeadTerm(state: State, leader: Pick<Sender, "node" | "incarnation">, term: Term): boolean {
   if (isMember(state, leader)) return true;
@@ -182,36 +187,37 @@ export function mayLeadTerm(state: State, leader: Pick<Sender, "node" | "incarna
 }
 
 /**
- * The newest rules that this node believes. They say who may coordinate, so that nodes do not outbid each other. Never
- * use them to judge which copies count.
+ * The newest trusted rulesets. They determine who may coordinate, so that nodes do not outbid each other. Never use
+ * them to decide which acks count.
  */
 export function rulesKnown(state: State): InForce | undefined {
   return believed(state).newest;
 }
 
-/** Every member of the rules in force by this node's own log, and by the newer rules that it believes. */
+/** All members of the rulesets in effect in this node's WAL, and of newer trusted rulesets. */
 export function membersKnown(state: State): readonly NodeIdentity[] {
   const members = believed(state).rules.flatMap(({ rulesInForce }) => rulesInForce.flatMap(({ cohort }) => cohort));
   const byIdentity = new Map(members.map(({ id, incarnation }) => [`${id} ${incarnation}`, { id, incarnation }]));
   return [...byIdentity.values()];
 }
 
-/** Whether a ruleset in force names the node; before the first ruleset, whether the configuration does. */
+/** Whether the node is in a ruleset in effect or, before the first ruleset, in the configuration. */
 export function mayCoordinate(state: State, id: NodeId, incarnation: Incarnation, rules = rulesKnown(state)): boolean {
   return isNamed(state, rules === undefined ? [] : [rules], id, incarnation);
 }
 
-/** Whether a log says that this incarnation of a node was given up. */
+/** Whether these rulesets list this incarnation as force-removed. */
 export function isNamedBy(rules: InForce | undefined, { id, incarnation }: NodeIdentity): boolean {
   const givenUp = rules?.givenUpBy?.givenUp ?? [];
   return givenUp.some((node) => node.id === id && node.incarnation === incarnation);
 }
 
-/** The same by the log of this node. */
+/** Whether this node's WAL lists this incarnation as force-removed. */
 export function wasGivenUp(ctx: StepContext, node: NodeIdentity): boolean {
   return isNamedBy(inForce(ctx.postgres.rulesets), node);
 }
 
-/** What to do with a node that was given up and runs again. */
+/** The hint for a force-removed node that is running again. */
 export const GIVEN_UP_ADVICE =
-  "keep its data directory, which may be the only copy of what was lost; to use the machine again, move its data and state directories away: then it joins as a new node";
+  "keep the node's data directory, which may hold the only copy of lost commits; to reuse the host, move its " +
+  "data and state directories away so that it joins as a new node";

@@ -1,4 +1,4 @@
-/** Whether this leader's quorum is connected, and what its Postgres has to wait for. */
+/** Whether the leader's quorum is connected, and which `synchronous_standby_names` it needs. */
 
 import { assert } from "../assert.js";
 import type { Lsn } from "../log/lsn.js";
@@ -14,12 +14,12 @@ import type { Leading } from "../state/leading.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 
-/** Whether this node stays out of elections: it gave up its term so that another node can lead. */
+/** Whether this node abstains from elections, because it stepped down so that another node can lead. */
 export function yields(ctx: StepContext): boolean {
   return !hasPassed(ctx, ctx.volatile.progress.standsDownUntilMs);
 }
 
-/** Whether this leader has shut its door for a switchover: from then on it does nothing else in this term. */
+/** Whether this leader has closed client access for a switchover. From then on it does nothing else in this term. */
 export function isHandingOver({ volatile }: Pick<State, "volatile">): boolean {
   const { leaderTransfer, leading } = volatile;
   return (
@@ -27,12 +27,12 @@ export function isHandingOver({ volatile }: Pick<State, "volatile">): boolean {
   );
 }
 
-/** Whether this leader and the followers that stream from it satisfy every ruleset in force. */
+/** Whether this leader and its streaming followers satisfy every ruleset in effect. */
 export function isQuorumConnected(ctx: StepContext, leading: Leading): boolean {
   return isConnected(ctx, leading, leading.rulesInForce);
 }
 
-/** Whether this leader and the followers that stream from it satisfy these rulesets. */
+/** Whether this leader and its streaming followers satisfy these rulesets. */
 export function isConnected(ctx: StepContext, leading: Leading, rulesets: readonly Ruleset[]): boolean {
   return satisfiedAll(withLiveIncarnations(rulesets, leading.liveIncarnations), ctx.self, connectedTo(ctx, leading));
 }
@@ -41,7 +41,7 @@ function connectedTo(ctx: StepContext, leading: Leading): ReadonlySet<NodeId> {
   return new Set([ctx.self, ...Object.keys(leading.senders)]);
 }
 
-/** What `status` shows of an established leader without a connected quorum: every commit waits. */
+/** The `blocked` status of an established leader without a connected quorum. */
 export function waitsForQuorum(ctx: StepContext): Blocked | null {
   const { leading } = ctx.volatile;
   if (leading?.stage !== "established") return null;
@@ -51,19 +51,21 @@ export function waitsForQuorum(ctx: StepContext): Blocked | null {
   const missing = followersOf(rulesets, ctx.self).filter((id) => !connected.has(id));
   return {
     code: "no_quorum",
-    reason: `${ctx.self} leads term ${leading.term}, but its followers are too few for the policy: every commit waits`,
+    reason:
+      `commits are blocked: ${ctx.self} is the leader of term ${leading.term}, but too few followers are connected ` +
+      "to satisfy the policy",
     missing,
-    nextStep: `bring ${missing.join(" or ")} back: its sidecar must run, and reach ${ctx.self}`,
+    nextStep: `bring ${missing.join(" or ")} back online: its sidecar must be running and able to reach ${ctx.self}`,
   };
 }
 
-/** The `synchronous_standby_names` that the rules in force ask for. */
+/** The `synchronous_standby_names` that the rulesets in effect require. */
 export function namesWanted(
   leading: Pick<Leading, "rulesInForce" | "liveIncarnations" | "term" | "counted">,
   self: NodeId,
 ): string {
   const compiled = enforcementFor(leading.rulesInForce, self, leading.liveIncarnations, leading.counted);
-  assert(compiled.ok, "the rules in force were enforceable when they came into force");
+  assert(compiled.ok, "the rulesets in effect must be enforceable");
   return formatNames(compiled.rule, leading.term);
 }
 

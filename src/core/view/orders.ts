@@ -1,22 +1,22 @@
-/** The orders of operators that this node has under way, for people and for those who take them back. */
+/** An administrative request in progress on this node, for display and for cancellation. */
 
 import { type Change, isGivenUp, mayBeGivenUp } from "../state/change.js";
 import type { State } from "../state/state.js";
 
 export interface OrderUnderWay {
   readonly kind: "change" | "switchover" | "failover" | "restart";
-  /** What was ordered, and why. */
+  /** Description of the request and its reason. */
   readonly order: string;
   readonly cause: string;
-  /** Empty if it does not wait, or if the reason is not known yet. */
+  /** Empty if the request is not waiting, or the reason is not yet known. */
   readonly waitsFor: string;
-  /** When it ends by itself if it still waits, in ms of `nowMs`'s clock; null if it does not wait any more. */
+  /** When the request times out if it is still waiting, on the clock of `nowMs`; null if it is no longer waiting. */
   readonly untilMs: number | null;
-  /** Why it cannot be taken back any more; null if it can. */
+  /** Why the request can no longer be cancelled; null if it can. */
   readonly tooLate: string | null;
 }
 
-/** Only orders of operators: what a node does by itself is left out. */
+/** Excludes operations that the node initiated itself. */
 export function ordersUnderWay(state: State): readonly OrderUnderWay[] {
   return [changeOrdered(state), restartOrdered(state), transferOrdered(state)].filter((order) => order !== null);
 }
@@ -38,8 +38,8 @@ function changeOrdered({ volatile }: State): OrderUnderWay | null {
 
 function whyChangeGoesOn(change: Change): string {
   return change.stage === "voided" || isGivenUp(change)
-    ? "it is being taken back already"
-    : `the new rules are being put in force (${change.stage}), which ends within moments`;
+    ? "the change is already being rolled back"
+    : `the new ruleset is already being applied (${change.stage}), which takes only a moment`;
 }
 
 function transferOrdered({ config, volatile: { leaderTransfer, restart } }: State): OrderUnderWay | null {
@@ -55,7 +55,7 @@ function transferOrdered({ config, volatile: { leaderTransfer, restart } }: Stat
     tooLate: waits
       ? null
       : stage === "draining"
-        ? `${config.self} lets no client in any more, and hands over`
+        ? `${config.self} is already rejecting clients for the switchover`
         : "the next leader is being elected",
   };
 }
@@ -65,26 +65,26 @@ function restartOrdered({ config, volatile: { leaderTransfer, restart } }: State
   const { stage, cause, untilMs } = restart;
   const order = { kind: "restart", order: `restart of ${config.self}: ${cause}`, cause } as const;
   if (stage === "returning" || (stage === "handing_over" && leaderTransfer?.stage !== "waiting"))
-    return { ...order, waitsFor: "", untilMs: null, tooLate: "its Postgres is being restarted already" };
+    return { ...order, waitsFor: "", untilMs: null, tooLate: "PostgreSQL is already being restarted" };
   const waitsFor =
     stage === "handing_over"
       ? (leaderTransfer?.waitsFor ?? "")
       : stage === "flushing"
-        ? "a checkpoint, which makes the stop short"
-        : (restart.asked?.waitsFor ?? "another operation on its Postgres");
+        ? "a checkpoint, which shortens the shutdown"
+        : (restart.asked?.waitsFor ?? "another PostgreSQL operation");
   return { ...order, waitsFor, untilMs: leaderTransfer?.untilMs ?? untilMs, tooLate: null };
 }
 
-/** Why another order has to wait for a change of the rules, and what its operator can do. */
+/** The reason and hint for a request that conflicts with a running ruleset change. */
 export function changeInTheWay({ call, stage, request }: Change): {
   readonly reason: string;
   readonly nextStep: string;
 } {
   const cancellable = call !== null && stage === "waiting";
   return {
-    reason: `a change of the rules is under way (${stage}): ${request.cause}`,
+    reason: `a ruleset change is in progress (${stage}): ${request.cause}`,
     nextStep: cancellable
-      ? "wait until it is done, or take it back with quorate cancel"
-      : "wait until it is done, then ask again",
+      ? "wait for it to finish, or cancel it with quorate cancel"
+      : "wait for it to finish, then retry",
   };
 }

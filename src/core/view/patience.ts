@@ -4,26 +4,26 @@ import { inForce } from "../ruleset/in_force.js";
 import { isSilentFor } from "../state/clock.js";
 import type { Peer, State } from "../state/state.js";
 
-/** Before the first leader. */
+/** The term before the first leader. */
 const TERM_BEFORE_ALL: Term = 1n;
 const LONGER_EACH_TIME = 4;
 const TIMES_MAX = 2;
 
 /**
- * How many times as long as usual this node waits for others that are at work. A term that no leader came out of shows that
- * a start, a promotion or an answer takes longer here than the timings allow for. Another election would end that very work,
- * and begin it anew. Leases are never longer for it.
+ * The factor by which this node extends its timeouts for busy peers. A term without an established leader shows that a
+ * start, promotion or reply takes longer than the timings allow, and another election would only abort and restart that
+ * work. Leases are never extended.
  */
 export function patience(state: State): number {
   return longerAfter(termsInVain(state) - 1);
 }
 
-/** The same for the pause before an election: the last term is then in vain as well. */
+/** The factor for the delay before an election, where the current term counts as failed too. */
 export function patienceBefore(state: State): number {
   return longerAfter(termsInVain(state));
 }
 
-/** Whether it was not chance that no leader came out of the last terms. */
+/** Whether enough consecutive terms have failed to indicate a persistent fault. */
 export function failsAgainAndAgain(state: State): boolean {
   return termsInVain(state) >= TIMES_MAX;
 }
@@ -33,8 +33,8 @@ function longerAfter(terms: number): number {
 }
 
 /**
- * How long a node that coordinates or is promoted may be silent, in ms: on a slow machine it is heard rarely meanwhile. One
- * whose connection has ended is more probably dead.
+ * How long a coordinator or candidate may be unresponsive, in ms. On a slow host its statuses are infrequent. A
+ * disconnected node is more likely to be dead, so it gets less time.
  */
 export function silenceBorneMs(state: State, peer: Peer | undefined): number {
   const times = patience(state);
@@ -45,13 +45,15 @@ export function mayBeAtWork(state: State, peer: Peer | undefined): peer is Peer 
   return peer?.status != null && !isSilentFor(state, peer, silenceBorneMs(state, peer));
 }
 
-/** Whether a coordinator waits for this node: for its final position, its replay, or the end of its catch-up. */
+/** Whether a coordinator is waiting for this node's final position, replay or catch-up. */
 export function isAwaited({ volatile: { pending, catchUp, postgres } }: Pick<State, "volatile">): boolean {
   const isReplaying = pending !== null && postgres.finalPosition?.replayLsn != null;
   return (pending?.calls.length ?? 0) > 0 || isReplaying || catchUp !== null;
 }
 
-/** Terms that this node has promised since the last one with an established leader. The one under way is among them. */
+/**
+ * The number of terms from the last one with an established leader to this node's promise, including the current term.
+ */
 function termsInVain({ durable, volatile }: State): number {
   const led = inForce(volatile.postgres.rulesets)?.decidedNumber.term ?? TERM_BEFORE_ALL;
   return Number(durable.promise.term - led);

@@ -1,4 +1,4 @@
-/** Whose word counts: which peers are heard, and which have forgotten a promise or have no vote. */
+/** Which peers are reachable, and which have lost a promise or have no vote. */
 
 import { lookUp } from "../look_up.js";
 import type { NodeStatus, RecruitAnswer, Seen } from "../messages/nodes.js";
@@ -14,7 +14,7 @@ export function isFresh(state: State, peer: Peer | undefined): peer is Peer & { 
   return peer?.status != null && peer.connected && !isSilentFor(state, peer, state.config.timings.detectMs);
 }
 
-/** What this node remembers of a peer; null if it has never heard it, nor of it. */
+/** This node's record of a peer; null if it has no information about it. */
 export function seenOf(state: State, id: NodeId): Seen | null {
   const moved = state.durable.moves?.find((move) => move.node === id);
   const seen = lookUp(state.volatile.peers, id)?.seen ?? moved;
@@ -30,7 +30,7 @@ export function seenOf(state: State, id: NodeId): Seen | null {
   };
 }
 
-/** What this node remembers of all others, as it tells them: the very same list as last time if it says the same. */
+/** This node's records of all peers, as published. Returns the previous array if they are unchanged. */
 export function allSeen(state: State): readonly Seen[] {
   const { volatile, durable } = state;
   const seen: Seen[] = [];
@@ -50,8 +50,8 @@ export function allSeen(state: State): readonly Seen[] {
 const lastSeen = new WeakMap<State["config"], readonly Seen[]>();
 
 /**
- * Whether a node that answered a recruitment has forgotten a promise that this node, or another one that answered,
- * remembers: its position then proves nothing. Promises above `term` are ignored: they may be newer than the answer.
+ * Whether a recruited node has lost a promise that this node or another recruited node has on record. Its position then
+ * proves nothing. Promises above `term` are ignored, because they may be newer than the reply.
  */
 export function isFromThePast(
   state: State,
@@ -68,12 +68,12 @@ export function isFromThePast(
   );
 }
 
-/** Whether a peer has no vote: it says so, or this node remembers a promise that the peer has forgotten. */
+/** Whether a peer has no vote: it reports so, or it has lost a promise that this node has on record. */
 export function isDoubted(peer: Peer | undefined): boolean {
   return peer !== undefined && (peer.forgotPromise || peer.status?.voter === false);
 }
 
-/** The incarnation that now answers to this name; undefined if it is not heard. */
+/** The incarnation that currently uses this name; undefined if the node is unreachable. */
 export function shownIncarnation(ctx: StepContext, id: NodeId): Incarnation | undefined {
   if (id === ctx.self) return ctx.durable.incarnation;
   const peer = lookUp(ctx.volatile.peers, id);

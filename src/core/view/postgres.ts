@@ -1,4 +1,4 @@
-/** What this node tells of its own Postgres: its position, its state, the settings that wait for a restart. */
+/** What this node reports about its PostgreSQL server: position, state and settings pending a restart. */
 
 import type { Position, Term } from "../log/position.js";
 import { POSITION_EMPTY, TERM_NONE } from "../log/position.js";
@@ -27,7 +27,8 @@ export function finalPositionOf(ctx: StepContext): FinalPosition | null {
 /** The position that this node may vote with, replayed or not; null while it is not final. */
 export function flushedPositionOf(ctx: StepContext): FinalPosition | null {
   const { postgres } = ctx.volatile;
-  // An unfinished rewind and damaged WAL leave no log to count, so no coordinator has to wait for this node.
+  // After an unfinished rewind or with damaged WAL there is no position to count, so no coordinator has to wait for
+  // this node.
   if (postgres.data === "rewind_incomplete" || postgres.data === "wal_damaged") return NO_LOG;
   if (postgres.op !== null) return null;
   if (postgres.data === "unadopted") return null;
@@ -35,20 +36,20 @@ export function flushedPositionOf(ctx: StepContext): FinalPosition | null {
   return postgres.finalPosition;
 }
 
-/** The settings that wait for a restart of the Postgres that runs now: what an earlier process waited for is over. */
+/** The settings pending a restart of the running server. Those observed on an earlier process are obsolete. */
 export function settingsShown({ settings, postmasterPid }: LocalPostgres): NodeStatus["settings"] {
   if (settings === null || settings.postmasterPid !== postmasterPid) return undefined;
   const { pending, held } = settings;
   return pending.length + held.length === 0 ? undefined : { pending, held };
 }
 
-/** Final while Postgres stands still, an estimate while WAL arrives. */
+/** Final while replication is stopped, and an estimate while WAL is arriving. */
 export function currentPosition(state: State): Position {
   const { postgres, leading, following } = state.volatile;
   if (postgres.finalPosition !== null || postgres.flushLsn === null) return postgres.position;
   const { position, flushLsn } = postgres;
-  // A stream may begin and end between two looks, and before this node hears that its leader is ready. What has come since
-  // the last look came by it.
+  // Streaming may start and end between two polls, before this node learns that its leader is ready. Any WAL since the
+  // last poll then came from that stream.
   const { receiver } = postgres;
   const timeline: Term =
     leading !== null && leading.stage !== "promoting"
@@ -58,7 +59,7 @@ export function currentPosition(state: State): Position {
         : receiver !== null && flushLsn > position.lsn
           ? receiver.term
           : position.timeline;
-  // The very same object if nothing moved, so that `===` tells a change.
+  // Keep the same object if nothing changed, so that `===` detects changes.
   if (timeline === TERM_NONE || (timeline === position.timeline && flushLsn === position.lsn)) return position;
   return { timeline, lsn: flushLsn };
 }
@@ -69,13 +70,13 @@ export function postgresState(state: State): PostgresState {
   if (postgres.clone !== null) return "cloning";
   if (postgres.process === "running") return "running";
   if (postgres.data === "absent") return hasLostItsData(state) ? "failed" : "stopped";
-  // Sidecars of earlier versions count no node whose Postgres is starting: to them this one must not look empty.
+  // Earlier versions do not count a node whose PostgreSQL is starting. This keeps them from treating the node as empty.
   if (postgres.data === "unadopted") return "starting";
   if (postgres.failures >= 3 || postgres.data === "wal_damaged") return "failed";
   return postgres.op !== null || neverStarted(state) ? "starting" : "stopped";
 }
 
-/** Whether this sidecar has not looked at the log since its start: the position is unknown, and must not count. */
+/** Whether this sidecar has not read the WAL since it started. The position is then unknown and must not count. */
 function neverStarted(state: State): boolean {
   return state.volatile.postgres.position.timeline === TERM_NONE && state.volatile.postgres.data === "present";
 }

@@ -7,33 +7,38 @@ import { refusesConnections } from "./health.js";
 import { rulesKnown } from "./membership.js";
 import { isHandingOver } from "./office.js";
 
-/** What a pooler has to know of a node: whether clients may go there. */
+/** The state that a pooler needs in order to route clients to a node. */
 export interface Route {
   /**
-   * *Serves*: an established leader whose door is open. *Leaves*: it is about to shut its door, or has shut it, for another
-   * leader; without a term it is a follower that is about to stop its Postgres. *Reads*: a follower that streams, its door
-   * open. *Closed*: everything else.
+   * - `serves`: an established leader that accepts clients.
+   * - `leaves`: a leader that is about to reject clients, or already does, for a switchover. Without a term, a follower
+   *   that is about to stop PostgreSQL.
+   * - `reads`: a streaming follower that accepts clients.
+   * - `closed`: any other state.
    */
   readonly state: "serves" | "leaves" | "reads" | "closed";
-  /** Under which it leads or follows; else 0. A leader that is *closed* for a move tells it too. */
+  /**
+   * The term in which the node leads or follows; otherwise 0. Also set on a leader that is `closed` because of a
+   * migration.
+   */
   readonly term: Term;
   /**
-   * With `leaves`: the poolers are to hold their clients, or to lead the readers of a follower elsewhere, and to answer with this
-   * number. With `closed`: they are to hold those of the single Postgres whose databases move to this cluster. Null: no answer is
-   * awaited.
+   * The request number that poolers echo in their response; null if no response is expected. With `leaves`, it asks
+   * them to pause their clients, or to route a follower's readers elsewhere. With `closed`, it asks them to pause the
+   * clients of the standalone server that is being migrated to this cluster.
    */
   readonly askedMs: number | null;
-  /** Of its Postgres. */
+  /** The PostgreSQL port. */
   readonly port: number;
-  /** Absent: no move concerns this cluster. */
+  /** Absent unless this cluster is part of a migration. */
   readonly part?: MovePart | undefined;
 }
 
-/** The part of a cluster in a `quorate move`: docs/operations/major-upgrade.md#how-the-cutover-works */
+/** A cluster's role in an online migration: docs/operations/major-upgrade.md#how-the-cutover-works */
 export interface MovePart {
-  /** False: clients belong to the other cluster. */
+  /** If false, clients must use the other cluster. */
   readonly serves: boolean;
-  /** How often the two have changed their parts. */
+  /** The number of cutovers so far. */
   readonly turn: number;
 }
 
@@ -56,21 +61,22 @@ export function routeOf(state: State): Route {
   return open ? { state: "serves", term, askedMs: null, port } : closed;
 }
 
-/** Whether this is a follower that waits until no client of a pooler reads there any more. */
+/** Whether this is a follower that is waiting for pooler clients to finish reading from it. */
 export function isFollowerLeaving({ state, term }: Route): boolean {
   return state === "leaves" && term === TERM_NONE;
 }
 
 /**
- * A leader whose databases are on the other side takes no clients, and one that is about to leave has them held.
- * @param askedMs names the question whether they are.
+ * Adjusts a route during a migration. A leader whose databases are served by the other cluster accepts no clients, and
+ * one that is about to cut over has its clients paused.
+ * @param askedMs identifies the pause request.
  */
 export function routeInMove(route: Route, notes: MoveNotes | null, askedMs: number | null): Route {
   if (notes === null || isFollowerLeaving(route)) return route;
   const { state, turn } = notes;
   const { term, port } = route;
   if (state === "follows" || state === "left") {
-    // A single Postgres has no sidecar that could ask.
+    // A standalone source has no sidecar that could request the pause.
     const asks = route.state === "serves" ? askedMs : null;
     const leads = route.state === "serves" || route.state === "leaves";
     return { state: "closed", term: leads ? term : TERM_NONE, askedMs: asks, port, part: { serves: false, turn } };
@@ -85,7 +91,7 @@ function takesReaders(state: State): boolean {
   return !isMaintained(state) && !keepsReadersAway(initial.nodes.find(({ id }) => id === self)?.labels);
 }
 
-/** The configuration lets this node lead, and the rules do not for now: `quorate maintenance`. */
+/** Whether the node is configured as eligible but is currently ineligible in the ruleset (`quorate maintenance`). */
 function isMaintained(state: State): boolean {
   const { self, initial } = state.config;
   const rules = rulesKnown(state);

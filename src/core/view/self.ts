@@ -1,6 +1,5 @@
 /**
- * What this node may say and do by its own state file and data: whether it votes, whether it founds a cluster, and
- * whose messages it refuses.
+ * What this node's state file and data allow: whether it votes, whether it bootstraps, and whose messages it rejects.
  */
 
 import type { Sender } from "../messages/nodes.js";
@@ -9,20 +8,20 @@ import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { isCopied } from "./copied.js";
 
-/** Whether data that may have counted as a copy is gone: this node then has no vote and follows no leader. */
+/** Whether data that may have counted toward a quorum is missing. The node then neither votes nor follows. */
 export function hasLostItsData(state: Pick<State, "durable" | "volatile">): boolean {
   return state.durable.hadData && state.volatile.postgres.data !== "present";
 }
 
-/** Whether the answer of this node counts in a recruitment. */
+/** Whether this node's reply counts in a recruitment. */
 export function hasVote(state: State): boolean {
   const { nonVoter, givenUp } = state.durable;
   return !nonVoter && givenUp !== true && !isCopied(state) && !hasLostItsData(state) && !hasLostItsRulesets(state);
 }
 
 /**
- * Whether a user has dropped the rulesets that this node needs to read at its final position. Those that it read
- * earlier are of an earlier position: a ruleset proposed in between would bind, and be hidden (docs/development/protocol.md#h6).
+ * Whether a user has dropped the rulesets that this node must read at its final position. Rulesets read earlier are no
+ * substitute: one proposed since then would be in effect, and would be missed (docs/development/protocol.md#h6).
  */
 export function hasLostItsRulesets({ volatile: { postgres } }: Pick<State, "volatile">): boolean {
   return postgres.data === "present" && postgres.finalPosition !== null && postgres.finalPosition.rulesets === null;
@@ -30,16 +29,16 @@ export function hasLostItsRulesets({ volatile: { postgres } }: Pick<State, "vola
 
 type Word = Pick<State, "config" | "durable">;
 
-/** What this node would found a cluster with, as it tells the others. */
+/** The initial ruleset text that this node reports to its peers. */
 export function foundingText({ config, durable }: Word): string {
   return foundsNothing({ config, durable }) ? FOUNDS_NOTHING : initialRulesetText(config.initial);
 }
 
 /**
- * Whether this node founds no cluster (docs/development/protocol.md#bootstrap). Empty nodes cannot know that a cluster exists, so an
- * operator tells them (`founded: true`), or a node remembers that it heard of it before it held data, or finds its data under
- * another name of the cluster. One such node is enough, since all nodes of the configuration found a cluster together. A node that held data needs no such memory:
- * without the data it has no vote.
+ * Whether this node takes part in no bootstrap (docs/development/protocol.md#bootstrap). An empty node cannot determine
+ * by itself that a cluster exists. It relies on `founded: true`, on having observed the cluster before it had data, or
+ * on finding its data under another name. One such node is enough, because a bootstrap requires all configured nodes. A
+ * node that once had data needs no such record, since without the data it has no vote.
  */
 export function foundsNothing({ config, durable }: Word): boolean {
   return (
@@ -49,9 +48,12 @@ export function foundsNothing({ config, durable }: Word): boolean {
   );
 }
 
-/** Why the sender's data is of another system, or null: such a node must not move this node's promise. */
+/**
+ * Returns an error if the sender has another system identifier, or null. Such a node must not change this node's
+ * promise.
+ */
 export function otherSystemId(ctx: StepContext, from: Sender): string | null {
   const own = ctx.durable.systemIdentifier;
   if (own === null || from.systemIdentifier === null || own === from.systemIdentifier) return null;
-  return `${from.node} holds data of system ${from.systemIdentifier}, this node of ${own}`;
+  return `system identifier mismatch: ${from.node} has ${from.systemIdentifier}, but this node has ${own}`;
 }
