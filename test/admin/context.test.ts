@@ -6,6 +6,6 @@ test.each([
   ["/home/ann/shop/node_modules/.bin/quorate", "/home/ann/shop/node_modules/.bin/quorate"],
   ["/home/ann/quorate/dist/main.js", "/home/ann/quorate/bin/quorate.js"],
   ["/home/ann/my shop's/bin/quorate.js", "'/home/ann/my shop'\\''s/bin/quorate.js'"],
-])("lines to copy name the command as it was started: %s", (startedAs, command) => {
+])("suggested commands use the path that the process was started with: %s", (startedAs, command) => {
   expect(ownCommand(startedAs)).toBe(command);
 });

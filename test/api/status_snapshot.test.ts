@@ -17,7 +17,7 @@ interface Heard {
   readonly rates?: ReplayMeter;
 }
 
-/** What n1 shows, by what the others told and by the rules that n1 has. */
+/** Builds the snapshot of n1 from the statuses of its peers and its own rulesets. */
 function seenFrom(
   told: Readonly<Record<string, Partial<NodeStatus> | null>>,
   { heardMsAgo = 0, rulesets = [], observers = [], rates = new ReplayMeter() }: Heard = {},
@@ -53,7 +53,7 @@ function seenFrom(
   return snapshot(seen, { cluster: "shop", places, superuser: "postgres" }, rates);
 }
 
-/** What n1 says of n2. */
+/** Returns the `why_not` field that n1 reports for n2. */
 function whyNot(
   told: Partial<NodeStatus>,
   heardMsAgo = 0,
@@ -68,7 +68,7 @@ test("each node has the version that it reports, 0.1.0 if it reports none, and n
   expect(nodes.map((node) => node.quorate_version)).toEqual(["0.2.0", "0.3.1", "0.1.0", null]);
 });
 
-test("a sidecar that announced a restart is expected back for as long as it said, and silent afterwards", {
+test("a sidecar that announced a restart is reported as restarting until its deadline", {
   tags: ["wording"],
 }, () => {
   const told = { backWithinMs: 9_000 };
@@ -76,7 +76,9 @@ test("a sidecar that announced a restart is expected back for as long as it said
   expect(whyNot(told, 9_000)).toBe("its sidecar is silent: it closed the connection");
 });
 
-test("a node that an observer's line names waits for no order, and says what keeps it", { tags: ["wording"] }, () => {
+test("a configured observer is not reported as waiting for a join, and shows its own reason", {
+  tags: ["wording"],
+}, () => {
   const rulesets = [
     {
       number: { term: 2n, subterm: 0 },
@@ -90,7 +92,7 @@ test("a node that an observer's line names waits for no order, and says what kee
   expect(whyNot(told, 0, rulesets, ["n2"])).toBe(told.whyNot);
 });
 
-test("a member that comes back without its state says what keeps it: nothing, or the old data that it has found", {
+test("a member that returns without its state reports the wipe, or the old data that it found", {
   tags: ["wording"],
 }, () => {
   const cohort = ["n1", "n2"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: true }));
@@ -107,7 +109,7 @@ test("a member that comes back without its state says what keeps it: nothing, or
   expect(whyNot({ ...wiped, unadopted }, 0, rulesets)).toBe(wiped.whyNot);
 });
 
-test("the loss of a leader is not survived while the only other copy lacks more than the witness keeps", () => {
+test("losing the leader is not tolerated while the standby is behind the WAL that the witness retains", () => {
   const seat = (id: string) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: id !== "n4" });
   const cohort = [seat("n2"), seat("n3"), { ...seat("n4"), witness: true as const }];
   const record: RulesetRecord = {
@@ -132,7 +134,7 @@ test("the loss of a leader is not survived while the only other copy lacks more 
   expect(survives(49n)).not.toContainEqual(["n2"]);
 });
 
-test("a witness that this sidecar has not heard yet is known by the rules: nothing takes it for a Postgres", () => {
+test("a witness that was never reachable is identified from the ruleset", () => {
   const cohort = ["n1", "n2", "n3"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: id !== "n3" }));
   const ruleset = { policy: "majority", cohort: cohort.map((m) => (m.id === "n3" ? { ...m, witness: true } : m)) };
   const rulesets = [{ number: { term: 2n, subterm: 0 }, state: "proposed", ruleset, writtenBy: "n1" }];
@@ -151,7 +153,7 @@ describe("replay lag and the expected failover time", () => {
     replayLsn: BigInt(replayed * MB),
   });
 
-  /** n2 leads n3 and n4, and the observer n1 reports. */
+  /** n2 leads n3 and n4. The snapshot is that of the observer n1. */
   function shown(change: Record<string, Partial<NodeStatus>>, rates = new ReplayMeter(), notEligible = "") {
     const cohort = ["n2", "n3", "n4"].map((id) => ({
       id,
@@ -168,7 +170,7 @@ describe("replay lag and the expected failover time", () => {
     return seenFrom(Object.fromEntries(told), { rulesets, rates });
   }
 
-  test("a lagging standby does not delay a failover while another has the same log", () => {
+  test("a lagging standby does not delay a failover while another has the same WAL", () => {
     const { nodes, failover_estimate } = shown({ n3: at(1001, 1), n4: at(1001, 1001) });
     expect(nodes.map((node) => node.replay_lag_bytes)).toEqual([null, null, 1000 * MB, 0]);
     expect(nodes[2]).toMatchObject({ replay_lag_ms: 20_000, replay_bytes_per_s: null });

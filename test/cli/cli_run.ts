@@ -10,7 +10,9 @@ export interface CliRun {
   readonly stderr: string;
 }
 
-/** The code that a failed command printed on stderr, or null. Also for a command that ran as a process. */
+/**
+ * Returns the error code that a failed command printed on stderr, or null. Also accepts the result of a child process.
+ */
 export function errorCode({ stderr }: { readonly stderr: string }): string | null {
   return /^error code: (\w+)$/m.exec(stderr)?.[1] ?? null;
 }

@@ -12,7 +12,7 @@ import type { RegisterCommand } from "../../src/cli/context.js";
 import { tempDir } from "../temp_dir.js";
 import { cli, errorCode } from "./cli_run.js";
 
-/** Nothing here may come as far as the data. */
+/** No test in this file may access node data. */
 const NO_DATA = {
   leaveRoot: () => expect.fail(),
   knownSystem: expect.fail,
@@ -43,23 +43,23 @@ describe("exit codes of the command line", () => {
     ["an unknown command", ["statsu"], 64],
     ["an unknown option", ["version", "--loud"], 64],
     ["too many arguments", ["version", "now"], 64],
-    ["a format that does not exist", ["version", "-o", "xml"], 64],
+    ["an unknown output format", ["version", "-o", "xml"], 64],
     ["an option without its value", ["config", "check", "--config"], 64],
     ["help", ["--help"], 0],
     ["help of a command", ["config", "check", "--help"], 0],
     ["the version", ["--version"], 0],
-    ["a file that is not there", ["config", "check", "/nowhere.yaml"], 78],
+    ["a missing file", ["config", "check", "/nowhere.yaml"], 78],
   ])("%s", async (_what, argv, code) => {
     expect((await cli(argv)).code).toBe(code);
   });
 
-  test("a typing error gets a suggestion on stderr", async () => {
+  test("a typo gets a suggestion on stderr", async () => {
     const { stdout, stderr } = await cli(["verison"]);
     expect(stdout).toBe("");
     expect(stderr).toMatch(/\bversion\b/);
   });
 
-  test("no word leads to remove, and the words of other systems lead to what they mean", async () => {
+  test("never suggests remove or reinit, and maps commands of other tools to their equivalents", async () => {
     const registered = [registerRemove, registerSwitchover, registerReinit(NO_DATA)];
     const said = async (word: string) => (await cli([word, "n2"], registered)).stderr;
     for (const word of "reload promote remov removee emove remobe rmove delete rm drop evict".split(" "))
@@ -72,12 +72,12 @@ describe("exit codes of the command line", () => {
     expect(await said("swichover")).toContain("switchover");
   });
 
-  test("a mistake in a subcommand points to that subcommand's help", async () => {
+  test("a usage error in a subcommand refers to the help of that subcommand", async () => {
     expect((await cli(["config", "check", "--loud"])).stderr).toContain("quorate config check --help");
     expect((await cli(["config", "chekc"])).stderr).toContain("quorate config --help");
   });
 
-  test.each("init".split(" "))("%s is refused by name", async (verb) => {
+  test.each("init".split(" "))("%s is reported as not implemented", async (verb) => {
     const { code, stdout, stderr } = await cli([verb, "n2", "--force", "-o", "json"]);
     expect({ code, stdout }).toEqual({ code: 64, stdout: "" });
     expect(errorCode({ stderr })).toBe("not_implemented");
@@ -97,7 +97,7 @@ describe("config check", () => {
     );
   });
 
-  test("says which node has no Postgres", { tags: ["wording"] }, async () => {
+  test("lists the witnesses", { tags: ["wording"] }, async () => {
     const text = GOOD.replace("n3: {", "n3: { witness: true,");
     expect((await cli(["config", "check", await file(text)])).stdout).toMatch(/^without a Postgres +n3: keeps/m);
     expect((await cli(["config", "check", await file(GOOD)])).stdout).not.toContain("without a Postgres");
@@ -124,7 +124,7 @@ describe("config check", () => {
     });
   });
 
-  test("says which nodes may found the cluster: none if the file says that it exists", {
+  test("lists the bootstrap nodes, or none with founded: true", {
     tags: ["wording"],
   }, async () => {
     const { stdout } = await cli(["config", "check", await file(GOOD)]);
@@ -141,7 +141,7 @@ describe("config check", () => {
     expect(await check("maybe")).toMatchObject({ ok: false, problems: [{ path: "founded" }] });
   });
 
-  test("prints the bounds that follow from detect, and that below a second there are no leases", {
+  test("prints the bounds derived from timings.detect, and no lease below one second", {
     tags: ["wording"],
   }, async () => {
     const { stdout } = await cli(["config", "check", "--details", await file(GOOD)]);
@@ -167,7 +167,7 @@ describe("config check", () => {
     expect(json.warnings).toContainEqual(expect.objectContaining({ path: "timings.detect" }));
   });
 
-  test("prints each problem on stderr and exits 78; with -o json stdout is one document", async () => {
+  test("prints each problem on stderr and exits with 78; -o json prints one document on stdout", async () => {
     const path = await file(GOOD.replace("majority", "{ at_least: 4 }"));
     const text = await cli(["config", "check", "-c", path]);
     expect(text).toMatchObject({ code: 78, stdout: "" });
@@ -180,7 +180,7 @@ describe("config check", () => {
     });
   });
 
-  test("says where Postgres' refusals stand in the file", async () => {
+  test("reports the file location of each setting that PostgreSQL rejects", async () => {
     const settings =
       "postgres:\n  settings:\n    max_conections: 90\n  hba:\n    - host all all all trust\n    - host all all 127.0.0.1/32 scram-sha-265\n";
     const path = await file(`${GOOD}${settings}`);
@@ -206,20 +206,20 @@ describe("config check", () => {
     });
   });
 
-  test("refuses a node that does not exist", async () => {
+  test("rejects an unknown node", async () => {
     const { code, stderr } = await cli(["config", "check", await file(GOOD), "--node", "n9"]);
     expect(code).toBe(64);
     expect(stderr).toMatch(/n9.*n1, n2, n3/);
   });
 
-  test("warns of what is allowed but not wanted", async () => {
+  test("warns about a valid but inadvisable configuration", async () => {
     const { code, stdout } = await cli(["config", "check", await file(GOOD.replace("majority", "{ at_least: 3 }"))]);
     expect(code).toBe(0);
     expect(stdout).toMatch(/^warning: .*quorate.yaml:3:\d+ policy: /m);
   });
 });
 
-describe("a command that the caller registers", () => {
+describe("a command registered by the caller", () => {
   const registerProbe: RegisterCommand = (program, context) => {
     addCommonOptions(program.command("probe").argument("[what]")).action(
       async (what: string | undefined, options: CommonOptions) => {
@@ -232,7 +232,7 @@ describe("a command that the caller registers", () => {
     );
   };
 
-  test("gets options, configuration and node, and sets the exit code", async () => {
+  test("receives options, configuration and node, and sets the exit code", async () => {
     const path = await file(GOOD);
     expect(await cli(["probe", "-c", path], [registerProbe])).toMatchObject({ code: 3, stdout: "n1" });
     expect(await cli(["probe", "-c", path], [registerProbe], { QUORATE_NODE: "n2" })).toMatchObject({ stdout: "n2" });
@@ -240,7 +240,7 @@ describe("a command that the caller registers", () => {
     expect(await cli(["probe", "-c", path, "--node", "n4"], [registerProbe])).toMatchObject({ code: 64 });
   });
 
-  test("fails with its own code and message; an uncaught error asks for a report", async () => {
+  test("fails with its own code and message, and an uncaught error is an internal_error", async () => {
     expect(await cli(["probe", "unsafe"], [registerProbe])).toEqual({
       code: 4,
       stdout: "",

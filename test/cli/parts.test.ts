@@ -18,6 +18,6 @@ test.each([
   ["--help", ALL],
   ["man", ALL],
   ["", ALL],
-])("quorate %s loads what it needs", (typed, parts) => {
+])("quorate %s loads only the modules that it needs", (typed, parts) => {
   expect(partsFor(typed.split(" "), ALL)).toEqual(parts);
 });

@@ -5,7 +5,7 @@ import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { tempDir } from "../temp_dir.js";
 import { closeAll, type PartyOptions, party } from "../transport/cluster_of_transports.js";
 
-/** A configuration of three nodes on loopback, of which the test serves those it wants to answer. */
+/** Writes a configuration of three nodes on loopback. The test calls `serve` for each node that should respond. */
 export async function servedCluster() {
   const ports = await freePorts(3);
   const home = await tempDir();

@@ -1,7 +1,7 @@
 import type { Answer } from "../../src/admin/sidecars/status_query.js";
 import { type StatusJson, statusShape } from "../../src/api/schemas.js";
 
-/** Answers of a cluster of three, as plain values. */
+/** Status fixtures for a cluster of three nodes. */
 
 export type NodeJson = StatusJson["nodes"][number];
 
@@ -61,7 +61,7 @@ export function statusOf(
   });
 }
 
-/** Each of these answers the same; the others are silent. */
+/** The nodes in `ids` respond with `status`. The others are unreachable. */
 export function answersOf(status: StatusJson, ids: readonly string[] = IDS): Answer[] {
   return IDS.map((id) =>
     ids.includes(id)

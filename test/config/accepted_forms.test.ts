@@ -113,7 +113,7 @@ const ACCEPTED: readonly Case[] = [
     [7002, "/d"],
   ],
   [
-    "an anchor in a block of its own",
+    "an anchor in a separate block",
     `default: &node { port: 7001 }\n${second("{ <<: [*node], host: 10.0.0.2 }")}`,
     portOf,
     7001,
@@ -124,8 +124,8 @@ const ACCEPTED: readonly Case[] = [
     (config) => [portOf(config), hostOf(config)],
     [7001, "10.0.0.2"],
   ],
-  ["Windows' line ends", GOOD.replaceAll("\n", "\r\n"), hostOf, "10.0.0.2"],
-  ["old Macs' line ends", GOOD.replaceAll("\n", "\r"), hostOf, "10.0.0.2"],
+  ["CRLF line endings", GOOD.replaceAll("\n", "\r\n"), hostOf, "10.0.0.2"],
+  ["CR line endings", GOOD.replaceAll("\n", "\r"), hostOf, "10.0.0.2"],
   ["a byte order mark", `\uFEFF${GOOD}`, hostOf, "10.0.0.2"],
   ["tabs between words", GOOD.replaceAll(": ", ":\t"), hostOf, "10.0.0.2"],
   [
@@ -139,33 +139,33 @@ const ACCEPTED: readonly Case[] = [
   ["${MISSING:-10.0.0.7}", host("${MISSING:-10.0.0.7}"), hostOf, "10.0.0.7"],
   ["${EMPTY:-10.0.0.7}", host("${EMPTY:-10.0.0.7}"), hostOf, "10.0.0.7"],
   ["port: ${PORT}", more("port: ${PORT}"), portOf, 7099],
-  ["a variable that holds another's name", more("data_dir: /d/${TRICKY}"), dataDir, "/d/${PORT}"],
+  ["a variable whose value refers to another variable", more("data_dir: /d/${TRICKY}"), dataDir, "/d/${PORT}"],
   ["$${PORT}", more("data_dir: /d/$${PORT}"), dataDir, "/d/${PORT}"],
   ["a lone $", more("data_dir: /d/$PORT/a$$b"), dataDir, "/d/$PORT/a$$b"],
   ["data_dir: ~/pg", more("data_dir: ~/pg"), dataDir, "/home/me/pg"],
   ["data_dir: ${HOME}/pg", more("data_dir: ${HOME}/pg"), dataDir, "/home/me/pg"],
 ];
 
-describe("taken as it was meant", () => {
+describe("accepted forms", () => {
   test.each(ACCEPTED)("%s", async (_written, text, read, value) => {
     const { config, lines } = await loadText(text);
     expect(config === null ? lines : read(config)).toEqual(value);
   });
 
-  test("a file that Windows saved as Unicode", async () => {
+  test("a UTF-16 file with a byte order mark", async () => {
     const utf16 = Buffer.from(`\uFEFF${GOOD}`, "utf16le");
     expect((await loadText(utf16)).config?.cluster).toBe("shop");
     expect((await loadText(utf16.swap16())).config?.cluster).toBe("shop");
   });
 
-  test("a relative path counts from the folder of the file", async () => {
+  test("a relative path is resolved against the directory of the file", async () => {
     const { config, directory } = await loadText(more("data_dir: ../pg"));
     expect(config?.nodes[1]?.data_dir).toBe(join(directory, "../pg"));
   });
 });
 
-describe("what loaded before loads as the same value", () => {
-  test("a $ in what goes to Postgres, where a shell or a password may want it", async () => {
+describe("backward compatibility of variable expansion", () => {
+  test("$ is not expanded in PostgreSQL settings and hba lines", async () => {
     const command = "aws s3 cp %p s3://${BUCKET}/$(hostname)/%f";
     const line = 'host all all all ldap ldapbindpasswd="pa${PORT}ss$$"';
     const { config } = await loadText(
@@ -174,13 +174,13 @@ describe("what loaded before loads as the same value", () => {
     expect(config?.nodes[0]?.postgres).toMatchObject({ settings: { archive_command: command }, hba: [line] });
   });
 
-  test("a label, with a warning", async () => {
+  test("a label is not expanded, with a warning", async () => {
     const { config, locations } = await loadText(GOOD.replace("zone: b", "zone: ${PORT}"));
     expect(config?.nodes[1]?.labels).toEqual({ zone: "${PORT}" });
     expect(locations).toEqual(["4:35 nodes.n2.labels.zone"]);
   });
 
-  test("a folder named ~ or ${HOME} that an earlier version made, with a warning", async () => {
+  test("an existing directory named ~ or ${HOME} is still used, with a warning", async () => {
     const directory = await tempDir();
     for (const name of ["~", "${HOME}"]) {
       await mkdir(join(directory, name, "pg"), { recursive: true });

@@ -5,7 +5,7 @@ import { loadConfig } from "../../src/config/load.js";
 import { formatProblem, type Problem } from "../../src/config/problems.js";
 import { tempDir } from "../temp_dir.js";
 
-/** The file that the tables of accepted and refused forms change in one place. */
+/** The valid configuration that each accepted or rejected form modifies in one place. */
 export const GOOD = `cluster: shop
 nodes:
   n1: { host: 10.0.0.1, labels: { zone: a } }
@@ -20,7 +20,7 @@ export const ENV = { ADDRESS: "10.9.9.9", EMPTY: "", PORT: "7099", TRICKY: `\${P
 
 export interface Loaded {
   readonly config: ClusterConfig | null;
-  /** Problems or warnings as they are printed, without the folder. */
+  /** Problems or warnings as printed, without the directory. */
   readonly lines: readonly string[];
   readonly locations: readonly string[];
   readonly directory: string;

@@ -28,14 +28,14 @@ async function load(
   return { result: await loadConfig({ file, env: {}, secrets: "skip", ...options }), directory };
 }
 
-/** The problems of a text as they are printed, without the folder. */
+/** Returns the problems of a configuration text as printed, without the directory. */
 async function problemsOf(text: string, options: Partial<LoadOptions> = {}): Promise<readonly string[]> {
   const { result, directory } = await load(text, options);
   if (result.kind === "loaded") return [];
   return result.problems.map((problem) => formatProblem(problem).replaceAll(`${directory}/`, ""));
 }
 
-/** The locations of the problems of a refused configuration. */
+/** Returns the locations of the problems of a rejected configuration. */
 function refusedAt(result: LoadResult): readonly string[] {
   return result.kind === "refused" ? result.problems.map(locationOf) : [];
 }
@@ -46,7 +46,7 @@ async function good(text: string, options: Partial<LoadOptions> = {}): Promise<C
   return result.config;
 }
 
-/** Two nodes on loopback that do not collide. */
+/** Two nodes on loopback with distinct ports and directories. */
 const LOCAL = `cluster: shop
 nodes:
   n1: { host: 127.0.0.1, port: 7001, data_dir: /d/1, postgres: { port: 5001 } }
@@ -55,7 +55,7 @@ policy: majority
 `;
 
 describe("a valid configuration", () => {
-  test("with the required keys alone gets all defaults", async () => {
+  test("with only the required keys gets all defaults", async () => {
     const config = await good(GOOD);
     expect(config).toMatchObject({ cluster: "shop", policy: "majority", insecure: true, founded: false });
     expect(await good(`${GOOD}founded: true\n`)).toMatchObject({ founded: true });
@@ -96,7 +96,7 @@ describe("a valid configuration", () => {
     });
   });
 
-  test("nodes are sorted by id, and a node's keys win over the top's, setting by setting", async () => {
+  test("nodes are sorted by id, and node keys override top-level keys setting by setting", async () => {
     const config = await good(`cluster: shop
 postgres: { port: 6000, settings: { work_mem: 8MB, jit: false } }
 log: { level: debug, postgres: 1GB }
@@ -134,7 +134,7 @@ insecure: true
     ]);
   });
 
-  test("an HTTP port that another listener uses is refused", async () => {
+  test("an HTTP port that another listener uses is rejected", async () => {
     expect(await problemsOf(LOCAL.replace("port: 7001", "port: 7001, http: { port: 7002 }"))).toEqual([
       expect.stringMatching(/nodes\.n2\.port: .*7002.*http\.port.*n1/),
     ]);
@@ -153,7 +153,7 @@ insecure: true
     ]);
   });
 
-  test("nodes of one address cannot share the default HTTP port: without an http.port they serve no HTTP", async () => {
+  test("nodes that share an address serve no HTTP unless http.port is set", async () => {
     const { result } = await load(LOCAL);
     const config = result.kind === "loaded" ? result.config : null;
     expect(config?.nodes.map(({ http }) => http.port)).toEqual([null, null]);
@@ -161,7 +161,7 @@ insecure: true
     expect(one.nodes.map(({ http }) => http.port)).toEqual([8001, 8008]);
   });
 
-  test("warns of a bin_dir without Postgres, for the nodes of this host only", async () => {
+  test("warns about a bin_dir without PostgreSQL, for local nodes only", async () => {
     const text = `${GOOD}postgres: { bin_dir: /nowhere/bin }\n`;
     const warnings = async (hosts: readonly string[] | undefined) => {
       const { result } = await load(text, { hosts });
@@ -178,12 +178,17 @@ insecure: true
 const BAD: readonly (readonly [what: string, location: string, text: string, message: RegExp])[] = [
   ["YAML syntax", "3:1", "cluster: shop\nnodes: { n1: {\n", /YAML: .*; /],
   [
-    "a bracket too many",
+    "an extra bracket",
     "3:47",
     GOOD.replace("zone: a } }", "zone: a } } }"),
     /YAML: Unexpected .*\(and \d+ more behind it\); look for a bracket/,
   ],
-  ["a colon without its space", "6:1", GOOD.replace("policy: m", "policy:m"), /YAML: .*; put a space after the colon/],
+  [
+    "a missing space after a colon",
+    "6:1",
+    GOOD.replace("policy: m", "policy:m"),
+    /YAML: .*; put a space after the colon/,
+  ],
   [
     "two documents",
     "8:1",
@@ -191,14 +196,14 @@ const BAD: readonly (readonly [what: string, location: string, text: string, mes
     /more than one YAML document in the file; keep one document: remove everything from the second/,
   ],
   [
-    "an alias of nothing",
+    "an undefined alias",
     "6:9",
     GOOD.replace("majority", "*usual"),
     /YAML: the alias \*usual refers to nothing above it; write the value out/,
   ],
   ["tab as indentation", "3:1", "cluster: shop\nnodes:\n\tn1: {}\n", /YAML: .*; indent with spaces/],
-  ["a key twice", "8:1", `${GOOD}policy: majority\n`, /the same key twice; keep one/],
-  ["no map at all", "1:1", "- a\n", /is not a configuration; write a map/],
+  ["a duplicate key", "8:1", `${GOOD}policy: majority\n`, /the same key twice; keep one/],
+  ["a document that is not a map", "1:1", "- a\n", /is not a configuration; write a map/],
   ["an empty file", "1:1", "", /nothing is not a configuration; /],
   ["an unknown key", "6:1 polcy", GOOD.replace("policy:", "polcy:"), /unknown key; did you mean policy\?/],
   [
@@ -216,9 +221,9 @@ const BAD: readonly (readonly [what: string, location: string, text: string, mes
   ],
   ["a wrong type", "8:1 port", `${GOOD}port: high\n`, /"high" is not a port; write a whole number/],
   ["a port out of range", "8:1 port", `${GOOD}port: 70000\n`, /port: 70000 is not a port/],
-  ["a bad node id", "4:3 nodes.2n", GOOD.replace("n2:", "2n:"), /not a node id; use a letter, then/],
+  ["an invalid node id", "4:3 nodes.2n", GOOD.replace("n2:", "2n:"), /not a node id; use a letter, then/],
   [
-    "a label that is no text",
+    "a label that is not a string",
     "3:35 nodes.n1.labels.zone",
     GOOD.replace("zone: a", "zone: [a]"),
     /\["a"\] is not a text; .*in quotes/,
@@ -236,13 +241,13 @@ const BAD: readonly (readonly [what: string, location: string, text: string, mes
     /policy.at_least: 0 protects nothing; write 2 or more/,
   ],
   [
-    "at_least of more nodes than there are",
+    "at_least above the number of nodes",
     "7:3 policy.at_least",
     GOOD.replace("majority", "\n  at_least: 4"),
     /copies on 4 of 3 nodes; lower it to 3/,
   ],
   [
-    "at_least of no whole number",
+    "at_least that is not an integer",
     "6:11 policy.at_least",
     GOOD.replace("majority", "{ at_least: 2.5 }"),
     /policy.at_least: 2.5 is not a whole number/,
@@ -280,25 +285,25 @@ const BAD: readonly (readonly [what: string, location: string, text: string, mes
     /7001 on 127.0.0.1 is port of n1 already; give n2/,
   ],
   [
-    "two Postgres on one port",
+    "two PostgreSQL servers on one port",
     "4:66 nodes.n2.postgres.port",
     LOCAL.replace("5002", "5001"),
     /nodes.n2.postgres.port: 5001 on 127.0.0.1 is postgres.port of n1 already/,
   ],
   [
-    "a sidecar on a Postgres' port",
+    "a sidecar on a PostgreSQL port",
     "4:26 nodes.n2.port",
     LOCAL.replace("7002", "5001"),
     /nodes.n2.port: 5001 on 127.0.0.1 is postgres.port of n1 already/,
   ],
   [
-    "two nodes in one folder",
+    "two nodes in one directory",
     "4:38 nodes.n2.data_dir",
     LOCAL.replace("/d/2", "/d/1/sub"),
     /nodes.n2.data_dir: .* is where n1 keeps its data; give n2/,
   ],
   [
-    "two adopted Postgres in one folder",
+    "two adopted servers in one directory",
     "6:13 postgres.data_dir",
     `${LOCAL}postgres: { data_dir: /var/lib/main }\n`,
     /postgres.data_dir: \/var\/lib\/main on 127.0.0.1 is where n1 keeps its data; give n2/,
@@ -310,7 +315,7 @@ const BAD: readonly (readonly [what: string, location: string, text: string, mes
     /1500 has no unit; write 1500ms/,
   ],
   [
-    "a duration that is none",
+    "an invalid duration",
     "8:12 timings.detect",
     `${GOOD}timings: { detect: soon }\n`,
     /timings.detect: "soon" is not a duration; write it like 1500ms/,
@@ -322,49 +327,49 @@ const BAD: readonly (readonly [what: string, location: string, text: string, mes
     /rejoin.max_rate: 100 has no unit; write 100MB, or unlimited/,
   ],
   [
-    "a rate that is none",
+    "an invalid rate",
     "8:11 rejoin.max_rate",
     `${GOOD}rejoin: { max_rate: fast }\n`,
     /rejoin.max_rate: "fast" is not a size; write it like 100MB/,
   ],
   [
-    "a rate beyond Postgres'",
+    "a rate above the limit of PostgreSQL",
     "8:11 rejoin.max_rate",
     `${GOOD}rejoin: { max_rate: 2GB }\n`,
     /rejoin.max_rate: 2GB is out of bounds .* 32kB to 1GB/,
   ],
   [
-    "too little WAL",
+    "keep_wal below the minimum",
     "8:11 rejoin.keep_wal",
     `${GOOD}rejoin: { keep_wal: 16MB }\n`,
     /rejoin.keep_wal: 16MB is out of bounds .*; use 256MB to 2TB$/,
   ],
   [
-    "no clone at all",
+    "at_once 0",
     "8:11 rejoin.at_once",
     `${GOOD}rejoin: { at_once: 0 }\n`,
     /rejoin.at_once: 0 is not a number of clones/,
   ],
   [
-    "too short a detection",
+    "a detection timeout that is too short",
     "8:12 timings.detect",
     `${GOOD}timings: { detect: 100ms }\n`,
     /timings.detect: 100ms .*; use 300ms or more/,
   ],
   [
-    "too long a detection",
+    "a detection timeout that is too long",
     "8:12 timings.detect",
     `${GOOD}timings: { detect: 2m }\n`,
     /timings.detect: 2m .*; use 60s or less/,
   ],
   [
-    "TLS and no TLS",
+    "both tls and insecure",
     "7:1 insecure",
     `${GOOD}tls: { ca: a, cert: b, key: c }\n`,
     /contradicts `tls`, which would not be used; remove one of the two/,
   ],
   [
-    "half of TLS",
+    "an incomplete tls block",
     "7:1 tls",
     GOOD.replace("insecure: true", "tls: { ca: a }"),
     /n1 has no tls.cert, tls.key; name the file inside n1, or at the top/,
@@ -378,9 +383,9 @@ const BAD: readonly (readonly [what: string, location: string, text: string, mes
     ),
     /n2 has no tls.ca, tls.cert, tls.key/,
   ],
-  ["an unknown key of TLS", "8:8 tls.crt", `${GOOD}tls: { crt: a }\n`, /unknown key; did you mean cert\?/],
+  ["an unknown key in tls", "8:8 tls.crt", `${GOOD}tls: { crt: a }\n`, /unknown key; did you mean cert\?/],
   [
-    "a path of TLS that is none",
+    "an invalid path in tls",
     "8:8 tls.ca",
     `${GOOD}tls: { ca: 7 }\n`,
     /tls.ca: 7 is not a path; name the file with the certificate/,
@@ -392,33 +397,38 @@ const BAD: readonly (readonly [what: string, location: string, text: string, mes
     /without TLS.*\(n1, n2, n3\); add `tls: .*`quorate tls init`.*, or `insecure: true`/,
   ],
   [
-    "a host that means all addresses",
+    "a wildcard address as host",
     "3:9 nodes.n1.host",
     GOOD.replace("10.0.0.1", "0.0.0.0"),
     /host: 0.0.0.0 is not the address of a host/,
   ],
   [
-    "a line that does not belong into pg_hba.conf",
+    "an invalid pg_hba.conf line",
     "8:20 postgres.hba.0",
     `${GOOD}postgres: { hba: [ "everybody welcome" ] }\n`,
     /.* is not a line of pg_hba.conf/,
   ],
-  ["a log level", "8:8 log.level", `${GOOD}log: { level: loud }\n`, /log.level: "loud" is not a log level; use one of/],
   [
-    "one role for both",
+    "an unknown log level",
+    "8:8 log.level",
+    `${GOOD}log: { level: loud }\n`,
+    /log.level: "loud" is not a log level; use one of/,
+  ],
+  [
+    "the superuser as replication user",
     "8:28 postgres.replication.user",
     `${GOOD}postgres: { replication: { user: postgres } }\n`,
     /postgres.replication.user: postgres is the superuser already/,
   ],
   [
-    "a bomb of aliases",
+    "excessive alias expansion",
     "1:1",
     `a: &a [1,1,1,1,1,1,1,1]\nb: &b [*a,*a,*a,*a,*a,*a,*a,*a]\nc: [*b,*b,*b,*b,*b,*b,*b,*b]\n`,
     /YAML: .*; write the values out instead/,
   ],
 ];
 
-test("the files of TLS are named at the top or inside a node, which wins; relative paths are relative to the file", async () => {
+test("a node's TLS paths override the top-level ones, and are relative to the file", async () => {
   const text = GOOD.replace("insecure: true", "tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: /k/tls.key }").replace(
     "{ host: 10.0.0.2,",
     "{ host: 10.0.0.2, tls: { cert: n2.crt },",
@@ -432,7 +442,7 @@ test("the files of TLS are named at the top or inside a node, which wins; relati
 });
 
 describe("an invalid configuration", () => {
-  test.each(BAD)("%s is refused at %s", async (_what, location, text) => {
+  test.each(BAD)("%s is rejected at %s", async (_what, location, text) => {
     const { result } = await load(text);
     expect(refusedAt(result)).toContain(location);
     expect(JSON.stringify(result)).not.toContain("hunter2");
@@ -444,7 +454,7 @@ describe("an invalid configuration", () => {
     for (const line of problems) expect(line).toMatch(/; \S/);
   });
 
-  test("one bracket too many is one problem", async () => {
+  test("an extra bracket is reported as one problem", async () => {
     expect(await problemsOf(GOOD.replace("zone: a } }", "zone: a } } }"))).toHaveLength(1);
   });
 
@@ -452,7 +462,7 @@ describe("an invalid configuration", () => {
     ["a missing file", "missing.yaml", "1:1", /does not exist; .*--config/],
     ["a directory", ".", "1:1", /is a directory, not a file; name the file in it/],
     ["a file that is not UTF-8", "latin1.yaml", "2:1", /not UTF-8 text; save it as UTF-8/],
-    ["a device that has no end", "/dev/zero", "1:1", /more than 1 MB, .*; name the right file/],
+    ["an endless device", "/dev/zero", "1:1", /more than 1 MB, .*; name the right file/],
   ])("%s", (_what, name, location, message) => {
     async function loadFile(): Promise<LoadResult> {
       const directory = await tempDir();
@@ -460,16 +470,16 @@ describe("an invalid configuration", () => {
       return loadConfig({ file: resolve(directory, name), env: {}, secrets: "skip" });
     }
 
-    test("is refused", async () => {
+    test("is rejected", async () => {
       expect(refusedAt(await loadFile())).toEqual([location]);
     });
 
-    test("has its own message", { tags: ["wording"] }, async () => {
+    test("has a specific message", { tags: ["wording"] }, async () => {
       expect(await loadFile()).toMatchObject({ problems: [{ message: expect.stringMatching(message) }] });
     });
   });
 
-  test("several mistakes are reported at once, in the order of the file", async () => {
+  test("several errors are reported together, in file order", async () => {
     const problems = await problemsOf(`clustr: shop
 nodes:
   n1: { host: 10.0.0.1, port: x }
@@ -500,7 +510,7 @@ describe("passwords", () => {
     return { file: join(directory, "quorate.yaml") };
   }
 
-  test("come from a file that only its owner can read, relative to the configuration, and are never printed", async () => {
+  test("are read from an owner-only file relative to the configuration, and are never printed", async () => {
     const result = await loadConfig({ ...(await withSecret("hunter2\n", 0o600)), env: {}, secrets: "read" });
     if (result.kind === "refused") throw new Error(result.problems.map(formatProblem).join("\n"));
     const node = result.config.nodes[0];
@@ -511,27 +521,27 @@ describe("passwords", () => {
   describe.each([
     ["readable by the group", "hunter2", 0o640, /can be read by others \(mode 640\); run `chmod 600/],
     ["empty", "\n", 0o600, /is empty; write the password/],
-    ["of several lines", "hunter2\nx\n", 0o600, /more than one line; keep the password alone/],
+    ["longer than one line", "hunter2\nx\n", 0o600, /more than one line; keep the password alone/],
   ])("a file that is %s", (_what, content, mode, message) => {
     const loadFile = async () => loadConfig({ ...(await withSecret(content, mode)), env: {}, secrets: "read" });
 
-    test("is refused", async () => {
+    test("is rejected", async () => {
       const result = await loadFile();
       expect(new Set(refusedAt(result))).toEqual(new Set(["8:26 postgres.superuser.password_file"]));
       expect(JSON.stringify(result)).not.toContain("hunter2");
     });
 
-    test("has its own message", { tags: ["wording"] }, async () => {
+    test("has a specific message", { tags: ["wording"] }, async () => {
       expect(await loadFile()).toMatchObject({ problems: [{ message: expect.stringMatching(message) }] });
     });
   });
 
-  test("a file that does not exist is refused, but only if passwords are to be read", async () => {
+  test("a missing file is an error only if secrets are read", async () => {
     expect(await problemsOf(TEXT, { secrets: "read" })).toEqual([expect.stringMatching(/password_file: .*\bsecret\b/)]);
     expect(await problemsOf(TEXT)).toEqual([]);
   });
 
-  test("that of the superuser need not be on the host of a witness", async () => {
+  test("a witness does not need the superuser password", async () => {
     const text = TEXT.replace("policy:", "  w: { host: 10.0.0.9, witness: true }\npolicy:");
     expect(await problemsOf(text, { secrets: "read", node: "w" })).toEqual([]);
     expect(await problemsOf(text, { secrets: "read", node: "n1" })).toEqual([
@@ -539,7 +549,7 @@ describe("passwords", () => {
     ]);
   });
 
-  test("the environment wins, with a warning", async () => {
+  test("the environment overrides the file, with a warning", async () => {
     const { result } = await load(TEXT, {
       secrets: "read",
       env: { QUORATE_SUPERUSER_PASSWORD: "s3", QUORATE_REPLICATION_PASSWORD: "r3" },
@@ -564,14 +574,14 @@ describe("passwords", () => {
   });
 });
 
-describe("a file that cannot be a configuration", () => {
-  test("has one problem if it has too many nodes", async () => {
+describe("an oversized file", () => {
+  test("with too many nodes is reported as one problem", async () => {
     const nodes = Array.from({ length: 1000 }, (_, i) => `  n${i}: { host: 10.0.0.1 }\n`);
     const problems = await problemsOf(`cluster: shop\nnodes:\n${nodes.join("")}policy: majority\n`);
     expect(problems).toEqual([expect.stringMatching(/^quorate.yaml:2:1 nodes: .*1000.*25/)]);
   });
 
-  test("is told without the whole of a long name", async () => {
+  test("with a very long key has the key truncated in the message", async () => {
     const [problem = "", ...more] = await problemsOf(`${GOOD}? ${"x".repeat(300_000)}\n: 1\n`);
     expect(more).toEqual([]);
     expect(problem).toMatch(/^quorate\.yaml:8:3 xxx.* \.\.\. x+: /);
@@ -579,7 +589,7 @@ describe("a file that cannot be a configuration", () => {
   });
 });
 
-test("a configuration may come through a pipe", async () => {
+test("a configuration can be read from a pipe", async () => {
   const directory = await tempDir();
   const file = join(directory, "pipe");
   execFileSync("mkfifo", [file]);

@@ -20,7 +20,7 @@ timings: { detect: 2s }
 `;
 const KEYS = [...FULL.matchAll(/(\w+): (?=[^\s{[]|[{[])/g)].map(({ index, 0: key }) => index + key.length);
 
-/** The end of the value that begins at `start`: the matching bracket, or what ends a plain value. */
+/** Returns the end of the value at `start`: its matching bracket, or the delimiter after a scalar. */
 function endOf(text: string, start: number): number {
   let depth = 0;
   for (let i = start; i < text.length; i++) {
@@ -32,7 +32,7 @@ function endOf(text: string, start: number): number {
   return text.length;
 }
 
-test("no mistake in a value invents a second one", async () => {
+test("one invalid value never causes a second problem", async () => {
   expect(await loadText(FULL)).toMatchObject({ config: { cluster: "shop" } });
   const several: string[] = [];
   for (const start of KEYS) {

@@ -3,7 +3,7 @@ import { initialRuleset } from "../../src/config/initial_ruleset.js";
 import { readPolicy } from "../../src/core/ruleset/read_policy.js";
 import { loadText } from "./as_written.js";
 
-/** Two zones of two nodes, and a third one of one node. */
+/** Two zones with two nodes each, and a third zone with one node. */
 const SPREAD = `cluster: shop
 nodes:
   n1: { host: 10.0.0.1, labels: { zone: a, rack: 1.10 } }
@@ -41,13 +41,13 @@ test.each<[string, unknown]>([
     "{ leaders: { n1: { at_least: 1, of: [n2, n3] }, n4: semi_sync } }",
     { leaders: { n1: at_least(1, ["n2", "n3"]), n4: at_least(2) } },
   ],
-])("takes %s", async (written, policy) => {
+])("accepts %s", async (written, policy) => {
   const { config, lines } = await loadText(`${SPREAD}${written}\n`);
   expect(config?.policy ?? lines).toEqual(policy);
   expect(readPolicy(policy)).toEqual({ ok: true, policy });
 });
 
-/** Each mistake gets one line: the cause, and what to write. */
+/** Each invalid policy produces one line, with the cause and a hint. */
 const REFUSED: readonly (readonly [written: string, location: string, message: string])[] = [
   [
     "{ zones: 4 }",
@@ -151,7 +151,7 @@ const REFUSED: readonly (readonly [written: string, location: string, message: s
   ],
 ];
 
-test.each(REFUSED)("%s is refused at %s", async (written, location) => {
+test.each(REFUSED)("%s is rejected at %s", async (written, location) => {
   expect(await loadText(`${SPREAD}${written}\n`)).toMatchObject({ config: null, locations: [location] });
 });
 
@@ -172,7 +172,7 @@ describe("nodes that a policy depends on", () => {
     lines: [expect.stringContaining(named)],
   });
 
-  test("lack the label that it asks for: all of them, or one", async () => {
+  test("all or one of them lack the required label", async () => {
     expect(await loadText(PLAIN)).toMatchObject(refusal("4:11 policy.zones", "labels: { zone: a }"));
     const one = SPREAD.replace("zone: c, ", "");
     const unlabelled = await loadText(`${one}{ zones: 2 }\n`);
@@ -180,7 +180,7 @@ describe("nodes that a policy depends on", () => {
     expect(await loadText(`${one}other_zone\n`)).toMatchObject(refusal("9:1 policy", "n5"));
   });
 
-  test("are observers, or may not lead", async () => {
+  test("they are observers or not eligible to lead", async () => {
     const observer = SPREAD.replace("zone: c,", "zone: c,").replace("n5: {", "n5: { observer: true,");
     expect(await loadText(`${observer}{ at_least: 2, of: [n1, n5] }\n`)).toMatchObject(refusal("9:24 policy.of", "n5"));
     expect(await loadText(`${observer}{ zones: 3 }\n`)).toMatchObject(refusal("9:11 policy.zones", "(a, b)"));
@@ -189,7 +189,7 @@ describe("nodes that a policy depends on", () => {
     );
     expect(follower.config?.nodes[0]).toMatchObject({ lead: false, priority: 5 });
     if (follower.config === null) throw new Error(follower.lines.join());
-    // A key that a file leaves out leaves no mark: else nodes with older files could not found the cluster.
+    // An omitted key must not appear in the initial ruleset, or nodes with older files could not bootstrap the cluster.
     const labels = { zone: "a", rack: "1.20" };
     expect(initialRuleset(follower.config).nodes.slice(0, 2)).toEqual([
       { id: "n1", labels: { zone: "a", rack: "1.10" }, lead: false, priority: 5 },

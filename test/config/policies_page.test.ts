@@ -25,7 +25,7 @@ const SYSTEMS = new Map(
   [...PAGE.matchAll(/^\| ([^|]+) \| `([^`|]+)` \| [^|]+ \|$/gm)].map(([, name = "", policy = ""]) => [name, policy]),
 );
 
-/** Each row of a survival table with its policy, that of the YAML or heading above. */
+/** Returns each row of a fault tolerance table, with the policy from the preceding YAML block or heading. */
 function tabled(): [policy: string, row: readonly string[]][] {
   const rows: [string, readonly string[]][] = [];
   let [policy, head] = ["", ""];
@@ -41,11 +41,11 @@ function tabled(): [policy: string, row: readonly string[]][] {
 }
 
 describe("docs/concepts/durability.md", () => {
-  test.each(tabled())("the table says of %s what the code does: %j", (policy, row) => {
+  test.each(tabled())("the table row for %s matches the code: %j", (policy, row) => {
     expect(row).toEqual(survivalRow(policyOf(policy), row[0] ?? ""));
   });
 
-  test("has a survival table for each policy that it explains", () => {
+  test("has a fault tolerance table for each documented policy", () => {
     const policies = tabled().map(([policy]) => policy);
     for (const preset of ["majority", "{ at_least: 2 }", "{ zones: 2 }", "{ zones: 3 }", "all"])
       expect(policies).toContain(preset);
@@ -56,13 +56,13 @@ describe("docs/concepts/durability.md", () => {
   test.each([
     ["semi_sync", "{ at_least: 2 }"],
     ["other_zone", "{ zones: 2 }"],
-  ])("%s survives what %s survives", (name, other) => {
+  ])("%s tolerates the same failures as %s", (name, other) => {
     expect(PAGE).toContain(`- \`${name}\` is \`${other.slice(2, -2)}\``);
     for (const nodes of ["a1 b1 c1", "a1 a2 b1 b2", "a1 a2 b1 b2 c1", "a1 a2 b1 b2 c1 c2"])
       expect(survivalRow(policyOf(name), nodes)).toEqual(survivalRow(policyOf(other), nodes));
   });
 
-  test("a configuration file takes every policy that it shows", async () => {
+  test("every example policy is a valid configuration", async () => {
     const written = [...PAGE.matchAll(/^```yaml\n([\s\S]*?)^```/gm)].flatMap(([, text = ""]) =>
       text.split(/^(?=policy:)/m),
     );
@@ -73,7 +73,7 @@ describe("docs/concepts/durability.md", () => {
     }
   });
 
-  test("each picture shows a smallest quorum of its policy, with the leader's copy", () => {
+  test("each diagram shows a minimal quorum of its policy, including the leader", () => {
     const pictures = [...PAGE.matchAll(/^### (\w+)$[\s\S]*?^(zone a .*)$/gm)];
     expect(pictures.length).toBe(4);
     for (const [, preset = "", picture = ""] of pictures) {
@@ -94,13 +94,15 @@ describe("docs/concepts/durability.md", () => {
 
 describe("known systems as special cases", () => {
   const five = "a1 a2 b1 b2 c1";
-  /** With a1 as the leader: copies that commit and that do not, recruitments that elect it and that do not. */
+  /**
+   * With a1 as leader: a set that is a quorum, one that is not, a recruitment that elects a1, and one that does not.
+   */
   test.each<[system: string, nodes: string, commit: string, not: string, elect: string, nor: string]>([
     ["Raft", five, "a1 a2 b1", "a1 a2", "a1 b1 c1", "a1 b1"],
     ["Flexible Paxos", five, "a1 a2", "a1", "a1 a2 b1 b2", "a1 a2 b1"],
     ["Viewstamped Replication", five, "a1 b1 b2", "a1 c1", "a1 a2 c1", "a1 a2"],
     ["Multigres, `AT_LEAST_3`", five, "a1 a2 b1", "a1 a2", "a1 a2 b1", "a1 b1"],
-    // Two standbys outside the leader's cell, both of one cell: `ANY 2` would let this commit through.
+    // Two standbys in the same cell, outside the leader's: `ANY 2` would wrongly acknowledge this commit.
     ["Multigres, `MULTI_CELL_AT_LEAST_3`", "a1 b1 b2 c1", "a1 b1 c1", "a1 b1 b2", "a1 b2 c1", "a1 b1 b2"],
     ["Vitess, `semi_sync`", "a1 a2 b1 b2", "a1 a2", "a1", "a1 a2 b1", "a1 b1"],
     ["Vitess, `cross_cell`", "a1 a2 b1 b2", "a1 b1", "a1 a2", "a1 b1 b2", "a1 b1"],

@@ -1,4 +1,4 @@
-/** The survival tables of docs/concepts/durability.md, computed from the code. */
+/** Computes the fault tolerance tables of docs/concepts/durability.md from the code. */
 
 import { enforcementFor } from "../../src/core/quorum/enforcement.js";
 import type { Loss } from "../../src/core/quorum/survival.js";
@@ -15,7 +15,7 @@ export const HEAD = [
   "Two nodes lost in different zones",
 ] as const;
 
-/** Nodes are named after their zones. */
+/** The first letter of a node's name is its zone. */
 export function rulesOver(policy: Policy, nodes: string) {
   const cohort = nodes.split(" ").map((id) => ({ ...member(id), labels: { zone: id.charAt(0) } }));
   return { policy, cohort };
@@ -35,7 +35,7 @@ export function survivalRow(policy: Policy, nodes: string): string[] {
     nodes,
     String(survivalOf(rules).copies),
     `ANY ${need} (${followers.join(", ")})`,
-    // With one node in each zone, a zone is lost with its node.
+    // With one node per zone, losing a zone is the same as losing a node.
     ...[single, zones.length === 0 ? single : zones, plain.filter(apart)].map(outcomeOf),
   ];
 }

@@ -8,7 +8,10 @@ const rules = (policy: Policy, nodes: number) => ({
   cohort: Array.from({ length: nodes }, (_, i) => member(`n${i}`)),
 });
 
-/** From the definition (docs/development/protocol.md#sufficient-recruitments): how many nodes may be lost, and the others still elect? */
+/**
+ * Computes from the definition (docs/development/protocol.md#sufficient-recruitments) how many nodes can be lost with
+ * an election still possible.
+ */
 function failoverSurvives(copies: number, nodes: number): number {
   for (let lost = nodes; lost >= 0; lost--) {
     const alive = nodes - lost;
@@ -19,8 +22,8 @@ function failoverSurvives(copies: number, nodes: number): number {
   return -1;
 }
 
-describe("the losses that a policy survives", () => {
-  test("agree with revocation and candidacy, counted one by one", () => {
+describe("the fault tolerance of a policy", () => {
+  test("matches a direct count from the revocation and candidacy conditions", () => {
     for (let nodes = 2; nodes <= 9; nodes++) {
       for (let copies = 2; copies <= nodes; copies++) {
         const { failover_survives, commits_survive } = toleranceOf(rules({ at_least: copies }, nodes));
@@ -30,7 +33,7 @@ describe("the losses that a policy survives", () => {
     }
   });
 
-  test("a majority of three survives the loss of one node, a majority of two the loss of none", () => {
+  test("a majority of three tolerates the loss of one node, and a majority of two none", () => {
     expect(toleranceOf(rules("majority", 3))).toEqual({ copies: 2, commits_survive: 1, failover_survives: 1 });
     expect(toleranceOf(rules("majority", 2))).toEqual({ copies: 2, commits_survive: 0, failover_survives: 0 });
   });

@@ -6,7 +6,7 @@ const host = (written: string) => GOOD.replace("10.0.0.2", written);
 const policy = (written: string) => GOOD.replace("majority", written);
 const more = (line: string) => `${GOOD}${line}\n`;
 
-/** One mistake each, and the only line that it gets. */
+/** Each case has one error, which must produce exactly one line. */
 const REFUSED: readonly (readonly [text: string, location: string, message: string])[] = [
   [
     host("10.0.0.2:7432"),
@@ -190,7 +190,7 @@ const REFUSED: readonly (readonly [text: string, location: string, message: stri
   ],
 ];
 
-test.each(REFUSED)("%j is refused at %s", async (text, location) => {
+test.each(REFUSED)("%j is rejected at %s", async (text, location) => {
   expect(await loadText(text)).toMatchObject({ config: null, locations: [location] });
 });
 

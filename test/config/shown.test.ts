@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { shownConfiguration, WITHHELD } from "../../src/config/shown.js";
 
-test("a value is shown only if a list names it", () => {
+test("only values on the allowlist are shown", () => {
   const { shown, withheld } = shownConfiguration({
     cluster: "shop",
     later: { key: "of a later version" },
@@ -40,7 +40,7 @@ test("a value is shown only if a list names it", () => {
   expect(withheld).not.toContain("shop");
 });
 
-test("what is no configuration is withheld", () => {
+test("a value of an unexpected type is redacted", () => {
   expect(shownConfiguration("text").shown).toBe(WITHHELD);
   expect(shownConfiguration({ nodes: "text", cluster: null }).shown).toEqual({ nodes: WITHHELD, cluster: null });
 });

@@ -22,7 +22,7 @@ import { cli } from "../cli/cli_run.js";
 import { mutantsShape, simShape } from "../sim/json_shapes.js";
 import { tempDir } from "../temp_dir.js";
 
-/** The status before the cluster exists: most fields are null. */
+/** The status before bootstrap, in which most fields are null. */
 const STATUS = {
   schema: "quorate.status/1",
   cluster: "shop",
@@ -189,7 +189,7 @@ const HTTP_LOAD = {
 };
 
 const SAMPLES: readonly (readonly [string, z.ZodType, object])[] = [
-  ["status before the cluster exists", statusShape, STATUS],
+  ["status before bootstrap", statusShape, STATUS],
   ["status of a healthy cluster", statusShape, HEALTHY],
   ["a line of watch", watchShape, { ...HEALTHY, at: "2026-01-01T00:00:00.000Z", silent: [] }],
   [
@@ -313,7 +313,7 @@ const SAMPLES: readonly (readonly [string, z.ZodType, object])[] = [
 ];
 
 describe("the published schemas", () => {
-  test.each(SAMPLES)("%s fits, also with a new field, and not with a field removed", (_what, shape, sample) => {
+  test.each(SAMPLES)("%s is valid, also with an added field, but not with a field removed", (_what, shape, sample) => {
     expect(shape.safeParse(sample).error?.issues).toBeUndefined();
     expect(shape.safeParse({ ...sample, added_later: 1 }).success).toBe(true);
     for (const key of Object.keys(sample)) {
@@ -330,18 +330,18 @@ describe("the published schemas", () => {
       { ...HEALTHY, system_identifier: 7301234567890123000 },
     ],
     [
-      "a role named as Postgres names it",
+      "a PostgreSQL role name as node role",
       statusShape,
       { ...HEALTHY, nodes: [{ ...HEALTHY.nodes[0], role: "primary" }] },
     ],
     ["a demo that is ok but verified nothing", demoShape, { ...DEMO, verify: null }],
-    ["a fault that does not exist", benchFailoverShape, { ...FAILOVER, summary: { meteor: FAILOVER.summary.node } }],
-  ] as const)("%s does not fit", (_what, shape, sample) => {
+    ["an unknown fault", benchFailoverShape, { ...FAILOVER, summary: { meteor: FAILOVER.summary.node } }],
+  ] as const)("%s is invalid", (_what, shape, sample) => {
     expect(shape.safeParse(sample).success).toBe(false);
   });
 });
 
-describe("what the program prints", () => {
+describe("command output matches its schema", () => {
   test("tls init", async () => {
     const file = join(await tempDir(), "quorate.yaml");
     await writeFile(
@@ -355,7 +355,7 @@ describe("what the program prints", () => {
     versionShape.parse(JSON.parse((await cli(["version", "-o", "json"])).stdout));
   });
 
-  test("config check, right and wrong", async () => {
+  test("config check, valid and invalid", async () => {
     const file = join(await tempDir(), "quorate.yaml");
     const text =
       "cluster: shop\nnodes: { n1: { host: 10.0.0.1 }, n2: { host: 10.0.0.2 }, n3: { host: 10.0.0.3 } }\npolicy: majority\n";

@@ -7,7 +7,7 @@ import { tempDir } from "../temp_dir.js";
 
 const demo = (...args: string[]) => cli(["demo", ...args], [registerDemo]);
 
-describe("quorate demo, arguments", () => {
+describe("arguments of quorate demo", () => {
   test.each([
     [["--nodes", "2"], /--nodes.*3.*7/],
     [["--nodes", "many"], /--nodes.*3.*7/],
@@ -25,19 +25,19 @@ describe("quorate demo, arguments", () => {
     expect(stderr).toMatch(message);
   });
 
-  test("a policy that the nodes cannot satisfy is a refused configuration, and leaves nothing", async () => {
+  test("a policy that the nodes cannot satisfy is a configuration error", async () => {
     const { code, stderr } = await demo("--policy", "at_least:4", "-o", "json");
     expect(code).toBe(78);
     expect(stderr).toMatch(/quorate\.yaml:\d+:\d+ policy\.at_least: /);
   });
 
-  test("stop takes --dir and -o behind its name, and touches no foreign directory", async () => {
+  test("stop accepts --dir and -o, and refuses a directory that the demo did not create", async () => {
     const { code, stderr } = await demo("stop", "--dir", await tempDir(), "-o", "json");
     expect(code).toBe(1);
     expect(errorCode({ stderr })).toBe("not_a_demo_directory");
   });
 
-  test("stop of a directory that is not there says which one to name", async () => {
+  test("stop prints a hint if the directory does not exist", async () => {
     const { code, stderr } = await demo("stop", "--dir", "/nowhere/demo");
     expect(code).toBe(1);
     expect([errorCode({ stderr }), stderr]).toEqual([

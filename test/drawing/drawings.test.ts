@@ -24,11 +24,11 @@ function wellFormed(svg: string): void {
   }
 }
 
-describe("who led", () => {
+describe("leader timeline", () => {
   const terms = [term(1, "n1", 10), term(2, HTML, 100, { cause: HTML })];
   const past = pastOf({ span: SPAN, terms, sights: [] });
 
-  test("has a line for each node, the leaders that are gone as well, and says all in words", () => {
+  test("has a track for each node, including former leaders, and a text alternative", () => {
     const svg = drawLeaders(past, ["n1", "n2"]);
     wellFormed(svg);
     expect(svg.match(/class="track"/g)).toHaveLength(3);
@@ -36,20 +36,20 @@ describe("who led", () => {
     wellFormed(leadersLegend());
   });
 
-  test("has a table beside it, the newest first", () => {
+  test("has a table of events, newest first", () => {
     const table = eventsTable(past);
     wellFormed(table);
     expect(table.match(/\d\d:\d\d:00/g)).toEqual(["13:40:00", "12:10:00"]);
     expect(eventsTable({ ...past, events: [], outages: [] })).not.toContain("<table");
   });
 
-  test("is there before anything is known", () => {
+  test("renders without any data", () => {
     wellFormed(drawLeaders(pastOf({ span: SPAN, terms: [], sights: [] }), []));
   });
 });
 
-describe("behind the leader", () => {
-  test("shows each node, and where nothing is known of it", () => {
+describe("replication lag chart", () => {
+  test("shows each node, and the periods without data", () => {
     const sights = [
       sight(1, "n1", { n1: 0, n2: 5_000_000 }),
       sight(1.1, "n1", { n1: 0, n2: null }),
@@ -64,7 +64,7 @@ describe("behind the leader", () => {
   });
 });
 
-describe("who may fail", () => {
+describe("fault tolerance chart", () => {
   const node = (id: string, change = {}) => ({
     id,
     reachable: true,
@@ -80,7 +80,7 @@ describe("who may fail", () => {
     nodes: [node("n1"), node("n2", { labels: { zone: HTML } }), node("n3", { reachable: false })],
   };
 
-  test("has a line for each member, and a column for each loss", () => {
+  test("has a row for each member and a column for each tolerated loss", () => {
     const svg = drawPolicy(status);
     wellFormed(svg);
     expect(svg.match(/class="lost"/g)).toHaveLength(2);
@@ -104,14 +104,14 @@ describe("who may fail", () => {
     expect(drawPolicy({ ...status, ruleset: null })).toBe("");
   });
 
-  test("leaves room for names where many sets may fail", () => {
+  test("limits the list if many sets of nodes may fail", () => {
     const survives = Array.from({ length: 30 }, (_, i) => [`n${i}`]);
     expect(mayFail({ leader: "n1", survives })).toMatch(/\b24\b/);
     wellFormed(drawPolicy({ ...status, survives }));
   });
 });
 
-test("the line of time has at most seven marks, at round times", () => {
+test("the time axis has at most seven ticks, at round times", () => {
   for (const minutes of [1, 10, 60, 360, 1440, 20_000])
     expect(ticks({ fromMs: at(0.5), toMs: at(0.5 + minutes) }, 0, 9).match(/<line/g)?.length ?? 0).toBeLessThan(8);
   expect(ticks({ fromMs: at(0), toMs: at(1) }, 0, 9)).toContain(">12:00:15<");

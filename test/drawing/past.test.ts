@@ -5,7 +5,7 @@ import { at, sight, term } from "./pictures.js";
 
 const SPAN = { fromMs: at(0), toMs: at(360) };
 
-test("the log tells who led, and how long a change of leader kept commits waiting", () => {
+test("the term history gives the leaders, and the write downtime of each leader change", () => {
   const ordered = term(3, "n1", 200, { cause: "switchover by an operator: by ada on db1" });
   const past = pastOf({ span: SPAN, terms: [term(1, "n1", 10), term(2, "n2", 100), ordered], sights: [] });
   expect(past.reigns.map(({ leader }) => leader)).toEqual(["n1", "n2", "n1"]);
@@ -19,14 +19,14 @@ test("the cause of a requested term keeps the format that released versions stor
   expect(operatorCause("switchover", "by ada on db1")).toBe("switchover by an operator: by ada on db1");
 });
 
-test("what a sidecar saw ends a leader that no log has outlived", () => {
+test("a sample without a leader ends the last recorded term", () => {
   const sights = [sight(300, "n1"), sight(310, null), sight(320, null)];
   const past = pastOf({ span: SPAN, terms: [term(1, "n1", 10)], sights });
   expect(past.reigns).toMatchObject([{ leader: "n1", toMs: at(310) }]);
   expect(past.outages).toEqual([{ fromMs: at(310), toMs: at(360), why: "no_leader" }]);
 });
 
-test("a leader that the log does not name yet is drawn as it was seen", () => {
+test("a leader that is not in the history yet is taken from the samples", () => {
   const sights = [sight(300, "n1"), sight(310, null), sight(311, "n2"), sight(312, "n2")];
   const past = pastOf({ span: SPAN, terms: [term(1, "n1", 10)], sights });
   expect(past.reigns.map(({ leader, fromMs, toMs }) => [leader, fromMs, toMs]).slice(1)).toEqual([
@@ -36,12 +36,12 @@ test("a leader that the log does not name yet is drawn as it was seen", () => {
   expect(pastOf({ span: SPAN, terms: [], sights }).reigns.map(({ leader }) => leader)).toEqual(["n1", "n2"]);
 });
 
-test("commits that wait under a leader are an outage of their own", () => {
+test("commits that are blocked under a leader count as a separate outage", () => {
   const sights = [sight(1, "n1", {}, true), sight(1.2, "n1", {}, true), sight(1.4, "n1"), sight(50, "n1", {}, true)];
   const past = pastOf({ span: SPAN, terms: [term(1, "n1", 0)], sights });
   expect(past.outages).toEqual([
     { fromMs: at(1), toMs: at(1.4), why: "commits_blocked" },
-    // It was not seen how it went on.
+    // There is no later sample.
     { fromMs: at(50), toMs: at(50) + 25_000, why: "commits_blocked" },
   ]);
 });

@@ -1,7 +1,7 @@
 import type { Sight } from "../../src/core/status/lately.js";
 import type { TermTold } from "../../src/drawing/past.js";
 
-/** A past of six hours, as plain values. Times are minutes after `BEGIN_MS`. */
+/** Fixtures for six hours of history. Times are minutes after `BEGIN_MS`. */
 
 export const BEGIN_MS = Date.UTC(2026, 0, 1, 12);
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { addressesOf, placeOf } from "../../src/feed/sessions.js";
 
-test("an address with several hosts gives one for each, with the same login, database and options", () => {
+test("a multi-host URI yields one URI per host, with the same credentials, database and options", () => {
   const all = addressesOf(
     "postgresql://cdc:p%40ss@10.0.0.1:5432,[fd00::1]:5433,db/shop?target_session_attrs=read-write&sslmode=require",
   );
@@ -14,11 +14,11 @@ test("an address with several hosts gives one for each, with the same login, dat
   }
 });
 
-test("options of the user stay, and those of the feed come behind them and win", () => {
+test("the user's options are kept, and those of the stream follow and override them", () => {
   const [address = ""] = addressesOf("postgres://db/shop?options=-c%20work_mem%3D1MB%20-c%20synchronous_commit%3Doff");
   expect(new URL(address).searchParams.get("options")).toMatch(/^-c work_mem=1MB .*commit=off .*commit=on/);
 });
 
-test("what is no address is refused, and not shown, since a password may stand in it", () => {
+test("an invalid URI is rejected without being printed, because it may contain a password", () => {
   expect(() => addressesOf("host=db password=secret")).toThrow(/^(?!.*secret).*postgresql:\/\//);
 });

@@ -3,7 +3,7 @@ import type { Client } from "pg";
 import { expect, test } from "vitest";
 import { ChangeStream } from "../../src/feed/change_stream.js";
 
-/** The error with which a stream ends after a warning of this server function and a closed connection. */
+/** Returns the error that ends a stream after a warning from the server function `routine` and a closed connection. */
 async function failureAfterWarning(routine: string): Promise<unknown> {
   const stream = { destroy: () => undefined, resume: () => undefined };
   const connection = Object.assign(new EventEmitter(), { stream, query: () => undefined });

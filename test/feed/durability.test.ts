@@ -3,7 +3,7 @@ import type { Client } from "pg";
 import { describe, expect, test } from "vitest";
 import { Durability } from "../../src/feed/durability.js";
 
-/** A leader whose commits return when the test says so. */
+/** A session on the leader whose commits return when the test calls `returns`. */
 class FakeSession extends EventEmitter {
   readonly #open: ((rows: readonly object[]) => void)[] = [];
   proofs = 0;
@@ -14,7 +14,7 @@ class FakeSession extends EventEmitter {
   }
 
   async returns(lsn: string, names = 'ANY 1 ("n2@7")'): Promise<void> {
-    // The statement begins a few turns after it was asked for.
+    // The statement starts a few event loop iterations after it is requested.
     await new Promise((resolve) => setImmediate(resolve));
     this.#open.shift()?.([{ lsn, names }]);
     await new Promise((resolve) => setImmediate(resolve));
@@ -33,13 +33,13 @@ function setUp() {
   return { session, durability, settled, wait };
 }
 
-describe("a transaction is shown once a later commit has returned", () => {
-  test("one commit covers all that stand before it", async () => {
+describe("a transaction is delivered after a later commit has been acknowledged", () => {
+  test("one commit covers all earlier transactions", async () => {
     const { session, settled, wait } = setUp();
     for (const lsn of [0x10n, 0x20n, 0x30n]) wait(lsn);
     expect(settled).toEqual([]);
     await session.returns("0/30");
-    // The record at 0/30 begins there, and a quorum has only what lies before.
+    // The record starts at 0/30, so the quorum is only known to have the WAL before it.
     expect(settled).toEqual(["16 is durable", "32 is durable"]);
     await session.returns("0/40");
     expect(settled).toEqual(["16 is durable", "32 is durable", "48 is durable"]);
@@ -48,7 +48,7 @@ describe("a transaction is shown once a later commit has returned", () => {
     expect([settled.at(-1), session.proofs]).toEqual(["63 is durable", 2]);
   });
 
-  test("a wait that was cancelled proves nothing", async () => {
+  test("a cancelled synchronous replication wait does not confirm durability", async () => {
     const { session, settled, wait } = setUp();
     wait(0x10n);
     await new Promise((resolve) => setImmediate(resolve));
@@ -60,7 +60,7 @@ describe("a transaction is shown once a later commit has returned", () => {
     expect(settled).toEqual(["16 is durable"]);
   });
 
-  test("a database whose transaction ids run short warns with each commit, and the feed goes on", async () => {
+  test("a transaction ID wraparound warning does not stop the stream", async () => {
     const { session, settled, wait } = setUp();
     wait(0x10n);
     await new Promise((resolve) => setImmediate(resolve));
@@ -70,7 +70,7 @@ describe("a transaction is shown once a later commit has returned", () => {
     expect(settled).toEqual(["16 is durable"]);
   });
 
-  test("any other warning that comes with each commit is told, and not waited for for ever", async () => {
+  test("any other warning that recurs on every commit is reported instead of retried forever", async () => {
     const { session, settled, wait } = setUp();
     wait(0x10n);
     for (let proofs = 1; settled.length === 0; proofs++) {
@@ -81,7 +81,7 @@ describe("a transaction is shown once a later commit has returned", () => {
     expect(settled).toEqual([expect.stringContaining("an extension is old")]);
   });
 
-  test("a Postgres that waits for no other node is refused", async () => {
+  test("a server without synchronous standbys is rejected", async () => {
     const { session, settled, wait } = setUp();
     wait(0x10n);
     await session.returns("0/20", "");

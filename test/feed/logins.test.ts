@@ -13,7 +13,7 @@ const addressOf = (port: number, logins = LOGINS) => ({
 });
 
 test.each(Object.entries(ASKS))(
-  "a feed gives no password that Quorate knows to a server that asks for %s",
+  "a stored password is never sent to a server that requests %s",
   async (_what, message) => {
     const { port, heard } = await nosyServer(() => message);
     await expect(connected(addressOf(port), "slot", "sql")).rejects.toThrow(ScramRequired);
@@ -22,18 +22,15 @@ test.each(Object.entries(ASKS))(
   },
 );
 
-test.each(["28P01", "28000", "42501"])(
-  "a role that is refused with %s has the next one stand in for it",
-  async (code) => {
-    const { port, heard } = await nosyServer((startup) =>
-      refusal(startup.includes("quorate_feed") ? code : "57P03", "not you"),
-    );
-    await expect(connected(addressOf(port), "slot", "sql")).rejects.toMatchObject({ code: "57P03" });
-    expect(heard()).toMatch(/user\0quorate_feed\0.*user\0postgres\0/s);
-  },
-);
+test.each(["28P01", "28000", "42501"])("a role rejected with %s falls back to the next role", async (code) => {
+  const { port, heard } = await nosyServer((startup) =>
+    refusal(startup.includes("quorate_feed") ? code : "57P03", "not you"),
+  );
+  await expect(connected(addressOf(port), "slot", "sql")).rejects.toMatchObject({ code: "57P03" });
+  expect(heard()).toMatch(/user\0quorate_feed\0.*user\0postgres\0/s);
+});
 
-test("what is wrong with the server is no reason to try another role", async () => {
+test("a server error does not cause a fallback to another role", async () => {
   const { port, heard } = await nosyServer(() => refusal("57P03", "starting up"));
   await expect(connected(addressOf(port), "slot", "sql")).rejects.toMatchObject({ code: "57P03" });
   expect(heard()).not.toContain("user\0postgres\0");

@@ -9,20 +9,20 @@ const commit: Message = { kind: "commit" };
 
 const transaction = (lsn: bigint, changes: number) => [begin(lsn), ...Array<Message>(changes).fill(change), commit];
 
-/** How many of these messages are handed out. */
+/** Returns how many of `messages` are delivered. */
 function handedOut(shown: Shown, messages: readonly Message[]): number {
   return messages.filter((message) => shown.isNew(message)).length;
 }
 
-describe("what a feed has handed out", () => {
-  test("comes once, although the next leader sends it again", () => {
+describe("delivery tracking", () => {
+  test("a transaction is delivered once even if the next leader resends it", () => {
     const shown = new Shown(0n);
     expect(handedOut(shown, [...transaction(10n, 2), ...transaction(20n, 1)])).toBe(7);
     shown.beginAgain();
     expect(handedOut(shown, [...transaction(10n, 2), ...transaction(20n, 1), ...transaction(30n, 1)])).toBe(3);
   });
 
-  test("goes on inside a transaction, however often the connection breaks there", () => {
+  test("delivery resumes inside a transaction after any number of reconnects", () => {
     const shown = new Shown(0n);
     const messages = transaction(10n, 5);
     expect(handedOut(shown, messages.slice(0, 3))).toBe(3);
@@ -33,24 +33,24 @@ describe("what a feed has handed out", () => {
     expect(shown.isWhole).toBe(true);
   });
 
-  test("is never continued with another transaction: that would be a gap", () => {
+  test("a partial transaction is never continued by another one, which would leave a gap", () => {
     const shown = new Shown(0n);
     handedOut(shown, transaction(10n, 5).slice(0, 3));
     shown.beginAgain();
     expect(() => shown.isNew(begin(20n))).toThrow(expect.objectContaining({ code: "place_lost" }));
   });
 
-  test("is left out up to where the consumer says that it has all", () => {
+  test("transactions up to the consumer's start LSN are skipped", () => {
     expect(handedOut(new Shown(20n), [...transaction(20n, 1), ...transaction(21n, 1)])).toBe(3);
   });
 
-  test("need not come again as far as it is acknowledged and was read", () => {
+  test("the confirmed LSN advances only over transactions that were read and acknowledged", () => {
     const shown = new Shown(0n);
     handedOut(shown, [...transaction(10n, 1), ...transaction(20n, 1), begin(30n)]);
     expect(shown.oldestMs).toBe(10);
     expect(shown.acknowledged(10n)).toBe(10n);
     expect([shown.oldestMs, shown.allAcknowledged]).toEqual([20, false]);
-    // Its commit was not read yet.
+    // The commit of transaction 30 has not been read yet.
     expect(shown.acknowledged(30n)).toBe(20n);
     handedOut(shown, [commit]);
     expect(shown.acknowledged(30n)).toBe(30n);

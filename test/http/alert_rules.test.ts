@@ -7,7 +7,7 @@ import { gaugesText } from "../../src/http/gauges.js";
 import { EventMetrics } from "../../src/telemetry/prometheus.js";
 import { leader } from "./fake_view.js";
 
-/** The rule file as strictly as Prometheus reads it, which refuses unknown keys. */
+/** The schema of a rule file. Like Prometheus, it rejects unknown keys. */
 const rule = z.strictObject({
   alert: z.string().regex(/^Quorate[A-Za-z]+$/),
   expr: z.string(),
@@ -24,7 +24,7 @@ const { groups } = ruleFile.parse(
   parse(readFileSync(new URL("../../deploy/quorate.rules.yml", import.meta.url), "utf8")),
 );
 const rules = groups.flatMap((group) => group.rules);
-/** Series that Prometheus makes itself for each target. */
+/** Series that Prometheus generates for each target. */
 const OF_PROMETHEUS = ["up"];
 
 interface Used {
@@ -33,14 +33,14 @@ interface Used {
   readonly errors: number;
 }
 
-/** Parses an expression with Prometheus' own grammar. */
+/** Parses an expression with the PromQL grammar of Prometheus. */
 function read(expr: string): Used {
   const found = { metrics: [] as string[], labels: [] as string[], errors: 0 };
   parser.parse(expr).iterate({
     enter(node) {
       const text = expr.slice(node.from, node.to);
       if (node.type.isError) found.errors += 1;
-      // The name of a metric, inside a selector.
+      // A metric name inside a selector.
       if (node.name === "Identifier" && node.node.parent?.name === "VectorSelector") found.metrics.push(text);
       if (node.name === "LabelName") found.labels.push(text);
     },
@@ -48,7 +48,7 @@ function read(expr: string): Used {
   return found;
 }
 
-/** Names of all series that a leader serves, with their labels. */
+/** The names of all series that a leader exports, with their labels. */
 const series = new Map<string, Set<string>>();
 
 beforeAll(async () => {
@@ -67,18 +67,18 @@ beforeAll(async () => {
 });
 
 describe("deploy/quorate.rules.yml", () => {
-  test("has twelve alerts, each under a name of its own", () => {
+  test("has twelve alerts with unique names", () => {
     expect(rules).toHaveLength(12);
     expect(new Set(rules.map(({ alert }) => alert)).size).toBe(12);
   });
 
-  test("the parser of expressions reports mistakes", () => {
+  test("the expression parser reports syntax errors", () => {
     expect(read("max by (cluster) (quorate_primary) == ").errors).toBeGreaterThan(0);
     expect(read("sum(rate(a{b='c'}[5m]))")).toEqual({ metrics: ["a"], labels: ["b"], errors: 0 });
   });
 
   test.each(rules.map(({ alert, expr }) => [alert, expr]))(
-    "%s uses only metrics and labels that a sidecar serves",
+    "%s uses only metrics and labels that a sidecar exports",
     (_alert, expr) => {
       const { metrics, labels, errors } = read(expr);
       expect(errors).toBe(0);
@@ -93,7 +93,7 @@ describe("deploy/quorate.rules.yml", () => {
     },
   );
 
-  test("the annotations name only labels that the alert has", () => {
+  test("annotations refer only to labels that the alert has", () => {
     for (const { expr, annotations } of rules) {
       const by = /^(?:max|min|sum) by \(([^)]*)\)/.exec(expr)?.[1]?.split(/,\s*/);
       for (const [, label = ""] of `${annotations.summary} ${annotations.action}`.matchAll(/\$labels\.(\w+)/g))

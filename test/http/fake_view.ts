@@ -4,7 +4,7 @@ import type { NodeStatus } from "../../src/core/messages/nodes.js";
 import { NEVER_PAUSED } from "../../src/core/messages/nodes.js";
 import type { Own, View } from "../../src/http/view.js";
 
-/** The views of n1 and n2 in a cluster of three, as plain values: n1 leads term 3, the others stream. */
+/** View fixtures for n1 and n2 in a cluster of three: n1 leads term 3, and the others are streaming. */
 
 export const STATUS: NodeStatus = {
   ...NOTHING_FOUND,
@@ -101,7 +101,7 @@ const FOLLOWS: Own = {
   },
 };
 
-/** Of a sidecar that has just started. */
+/** The recent history of a sidecar that has just started. */
 export const NOTHING_SEEN = { nowMs: Date.UTC(2026, 0, 2), sights: [], terms: [] };
 
 type Row = Snapshot["nodes"][number];
@@ -194,7 +194,7 @@ export function follower(change: Partial<Own> = {}, cluster: Partial<Snapshot> =
   return view({ ...FOLLOWS, ...change }, cluster);
 }
 
-/** A node that has promised a term and stands still: in recovery, but without a leader. */
+/** A standby that has promised a term and stopped replication: in recovery, but without a leader. */
 export function stillStandby(): View {
   const status: NodeStatus = { ...FOLLOWS.status, role: "none", term: 0n, leader: null, streaming: false };
   return follower({ status }, { leader: null, established: false });

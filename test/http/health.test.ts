@@ -8,7 +8,7 @@ function ok(url: string, view: View): boolean {
   return isHealthy(path, new URLSearchParams(search), view);
 }
 
-/** The endpoints that answer 200. */
+/** Returns the endpoints that respond with 200. */
 function endpoints(view: View): string {
   const all = ["/", "/primary", "/read-write", "/master", "/leader", "/standby-leader", "/replica", "/read-only"];
   const more = ["/health", "/liveness", "/readiness", "/quorum", "/sync", "/async", "/read-only-quorum"];
@@ -16,35 +16,35 @@ function endpoints(view: View): string {
 }
 
 describe("health endpoints", () => {
-  test("of an established leader with its door open", () => {
+  test("of an established leader that accepts clients", () => {
     expect(endpoints(leader())).toBe(
       "/ /primary /read-write /master /leader /read-only /health /liveness /readiness /read-only-quorum",
     );
   });
 
-  test("of a follower that streams", () => {
+  test("of a streaming follower", () => {
     expect(endpoints(follower())).toBe(
       "/replica /read-only /health /liveness /readiness /quorum /sync /read-only-quorum",
     );
   });
 
-  test("of a standby that stands still without a leader: clients may read its old state", () => {
+  test("of a standby without a leader, which still serves stale reads", () => {
     expect(endpoints(stillStandby())).toBe("/replica /read-only /health /liveness /async");
   });
 
   test.each<[string, View, string]>([
-    ["a leader whose door is shut", leader({ doorOpen: false }), "/leader /health /liveness"],
-    ["a leader that is not established, or stops", leader({ leads: false }), "/health /liveness"],
-    ["a leader whose Postgres does not answer", leader({ alive: false }), "/leader /liveness"],
-    ["a follower whose door is shut", follower({ doorOpen: false }), "/health /liveness"],
-    ["a follower whose Postgres does not answer", follower({ alive: false }), "/liveness"],
-    // Its Postgres may still be a primary that is about to be fenced.
+    ["a leader that rejects clients", leader({ doorOpen: false }), "/leader /health /liveness"],
+    ["a leader that is not established or is stopping", leader({ leads: false }), "/health /liveness"],
+    ["a leader whose PostgreSQL is unresponsive", leader({ alive: false }), "/leader /liveness"],
+    ["a follower that rejects clients", follower({ doorOpen: false }), "/health /liveness"],
+    ["a follower whose PostgreSQL is unresponsive", follower({ alive: false }), "/liveness"],
+    // Its PostgreSQL may still be a primary that is about to be fenced.
     ["a former leader that does not follow yet", follower({ standby: false }), "/health /liveness"],
   ])("of %s", (_what, view, expected) => {
     expect(endpoints(view)).toBe(expected);
   });
 
-  test("the label noloadbalance keeps readers from a follower, and nobody from a leader", () => {
+  test("the noloadbalance label excludes a follower from reads, and does not affect a leader", () => {
     const labelled = ({ own }: View, noloadbalance: string) => ({
       status: { ...own.status, facts: { ...own.status.facts, labels: { noloadbalance } } },
     });
@@ -54,14 +54,14 @@ describe("health endpoints", () => {
     expect(endpoints(leader(labelled(leader(), "true")))).toBe(endpoints(leader()));
   });
 
-  test("are found by words in the path, as in Patroni", () => {
+  test("are matched by substring of the path, as in Patroni", () => {
     expect(ok("/replica/", follower())).toBe(true);
     expect(ok("/pg/primary", leader())).toBe(true);
     expect(ok("/nonsense", leader())).toBe(false);
     expect(ok("//", leader())).toBe(false);
   });
 
-  test("?lag= limits the WAL that is not replayed yet; as in Patroni not if it is unreadable, or there is no leader", () => {
+  test("?lag= limits replay lag, and is ignored if invalid or without a leader, as in Patroni", () => {
     expect(ok("/replica?lag=512", follower())).toBe(true);
     expect(ok("/replica?lag=511", follower())).toBe(false);
     expect(ok("/replica?lag=1kB", follower())).toBe(true);
@@ -71,7 +71,7 @@ describe("health endpoints", () => {
     expect(ok("/replica", follower({}, { leader: null }))).toBe(true);
   });
 
-  test("/readiness has a limit of its own, for replayed or for written WAL", () => {
+  test("/readiness has its own lag limit, for replayed or written WAL", () => {
     const behind = (replayed: string) =>
       follower(
         {},
@@ -83,7 +83,7 @@ describe("health endpoints", () => {
     expect(ok("/readiness?lag=16MB", behind("0/4EFFFFF"))).toBe(true);
   });
 
-  test("?replication_state= and ?tag_NAME= count for followers, and not for /primary", () => {
+  test("?replication_state= and ?tag_NAME= apply to followers, but not to /primary", () => {
     expect(ok("/replica?replication_state=streaming", follower())).toBe(true);
     expect(ok("/replica?replication_state=streaming", stillStandby())).toBe(false);
     expect(ok("/replica?tag_zone=a", follower())).toBe(true);
@@ -92,7 +92,7 @@ describe("health endpoints", () => {
     expect(ok("/primary?tag_zone=b", leader())).toBe(true);
   });
 
-  test("sizes as Postgres writes them", () => {
+  test("sizes are parsed with PostgreSQL units", () => {
     expect(["0", "1kB", "2 MB", "1GB", "1B", "x", "", "-1", "1PB"].map(bytesOf)).toEqual([
       ...[0, 1024, 2 * 1024 * 1024, 1024 ** 3, 1, null, null, null, null],
     ]);

@@ -15,7 +15,7 @@ const FACTS: PatroniFacts = {
   times: { startedUnixSeconds: 1_700_000_000.5, replayedUnixSeconds: null, replayPaused: false },
 };
 
-/** Values by name, with those labels that are not on every metric. */
+/** Returns the values by metric name, including only the labels that are not common to all metrics. */
 async function gauges(look: View | Look): Promise<Record<string, number>> {
   const seen: Look = "kind" in look ? look : { kind: "seen", view: look };
   return valuesOf(await gaugesText(seen, FIGURES, OPTIONS));
@@ -37,7 +37,7 @@ function note(mark: string, data: Note["data"] = {}): Note {
 }
 
 describe("gauges", () => {
-  test("of a witness say nothing of a Postgres, since it has none", async () => {
+  test("of a witness omit the PostgreSQL metrics", async () => {
     const { own } = follower();
     const witness = follower({ standby: false, status: { ...own.status, witness: { from: 0x1000000n } } });
     expect(await gauges(witness)).not.toHaveProperty("quorate_postgres_up");
@@ -88,14 +88,14 @@ describe("gauges", () => {
     });
   });
 
-  test("of a follower: gauges that only a leader knows are left out, not zero", async () => {
+  test("of a follower omit the leader-only metrics instead of reporting zero", async () => {
     const values = await gauges(follower());
     expect(values).toMatchObject({ quorate_primary: 0, quorate_replica: 1, quorate_streaming: 1 });
     for (const name of ["quorate_policy_satisfied", "quorate_failures_tolerated", "quorate_quorum_lsn_bytes"])
       expect(values).not.toHaveProperty(name);
   });
 
-  test("a leader whose followers do not stream has no quorum", async () => {
+  test("a leader without streaming followers has no quorum", async () => {
     const alone = [row("n1"), row("n2", { streaming: false }), row("n3", { reachable: false })];
     expect(await gauges(leader({}, { nodes: alone, survives: [] }))).toMatchObject({
       quorate_policy_satisfied: 0,
@@ -106,7 +106,7 @@ describe("gauges", () => {
     expect(await gauges(leader({}, { nodes: elsewhere }))).toMatchObject({ quorate_policy_satisfied: 0 });
   });
 
-  test("a whole zone may fail, but not any two nodes: one is tolerated", async () => {
+  test("one failure is tolerated if a whole zone may fail but not any two nodes", async () => {
     const ids = ["n1", "n2", "n3", "n4", "n5", "n6"];
     const nodes = ids.map((id, i) => row(id, { labels: { zone: "abc".charAt(i / 2) } }));
     const policy = { spread: "zone", at_least: 2 } as const;
@@ -122,12 +122,12 @@ describe("gauges", () => {
     expect(await gauges(leader({}, zones))).toMatchObject({ quorate_failures_tolerated: 1 });
   });
 
-  test("of a lease, if there are leases", async () => {
+  test("of the lease exist only if leases are enabled", async () => {
     expect(await gauges(leader({ leaseLeftMs: 750 }))).toMatchObject({ quorate_lease_seconds: 0.75 });
     expect(await gauges(leader())).not.toHaveProperty("quorate_lease_seconds");
   });
 
-  test("of a sidecar whose loop hangs: only those of its process", async () => {
+  test("of a sidecar with an unresponsive main loop are limited to process metrics", async () => {
     const names = Object.keys(await gauges({ kind: "stuck", reason: "x" })).map((name) => name.split(" ")[0]);
     expect(names).toEqual([
       ...["process_cpu_seconds_total", "quorate_build_info", "quorate_loop_fresh", "process_resident_memory_bytes"],
@@ -136,7 +136,7 @@ describe("gauges", () => {
     expect(await gauges({ kind: "stuck", reason: "x" })).toMatchObject({ quorate_loop_fresh: 0 });
   });
 
-  test("under Patroni's names", async () => {
+  test("are also exported under the names of Patroni", async () => {
     const text = await patroniText(leader(), FACTS);
     expect(text).toContain('patroni_primary{scope="shop",name="n1"} 1');
     expect(valuesOf(text)).toMatchObject({
@@ -166,7 +166,7 @@ describe("gauges", () => {
     });
   });
 
-  test("all of Patroni's names, of which those are left out that a silent Postgres would have to tell", async () => {
+  test("all Patroni metrics exist, except those that need a response from an unresponsive PostgreSQL", async () => {
     const names = async (times: typeof FACTS.times | null) =>
       Object.keys(valuesOf(await patroniText(leader(), { ...FACTS, times }))).sort();
     const all = await names(FACTS.times);
@@ -178,7 +178,7 @@ describe("gauges", () => {
     expect(all.filter((name) => !silent.includes(name))).toEqual(missing);
   });
 
-  test("Patroni's store is the quorum: it was last seen when enough nodes to elect a leader were heard", async () => {
+  test("patroni_dcs_last_seen is the last time that enough nodes for an election were reachable", async () => {
     const seen = async (ages: readonly (number | null)[]) => {
       const nodes = ages.map((age, i) => row(`n${i + 1}`, { seen_age_ms: age }));
       return valuesOf(await patroniText(leader({}, { nodes }), FACTS)).patroni_dcs_last_seen;
@@ -188,7 +188,7 @@ describe("gauges", () => {
     expect(await seen([0, null, null])).toBeUndefined();
   });
 
-  test("the priority of a node that never leads is 0", async () => {
+  test("the priority of a node that is not eligible to lead is 0", async () => {
     const members = ["n1", "n2"].map((id) => ({ id, labels: {}, lead: id === "n2", priority: 5 }));
     const ruleset = { number: [3, 0], decided: true, policy: "majority" as const, cohort: ["n1", "n2"], members };
     const priority = async (of: typeof leader) =>
@@ -213,7 +213,7 @@ const PATRONI_NAMES = [
 ];
 
 describe("counters", () => {
-  test("count notes, elections by result and cause, phases in seconds, and rejoins by method", async () => {
+  test("count log events, elections by result and cause, phase durations, and rejoins by method", async () => {
     const metrics = new EventMetrics({ cluster: "shop", node: "n1" });
     metrics.note(note("recruiting", { first_hand: true }));
     metrics.note(note("chosen", { recruit_ms: 90 }));

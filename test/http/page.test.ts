@@ -31,7 +31,7 @@ function main(view: View): string {
   return page.slice(page.indexOf("<main>"), page.indexOf("</main>"));
 }
 
-describe("the page", () => {
+describe("the status page", () => {
   test("shows the leader, the nodes that may fail, and the state of each node", { tags: ["wording"] }, () => {
     const page = main(leader());
     expect(page).toContain('<span class="state healthy">healthy</span>');
@@ -42,7 +42,7 @@ describe("the page", () => {
     expect(page).toContain('<td class="n">256 B</td>');
   });
 
-  test("shows no Postgres of a witness", { tags: ["wording"] }, () => {
+  test("shows no PostgreSQL state for a witness", { tags: ["wording"] }, () => {
     const page = main(leader({}, { nodes: [row("n1"), row("n3", { role: "witness", wal_from: "0/1000000" })] }));
     expect(page).toContain('<td class="n">witness</td><td class="n">none</td>');
   });
@@ -75,7 +75,7 @@ describe("the page", () => {
     expect(main(leader({}, { leader: null }))).toContain('class="state no_leader"');
   });
 
-  test("marks the leader, and gives each reason a row that needs no scrolling", () => {
+  test("highlights the leader, and shows each reason in a full-width row", () => {
     const away = row("n2", { reachable: false, why_not: "its sidecar is silent" });
     const page = main(leader({}, { nodes: [row("n1"), away] }));
     expect(page).toMatch(/class="leads"><td[^>]*>n1</);
@@ -83,7 +83,7 @@ describe("the page", () => {
     expect(page).toContain('class="why"><td colspan="7"><p>its sidecar is silent</p></td></tr>');
   });
 
-  test("shows troubles and orders that wait, each with what to do", () => {
+  test("shows problems and pending requests, each with its next step", () => {
     const trouble = { code: "hba", text: "a line was refused", next: "write host all all" };
     const order = {
       node: "n1",
@@ -97,7 +97,7 @@ describe("the page", () => {
     expect(page).toMatch(new RegExp(`${order.order}.*${order.waits_for}.*quorate cancel`));
   });
 
-  test("draws who led, who is behind and who may fail, and escapes what they are told", () => {
+  test("draws the leader, lag and fault tolerance charts, and escapes their input", () => {
     const lately = () => ({
       nowMs: at(60),
       sights: [sight(59, "n1", { n1: 0, n2: 10 })],
@@ -134,7 +134,7 @@ describe("the page", () => {
     expect(headers?.["content-security-policy"]).toContain("default-src 'none'");
   });
 
-  test("is at /ui on every node, whatever its role and state", async () => {
+  test("is served at /ui on every node, in any role and state", async () => {
     expect(await get("/ui", follower())).toMatchObject({ status: 200, type: "text/html; charset=utf-8" });
     expect(await get("/ui/", leader({ alive: false }))).toMatchObject({ status: 200 });
     const { status, body } = await get("/ui", STUCK);
@@ -142,7 +142,7 @@ describe("the page", () => {
     expect(body).toContain("the disk &#60;b&#62;hangs");
   });
 
-  test("is at / for a browser, with the code of the health check", async () => {
+  test("is served at / to a browser, with the status code of the health check", async () => {
     expect(await get("/", leader(), BROWSER)).toMatchObject({ status: 200, type: "text/html; charset=utf-8" });
     expect(await get("/", follower(), BROWSER)).toMatchObject({ status: 503, type: "text/html; charset=utf-8" });
     expect(await get("/", STUCK, BROWSER)).toMatchObject({ status: 503, type: "text/html; charset=utf-8" });

@@ -11,7 +11,7 @@ import { leader, row } from "./fake_view.js";
 
 const NAMES = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
 const BROWSER = NAMES.find((name) => spawnSync(name, ["--version"]).status === 0);
-const WHAT = "a real browser shows the page, refreshes it, and asks no other server";
+const WHAT = "a real browser renders and refreshes the page without any other request";
 const WITHIN_MS = 120_000;
 
 test(WHAT, {
@@ -26,13 +26,13 @@ test(WHAT, {
     cluster: "shop",
     version: "0.1.0",
     source: {
-      // From the second look on the page says something else.
+      // The content changes from the second request on.
       look: async () => {
         const nodes = [row("n1"), row("n2", { why_not: pages() > 1 ? "it came later" : null })];
         return { kind: "seen", view: leader({}, { nodes }) };
       },
     },
-    // The browser's clock leaps ahead, and no answer may be one that was kept from the last look.
+    // The browser uses virtual time, so advance the cache's clock to expire the previous response.
     kept: new KeptAnswers({ turns, nowMs: () => 60_000 * pages() }),
     lately: () => ({
       nowMs: at(60),
@@ -66,7 +66,7 @@ test(WHAT, {
     ],
     { timeout: WITHIN_MS, maxBuffer: 64 * 2 ** 20 },
   );
-  // The script that the policy allows has run, and has replaced the part that changed.
+  // The script allowed by the content security policy has run and replaced the changed part.
   expect(stdout).toContain("it came later");
   expect(stdout.match(/class="drawing" width="100%"/g)).toHaveLength(3);
   expect(stderr).not.toMatch(/CONSOLE.*(Content Security Policy|Error)/);

@@ -29,8 +29,8 @@ async function get(url: string, view: View | Look, method = "GET") {
   return { status, type, json: type === "application/json" ? JSON.parse(body) : body };
 }
 
-describe("the answers", () => {
-  test("a health check by GET has a body in Patroni's form", async () => {
+describe("HTTP routes", () => {
+  test("a GET health check has a Patroni-compatible body", async () => {
     const { status, json } = await get("/primary", leader());
     expect(status).toBe(200);
     expect(json).toEqual({
@@ -66,7 +66,7 @@ describe("the answers", () => {
     });
   });
 
-  test("/patroni answers 200 also for a follower whose door is shut", async () => {
+  test("/patroni returns 200 even for a follower that rejects clients", async () => {
     const { status, json } = await get("/patroni", follower({ doorOpen: false }));
     expect(status).toBe(200);
     expect(json).toMatchObject({
@@ -78,7 +78,7 @@ describe("the answers", () => {
     });
   });
 
-  test("a replica whose copy counts has the key quorum_standby, and a paused node the key pause", async () => {
+  test("a synchronous standby has the key quorum_standby, and a paused node the key pause", async () => {
     const { ruleset } = CLUSTER;
     const without = ruleset === null ? null : { ...ruleset, cohort: ["n1", "n3"] };
     expect((await get("/replica", follower())).json).toMatchObject({ quorum_standby: true });
@@ -87,23 +87,23 @@ describe("the answers", () => {
     expect((await get("/patroni", leader({}, { paused: true }))).json).toMatchObject({ pause: true });
   });
 
-  test("the state of a Postgres that does not answer is unknown, not running", async () => {
+  test("the state of an unresponsive PostgreSQL is unknown", async () => {
     expect((await get("/patroni", leader({ alive: false }))).json).toMatchObject({
       state: "unknown",
       role: "uninitialized",
     });
   });
 
-  test("/patroni of a witness tells of no Postgres that runs, and /health is well for the check of its container", async () => {
+  test("a witness reports no running PostgreSQL, but /health returns 200 for container checks", async () => {
     const { own } = follower();
     const witness = follower({ standby: false, status: { ...own.status, witness: { from: 0x1000000n } } });
     const { status, json } = await get("/health", witness);
     expect([status, json]).toEqual([200, expect.objectContaining({ state: "unknown", role: "uninitialized" })]);
   });
 
-  test("/config changes with the rules, the settings and a pause, and not with the leader or the order of a file", async () => {
+  test("/config changes with the ruleset, settings and pause, but not with the leader or key order", async () => {
     const { ruleset } = CLUSTER;
-    if (ruleset === null) throw new Error("the cluster of this test has rules");
+    if (ruleset === null) throw new Error("the fixture has no ruleset");
     const text = async (view: View, settings: Record<string, string> = { work_mem: "7MB", jit: "off" }) =>
       (await answer({ method: "GET", url: "/config" }, { ...options(view), shownSettings: () => settings })).body;
     const first = await text(leader());
@@ -120,7 +120,7 @@ describe("the answers", () => {
     expect((await get("/config", leader({}, { ruleset: null }))).status).toBe(503);
   });
 
-  test("/cluster names no witness, since tools connect to each member", async () => {
+  test("/cluster omits witnesses, because tools connect to every listed member", async () => {
     const nodes = [row("n1"), row("n2"), row("n3", { role: "witness", wal_from: "0/1000000" })];
     const { json } = await get("/cluster", leader({}, { nodes }));
     expect(json).toMatchObject({ members: [{ name: "n1" }, { name: "n2" }] });
@@ -177,7 +177,7 @@ describe("the answers", () => {
     });
   });
 
-  test("is healthy for check_patroni, which takes `streaming` for a good replica from version 3.0.4 on", async () => {
+  test("is healthy for check_patroni, which expects the replica state `streaming` since 3.0.4", async () => {
     const { patroni } = (await get("/patroni", leader())).json as { patroni: { version: string } };
     const [major = 0, minor = 0, patch = 0] = patroni.version.split(".", 3).map(Number);
     const detailed = major * 1e6 + minor * 1e3 + patch >= 3_000_004;
@@ -190,7 +190,7 @@ describe("the answers", () => {
     expect(healthy.length).toBe(3);
   });
 
-  test("/history: the end of each timeline, and the leader of the next one if it is known", async () => {
+  test("/history lists the end of each timeline, and the next leader if known", async () => {
     expect((await get("/history", leader())).json).toEqual([
       [1, 0x2000000, "term 2 began"],
       [2, 0x3000000, "n2 says that it leads no more", "2026-01-02T03:04:05.678Z", "n1"],
@@ -198,7 +198,7 @@ describe("the answers", () => {
     expect((await get("/history", leader({ history: null }))).json).toEqual([]);
   });
 
-  test("a sidecar whose loop hangs answers 503 to every health check", async () => {
+  test("a sidecar with an unresponsive main loop returns 503 for every health check", async () => {
     for (const path of ["/", "/primary", "/replica", "/health", "/liveness", "/readiness", "/cluster", "/history"])
       expect([path, (await get(path, STUCK)).status]).toEqual([path, 503]);
     const { status, json } = await get("/patroni", STUCK);
@@ -211,13 +211,13 @@ describe("the answers", () => {
     });
   });
 
-  test("/metrics, under our names and under Patroni's", async () => {
+  test("/metrics serves native and Patroni-compatible names", async () => {
     expect((await get("/metrics", leader())).json).toBe("seen null");
     expect((await get("/metrics?compat=patroni", leader())).json).toBe("seen patroni");
     expect(await get("/metrics", STUCK)).toMatchObject({ status: 200, json: "stuck null" });
   });
 
-  test("HEAD and OPTIONS have the code of GET; methods that change something are refused", async () => {
+  test("HEAD and OPTIONS return the status code of GET, and modifying methods are rejected", async () => {
     for (const method of ["HEAD", "OPTIONS"]) {
       expect((await get("/primary", leader(), method)).status).toBe(200);
       expect((await get("/primary", follower(), method)).status).toBe(503);
@@ -227,7 +227,7 @@ describe("the answers", () => {
       expect((await get("/switchover", leader(), method)).status).toBe(405);
   });
 
-  test("a request target that is not a path is answered like an unknown path", async () => {
+  test("a request target that is not a path is treated as an unknown path", async () => {
     for (const url of ["*", "//", "http://[", "/%zz", "/a?%", ""]) expect((await get(url, leader())).status).toBe(503);
   });
 });

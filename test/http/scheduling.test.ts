@@ -7,7 +7,7 @@ import { follower, leader, NOTHING_SEEN } from "./fake_view.js";
 const KEPT = ["/metrics", "/metrics?compat=patroni", "/ui", "/cluster", "/config", "/history"];
 const LIVE = ["/", "/primary", "/replica", "/leader", "/health", "/readiness", "/patroni"];
 
-/** A node whose looks and queries are counted, and whose clock stands still until a test turns it. */
+/** Creates a node that counts its polls and queries, with a clock that the test advances. */
 function counted() {
   const node = { nowMs: 0, looks: 0, queries: 0, view: leader() as View, fails: false };
   const options: RouteOptions = {
@@ -34,8 +34,8 @@ function counted() {
   return { node, get: (url: string, accept = "") => answer({ method: "GET", url, accept }, options) };
 }
 
-describe("answers that are kept for a moment", () => {
-  test.each(KEPT)("%s is rendered once for a hundred clients, and again a moment later", async (url) => {
+describe("response caching", () => {
+  test.each(KEPT)("%s is rendered once for 100 clients, and again after the cache expires", async (url) => {
     const { node, get } = counted();
     const answers = await Promise.all(Array.from({ length: 100 }, () => get(url)));
     expect(new Set(answers).size).toBe(1);
@@ -47,7 +47,7 @@ describe("answers that are kept for a moment", () => {
     expect(node.queries).toBe(url === "/history" ? 2 : 0);
   });
 
-  test.each(LIVE)("%s tells what holds now", async (url) => {
+  test.each(LIVE)("%s is never cached", async (url) => {
     const { node, get } = counted();
     const before = await get(url);
     node.view = follower({ alive: false, doorOpen: false, standby: false });
@@ -57,14 +57,14 @@ describe("answers that are kept for a moment", () => {
     if (url !== "/patroni") expect(after.status).toBe(503);
   });
 
-  test("a browser at / gets a kept page with the code that holds now", async () => {
+  test("a browser at / gets the cached page with the current status code", async () => {
     const { node, get } = counted();
     expect((await get("/", "text/html")).status).toBe(200);
     node.view = leader({ leads: false });
     expect((await get("/", "text/html")).status).toBe(503);
   });
 
-  test("an error is not kept", async () => {
+  test("an error is not cached", async () => {
     const { node, get } = counted();
     node.fails = true;
     await expect(get("/metrics")).rejects.toThrow("planted");

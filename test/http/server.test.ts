@@ -49,7 +49,7 @@ function client(port: number): { socket: Socket; text: () => string; closed: Pro
   socket.on("data", (chunk) => {
     text += chunk.toString();
   });
-  // The server may end the connection by a reset.
+  // The server may reset the connection.
   socket.on("error", () => undefined);
   const closed = new Promise<void>((resolve) => socket.once("close", () => resolve()));
   open.push({ close: () => socket.destroy() });
@@ -59,37 +59,40 @@ function client(port: number): { socket: Socket; text: () => string; closed: Pro
 async function until(what: string, condition: () => boolean): Promise<void> {
   const deadline = performance.now() + DEADLINE_MS;
   while (!condition()) {
-    if (performance.now() > deadline) throw new Error(`${what}: not within ${DEADLINE_MS} ms`);
+    if (performance.now() > deadline) throw new Error(`timed out after ${DEADLINE_MS} ms waiting for ${what}`);
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
 }
 
 function within<T>(what: string, promise: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error(`${what}: not within ${DEADLINE_MS} ms`)), DEADLINE_MS);
+    const timer = setTimeout(
+      () => reject(new Error(`timed out after ${DEADLINE_MS} ms waiting for ${what}`)),
+      DEADLINE_MS,
+    );
     promise.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }
 
-/** Sends a check as HAProxy's `option httpchk METHOD /path` does, and returns the status line, which HAProxy looks at. */
+/** Sends a check like HAProxy's `option httpchk METHOD /path`, and returns the status line, which HAProxy evaluates. */
 async function check(port: number, line: string): Promise<string> {
   const { socket, text, closed } = client(port);
   socket.write(`${line} HTTP/1.0\r\n\r\n`);
-  await within("the answer to a check", closed);
+  await within("the response to a health check", closed);
   return text().split("\r\n")[0] ?? "";
 }
 
 describe("the HTTP server", () => {
-  test("all addresses are those of IPv4, too, whether or not the kernel has IPv6", async () => {
+  test("listening on :: accepts IPv4 clients, with or without IPv6 in the kernel", async () => {
     const { server, said } = serverOf(undefined, undefined, 0, "::");
     await server.start();
     expect(said).toEqual([]);
     const { socket, text } = client(server.port ?? 0);
     socket.write("GET / HTTP/1.1\r\n\r\n");
-    await until("an answer", () => text().startsWith("HTTP/1.1 200"));
+    await until("a response", () => text().startsWith("HTTP/1.1 200"));
   });
 
-  test("answers HAProxy's checks", async () => {
+  test("responds to HAProxy health checks", async () => {
     const seen: Request[] = [];
     const { port } = await started((request) => {
       seen.push(request);
@@ -103,67 +106,67 @@ describe("the HTTP server", () => {
     ]);
   });
 
-  test("HEAD and OPTIONS get no body, and the connection takes another request", async () => {
+  test("HEAD and OPTIONS responses have no body, and the connection stays usable", async () => {
     const { port } = await started();
     const { socket, text } = client(port);
     socket.write(
       "OPTIONS / HTTP/1.1\r\nHost: x\r\n\r\nHEAD / HTTP/1.1\r\nHost: x\r\n\r\nGET / HTTP/1.1\r\nHost: x\r\n\r\n",
     );
-    await until("three answers", () => text().includes('{"a":1}'));
+    await until("three responses", () => text().includes('{"a":1}'));
     expect(text().match(/HTTP\/1\.1 200 OK/g)).toHaveLength(3);
     expect(text().match(/content-length: 0/g)).toHaveLength(2);
     expect(text().match(/\{"a":1\}/g)).toHaveLength(1);
   });
 
-  test("disconnects a client that sends nothing, or never ends its headers", async () => {
+  test("disconnects a client that sends nothing or never completes its headers", async () => {
     const { port } = await started();
     const mute = client(port);
     const slow = client(port);
     slow.socket.write("GET / HTTP/1.1\r\nHost: x\r\n");
     const drip = setInterval(() => slow.socket.write("X-A: b\r\n"), 10);
     open.push({ close: () => clearInterval(drip) });
-    await within("the mute one", mute.closed);
-    await within("the slow one", slow.closed);
+    await within("the client that sends nothing to be disconnected", mute.closed);
+    await within("the slow client to be disconnected", slow.closed);
     expect(slow.text()).not.toContain("200 OK");
   });
 
-  test("closes a connection that is idle, or that has had its number of requests", async () => {
+  test("closes a connection that is idle or has reached the request limit", async () => {
     const { port } = await started(undefined, { ...QUICK, requestsPerConnection: 2 });
     const idle = client(port);
     idle.socket.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
-    await within("the idle one", idle.closed);
+    await within("the idle connection to close", idle.closed);
     expect(idle.text()).toContain("200 OK");
     const busy = client(port);
     for (let i = 0; i < 5; i++) busy.socket.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
-    await within("the busy one", busy.closed);
+    await within("the busy connection to close", busy.closed);
     expect(busy.text().match(/200 OK/g)).toHaveLength(2);
   });
 
-  test("disconnects a client that does not read its answer", async () => {
+  test("disconnects a client that does not read its response", async () => {
     const big = { ...OK, body: "x".repeat(64 * 1024 * 1024) };
     const { port } = await started(() => Promise.resolve(big));
     const lazy = client(port);
     lazy.socket.pause();
     lazy.socket.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
-    await until("the server to have closed it", () => {
+    await until("the server to close the connection", () => {
       lazy.socket.write("x");
       return lazy.socket.destroyed;
     });
   });
 
-  test("when all connections are taken, the one that was answered the longest ago makes room for a check", async () => {
+  test("at the connection limit, closes the least recently served connection", async () => {
     const { port } = await started(undefined, { connectionsMax: 3, requestMs: 60_000, answerMs: 60_000 });
     const [first, second, third] = [client(port), client(port), client(port)];
     for (const { socket, text } of [second, first, third]) {
       socket.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
-      await until("an answer", () => text().includes("200 OK"));
+      await until("a response", () => text().includes("200 OK"));
     }
     expect(await check(port, "OPTIONS /primary")).toBe("HTTP/1.1 200 OK");
-    await within("the one answered first", second.closed);
+    await within("the least recently served connection to close", second.closed);
     expect([first.socket.destroyed, third.socket.destroyed]).toEqual([false, false]);
   });
 
-  test("answers pipelined requests one after the other, each in a turn of its own", async () => {
+  test("handles pipelined requests sequentially, one per event loop iteration", async () => {
     const requests = 90;
     let answering = 0;
     let turns = 0;
@@ -183,7 +186,7 @@ describe("the HTTP server", () => {
     });
     const { socket, text } = client(port);
     socket.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n".repeat(requests));
-    await until("all answers", () => text().match(/200 OK/g)?.length === requests);
+    await until("all responses", () => text().match(/200 OK/g)?.length === requests);
     expect(seenTurns.size).toBe(requests);
   });
 
@@ -223,7 +226,7 @@ describe("the HTTP server", () => {
     expect([...text().matchAll(/HTTP\/1\.1 (\d+)/g)].map(([, status]) => Number(status))).toEqual(statuses);
   });
 
-  test("takes no second request in the same turn, from however many clients", async () => {
+  test("handles at most one request per event loop iteration across all clients", async () => {
     const clients = 20;
     const turns = new Set<object>();
     let turn = {};
@@ -240,19 +243,19 @@ describe("the HTTP server", () => {
     expect(turns.size).toBe(clients);
   });
 
-  test("a client that ends its side after the request gets its answer; a body ends the connection", async () => {
+  test("responds to a half-closed client, and closes the connection after a request with a body", async () => {
     const { port } = await started();
     const half = client(port);
     half.socket.end("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
-    await within("the half-closed one", half.closed);
+    await within("the half-closed connection to close", half.closed);
     expect(half.text()).toContain('{"a":1}');
     const smuggler = client(port);
     smuggler.socket.write("GET / HTTP/1.1\r\nContent-Length: 18\r\n\r\nGET / HTTP/1.1\r\n\r\n");
-    await within("the one with a body", smuggler.closed);
+    await within("the connection with a request body to close", smuggler.closed);
     expect(smuggler.text().match(/200 OK/g)).toHaveLength(1);
   });
 
-  test("refuses headers that are too long, and bytes that are not HTTP", async () => {
+  test("rejects oversized headers and input that is not HTTP", async () => {
     const { port } = await started();
     const huge = client(port);
     huge.socket.write(`GET / HTTP/1.1\r\nHost: x\r\nX: ${"a".repeat(20_000)}\r\n\r\n`);
@@ -264,7 +267,7 @@ describe("the HTTP server", () => {
     expect(await check(port, "HEAD /")).toBe("HTTP/1.1 200 OK");
   });
 
-  test("an error in our code is a 500 and a line in the log, and the next request is answered", async () => {
+  test("an internal error is logged and returns 500, and the next request succeeds", async () => {
     let times = 0;
     const { port, said } = await started(() =>
       times++ === 0 ? Promise.reject(new Error("planted")) : Promise.resolve(OK),
@@ -274,7 +277,7 @@ describe("the HTTP server", () => {
     expect(await check(port, "GET /")).toBe("HTTP/1.1 200 OK");
   });
 
-  test("a connection that the system cannot accept is logged, and the server goes on", async () => {
+  test("an accept error is logged and the server keeps running", async () => {
     const { server, said } = serverOf();
     await server.start();
     const { server: inner } = server as unknown as { server: { emit(name: string, error: Error): boolean } };
@@ -283,7 +286,7 @@ describe("the HTTP server", () => {
     expect(await check(server.port ?? 0, "HEAD /")).toBe("HTTP/1.1 200 OK");
   });
 
-  test("a port that is taken is logged once, and served as soon as it is free", async () => {
+  test("a port in use is logged once, and bound as soon as it is free", async () => {
     const other = createTcpServer();
     await new Promise<void>((resolve) => other.listen({ host: HOST, port: 0 }, resolve));
     const address = other.address();
@@ -292,14 +295,14 @@ describe("the HTTP server", () => {
     await server.start();
     expect(server.port).toBeNull();
     expect(said).toEqual([expect.stringMatching(/EADDRINUSE.*127.0.0.1/)]);
-    // Node warns of a leak at the eleventh listener. Patroni may keep the port for hours.
+    // Node.js warns about a leak at the eleventh listener, and Patroni may hold the port for hours.
     const warned = vi.spyOn(process, "emitWarning");
     const tries = vi.spyOn(server, "start");
-    await until("twelve more tries", () => tries.mock.calls.length >= 12);
+    await until("twelve more attempts", () => tries.mock.calls.length >= 12);
     expect(warned).not.toHaveBeenCalled();
     warned.mockRestore();
     await new Promise<void>((resolve) => other.close(() => resolve()));
-    await until("it to listen", () => server.port === port);
+    await until("the server to listen", () => server.port === port);
     expect(await check(port, "HEAD /")).toBe("HTTP/1.1 200 OK");
     expect(said).toHaveLength(2);
   });

@@ -14,7 +14,7 @@ function stateOf(change: Partial<Volatile>, postgres: Partial<Volatile["postgres
   return { ...state, volatile: { ...volatile, ...change, postgres: { ...volatile.postgres, ...postgres } } };
 }
 
-/** Only the parts that the view reads. */
+/** Contains only the fields that the view reads. */
 function leading(stage: Leading["stage"], term = 3n): Leading {
   const parts: Partial<Leading> = {
     term,
@@ -42,10 +42,10 @@ const STILL = {
 };
 const DIALLED = { leader: "n2", term: 3n, dialledMs: 0, streamsSinceMs: null };
 
-/** The clients that may be sent to the node: w for writers, r for readers. */
+/** Returns which clients may be routed to the node: w for writers, r for readers. */
 function serves(state: State, observedAgoMs = 0): string {
   const { own } = viewOf(state, { nowMs: state.volatile.nowMs, observedAgoMs }, () => {
-    throw new Error("not asked for");
+    throw new Error("unexpected call of the cluster snapshot");
   });
   return `${servesWrites(own) ? "w" : "-"}${servesReads(own) ? "r" : "-"}`;
 }
@@ -62,12 +62,12 @@ function peer(status: Partial<NodeStatus>): Peer {
   };
 }
 
-describe("the clients that may be sent to a node, by the state of its core", () => {
+describe("client routing by core state", () => {
   test.each(["promoting", "writing", "establishing", "established"] as const)("a leader that is %s", (stage) => {
     expect(serves(stateOf({ leading: leading(stage) }, UP))).toBe(stage === "established" ? "w-" : "--");
   });
 
-  test("an established leader whose door is shut, or whose Postgres is gone or silent", () => {
+  test("an established leader that rejects clients, or whose PostgreSQL is stopped or unresponsive", () => {
     const office = { leading: leading("established") };
     expect(serves(stateOf(office, { ...UP, door: "shut" }))).toBe("--");
     expect(serves(stateOf(office, { ...UP, process: "stopped" }))).toBe("--");
@@ -75,7 +75,7 @@ describe("the clients that may be sent to a node, by the state of its core", () 
     expect(serves(stateOf({ ...office, stopping: true }, UP))).toBe("--");
   });
 
-  test("a leader whose door is about to be shut for another one", () => {
+  test("a leader that is about to reject clients for a switchover", () => {
     const office = { leading: leading("established") };
     const order = (stage: LeaderTransfer["stage"]): Partial<Volatile> => ({
       leaderTransfer: {
@@ -96,7 +96,7 @@ describe("the clients that may be sent to a node, by the state of its core", () 
     expect(serves(stateOf({ ...office, ...order("draining") }, UP))).toBe("--");
   });
 
-  test("an established leader that has heard of a leader of a higher term", () => {
+  test("an established leader that has observed a leader of a higher term", () => {
     const known = (term: bigint) => ({
       leading: leading("established"),
       peers: { n2: peer({ role: "leader", term }) },
@@ -105,14 +105,14 @@ describe("the clients that may be sent to a node, by the state of its core", () 
     expect(serves(stateOf(known(4n), UP))).toBe("--");
   });
 
-  test("a witness, which is no standby", () => {
+  test("a witness is not a standby", () => {
     const { config, ...state } = stateOf({}, { ...UP, receiver: DIALLED });
     const moment = { nowMs: 0, observedAgoMs: 0 };
     const seen = (witness: boolean) => viewOf({ ...state, config: { ...config, witness } }, moment, () => CLUSTER).own;
     expect([seen(false).standby, seen(true).standby]).toEqual([true, false]);
   });
 
-  test("a standby that follows or stands still; not a node whose Postgres may still be a primary", () => {
+  test("a standby serves reads with or without an upstream, but a possible primary does not", () => {
     expect(serves(stateOf({}, { ...UP, receiver: DIALLED }))).toBe("-r");
     expect(serves(stateOf({}, { ...UP, finalPosition: STILL }))).toBe("-r");
     expect(serves(stateOf({}, UP))).toBe("--");

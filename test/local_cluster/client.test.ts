@@ -3,7 +3,7 @@ import { outcomeOfError, voidsAcknowledgement } from "../../src/local_cluster/cl
 
 const serverError = (severity: string, code: string) => Object.assign(new Error("said so"), { severity, code });
 
-test("only an ERROR of the server is a refusal; the end of the connection leaves the outcome unknown", () => {
+test("only a server ERROR counts as refused, and a lost connection leaves the outcome unknown", () => {
   expect(outcomeOfError(serverError("ERROR", "25006"))).toBe("refused");
   expect(outcomeOfError(serverError("FATAL", "57P01"))).toBe("unknown");
   expect(outcomeOfError(serverError("PANIC", "53100"))).toBe("unknown");
@@ -11,7 +11,7 @@ test("only an ERROR of the server is a refusal; the end of the connection leaves
   expect(outcomeOfError(undefined)).toBe("unknown");
 });
 
-test("a cancelled wait for the quorum takes the acknowledgement back", () => {
+test("a cancelled wait for the quorum voids the acknowledgement", () => {
   expect(voidsAcknowledgement({ severity: "WARNING", code: "01000" })).toBe(true);
   expect(voidsAcknowledgement({ severity: "WARNING", code: "57P01" })).toBe(true);
   expect(voidsAcknowledgement({ severity: "NOTICE", code: "00000" })).toBe(false);

@@ -5,10 +5,11 @@ import { endDemo } from "../../src/local_cluster/ending.js";
 import { findHome, makeHome, removeHome } from "../../src/local_cluster/home.js";
 import { tempDir } from "../temp_dir.js";
 
-describe("home", () => {
-  test("is made in the given directory, found again, and removed without a trace", async () => {
+describe("the cluster directory", () => {
+  test("is created at the given path, found again, and removed completely", async () => {
     const parent = await tempDir();
-    // If root runs the test, Postgres' user must be able to enter; the temporary directory of a test is closed.
+    // When the test runs as root, the PostgreSQL user must be able to traverse the otherwise private temporary
+    // directory.
     await chmod(parent, 0o711);
     const dir = join(parent, "a", "demo");
     const home = await makeHome(dir);
@@ -26,14 +27,14 @@ describe("home", () => {
     }
   });
 
-  test("refuses a directory that is not empty, and leaves it as it was", async () => {
+  test("refuses a directory that is not empty, and leaves it unchanged", async () => {
     const dir = await tempDir();
     await writeFile(join(dir, "thesis.txt"), "years of work");
     await expect(makeHome(dir)).rejects.toMatchObject({ code: "directory_not_empty" });
     expect(await readdir(dir)).toEqual(["thesis.txt"]);
   });
 
-  test("is not found in a directory that no demo made, so nothing there is stopped or removed", async () => {
+  test("is not found in a directory that the demo did not create, so nothing is stopped or removed", async () => {
     const dir = await tempDir();
     await mkdir(join(dir, "n1"));
     await expect(findHome(dir)).rejects.toMatchObject({ code: "not_a_demo_directory" });

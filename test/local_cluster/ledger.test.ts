@@ -6,7 +6,7 @@ import { Ledger, parseLedger } from "../../src/local_cluster/ledger.js";
 import { tempDir } from "../temp_dir.js";
 
 describe("ledger", () => {
-  test("every outcome is a line of the file, and counted", async () => {
+  test("every outcome is written as one line and counted", async () => {
     const path = join(await tempDir(), "ledger.jsonl");
     const ledger = new Ledger(path);
     ledger.record(1, "acked", 1000.12345);
@@ -24,7 +24,7 @@ describe("ledger", () => {
     ]);
   });
 
-  test("a ledger that cannot be written fails the demo: a verdict from half of it would be wrong", async () => {
+  test("a write error fails the demo, because a partial ledger would give a wrong result", async () => {
     const ledger = new Ledger(join(await tempDir(), "no", "such", "folder"));
     ledger.record(1, "acked", 1);
     await expect(ledger.close()).rejects.toThrow(/ENOENT/);

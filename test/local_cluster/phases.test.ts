@@ -10,7 +10,7 @@ function statusWith(...phases: readonly (object | null)[]): DemoStatus {
 }
 
 describe("phases", () => {
-  test("come from the coordinator and the leader of the same term, each its own part", () => {
+  test("are merged from the coordinator and the leader of the same term", () => {
     const coordinator = { ...NONE, term: 3, started_unix_ms: 1000, recruit_ms: 20 };
     const leader = { ...NONE, term: 3, started_unix_ms: 1020, promote_ms: 30, establish_ms: 10 };
     const older = { ...NONE, term: 2, started_unix_ms: 5, recruit_ms: 900, promote_ms: 900 };
@@ -28,7 +28,7 @@ describe("phases", () => {
     expect(mergePhases(statusWith(), 3)).toBeNull();
   });
 
-  test("the last one contains the rest of the outage, until the first acknowledgement", () => {
+  test("the last phase covers the rest of the outage, up to the first acknowledgement", () => {
     const phases = { started_unix_ms: 1010, recruit_ms: 20, promote_ms: 30 };
     expect(cutOutage(1000, 100, phases)).toEqual({ detect_ms: 10, recruit_ms: 20, promote_ms: 30, establish_ms: 40 });
   });

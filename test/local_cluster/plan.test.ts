@@ -31,13 +31,13 @@ describe("plan", () => {
     expect(parsePolicy(text)).toEqual(policy);
   });
 
-  test("a witness is said to have no Postgres of its own", { tags: ["wording"] }, async () => {
+  test("the startup message distinguishes a witness from nodes with PostgreSQL", { tags: ["wording"] }, async () => {
     const nodes = planNodes(homeAt(await tempDir()), 3, [1, 2, 3, 4, 5, 6, 7, 8, 9]);
     expect(startingText(nodes)).toMatch(/^starting 3 sidecars, each with a Postgres of its own: n1 .*, n2 .*, n3 on/);
     expect(startingText(lastIsWitness(nodes))).toMatch(/n1 .* and n2 .*, each with a Postgres of its own, and n3, a w/);
   });
 
-  test("the written configuration is accepted, and has the planned values", async () => {
+  test("the generated configuration is valid and has the planned values", async () => {
     const home = homeAt(await tempDir());
     const nodes = planNodes(home, 3, await freePorts(portsNeeded(3)));
     const plan: ClusterPlan = {
@@ -54,7 +54,7 @@ describe("plan", () => {
     if (loaded.kind === "refused") throw new Error(JSON.stringify(loaded.problems));
     expect(loaded.warnings).toEqual([]);
     expect(loaded.config.policy).toEqual({ at_least: 2 });
-    expect(loaded.config.declaredNew, "it looks for no data of another demo").toBe(true);
+    expect(loaded.config.declaredNew, "data of other demos is not searched for").toBe(true);
     expect(loaded.config.nodes.map(({ id, port, postgres, data_dir }) => [id, port, postgres.port, data_dir])).toEqual(
       nodes.map(({ id, port, pgPort, dataDir }) => [id, port, pgPort, dataDir]),
     );
@@ -62,7 +62,7 @@ describe("plan", () => {
     expect(configText({ ...plan, password: null })).toContain("host all all 127.0.0.1/32 trust");
   });
 
-  test("copies in two zones: the nodes are spread over three", async () => {
+  test("a two-zone policy spreads the nodes over three zones", async () => {
     const home = homeAt(await tempDir());
     const policy = { spread: "zone", at_least: 2 };
     const nodes = planNodes(home, 5, await freePorts(portsNeeded(5)), policy);
@@ -81,20 +81,20 @@ describe("plan", () => {
     expect(loaded.config.nodes.map(({ labels }) => labels.zone)).toEqual(["a", "b", "c", "a", "b"]);
   });
 
-  test("the free ports are all different", async () => {
+  test("the free ports are distinct", async () => {
     const ports = await freePorts(21);
     expect(new Set(ports).size).toBe(21);
     for (const port of ports) expect(port).toBeGreaterThan(1024);
   });
 
-  test("a port is not handed out again while nothing listens on it", async () => {
-    // Without reservations, 250 draws from 22,000 ports repeat one in three of four runs.
+  test("a reserved port is not returned again before anything listens on it", async () => {
+    // Without reservations, 250 draws from 22,000 ports contain a duplicate in three of four runs.
     const ports = (await Promise.all(Array.from({ length: 50 }, () => freePorts(5)))).flat();
     expect(new Set(ports).size).toBe(250);
   });
 });
 
-test("the table of shared memory", () => {
+test("parses the table of shared memory segments", () => {
   const table = `       key      shmid perms                  size  cpid  lpid nattch   uid   gid
    2206255     327724   600                    56 18566 18566      1   101   104
 `;

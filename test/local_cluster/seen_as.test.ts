@@ -7,7 +7,7 @@ import { NEEDS_ROOT } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";
 
 const run = promisify(execFile);
-/** The user `nobody` of most systems. Any user but root would do. */
+/** The user `nobody` on most systems. Any user other than root would work. */
 const NOBODY = { uid: 65534, gid: 65534 };
 const MODULE = new URL("../../src/local_cluster/proc_files.ts", import.meta.url).href;
 const PROGRAM = `
@@ -20,7 +20,7 @@ describe("processes of another user", NEEDS_ROOT, () => {
   let child: ChildProcess | undefined;
   afterEach(() => child?.kill("SIGKILL"));
 
-  it("are seen as that user sees them, also by a root without CAP_SYS_PTRACE", async () => {
+  it("are inspected as their owner, even if root lacks CAP_SYS_PTRACE", async () => {
     const dir = await realpath(await tempDir());
     await chmod(dir, 0o755);
     const env = { QUORATE_DEMO_HOME: dir, QUORATE_SUPERUSER_PASSWORD: "secret", OTHER: "x" };

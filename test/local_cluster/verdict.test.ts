@@ -6,8 +6,8 @@ function told(numbers: Partial<Record<Outcome, readonly number[]>>) {
   return { get: (outcome: Outcome) => numbers[outcome] ?? [] };
 }
 
-describe("verdict", () => {
-  test("acknowledged rows on every node, unknown ones on some: clean", () => {
+describe("verification of the ledger", () => {
+  test("passes if every node has all acknowledged rows, regardless of unknown outcomes", () => {
     const nodes = [
       { id: "n1", rows: [1, 2, 3] },
       { id: "n2", rows: [3, 2, 1] },
@@ -25,7 +25,7 @@ describe("verdict", () => {
     expect(isClean(verdict)).toBe(true);
   });
 
-  test("a row that one node alone lacks is lost, and counted once", () => {
+  test("a row that is missing on any node is lost, and counted once", () => {
     const nodes = [
       { id: "n1", rows: [1, 2] },
       { id: "n2", rows: [1] },
@@ -35,19 +35,19 @@ describe("verdict", () => {
     expect([...missing([1, 2], nodes)]).toEqual([2]);
   });
 
-  test("a number that is there twice is duplicated", () => {
+  test("a row that exists twice is duplicated", () => {
     const verdict = judge(told({ acked: [1] }), [{ id: "n1", rows: [1, 1] }]);
     expect(verdict).toMatchObject({ lost: 0, duplicated: 1, phantom: 0 });
     expect(isClean(verdict)).toBe(false);
   });
 
-  test("a refused row that is there is a phantom", () => {
+  test("a refused row that exists is a phantom", () => {
     const verdict = judge(told({ refused: [7] }), [{ id: "n1", rows: [7] }]);
     expect(verdict).toMatchObject({ lost: 0, duplicated: 0, phantom: 1 });
     expect(isClean(verdict)).toBe(false);
   });
 
-  test("without a node that was read: not clean", () => {
+  test("fails if no node was read", () => {
     expect(isClean(judge(told({}), []))).toBe(false);
   });
 });

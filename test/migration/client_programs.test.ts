@@ -10,11 +10,11 @@ test.each([
   ["postgresql://admin@a:5432/?password=secret&options=-c%20a%3Db", "postgresql://admin@a:5432/?options=-c%20a%3Db"],
   ["postgresql://a:5432/?p%61ssword=secret&sslpassword=secret", "postgresql://a:5432/"],
   ["postgresql://a:5432?application_name=me@home", "postgresql://a:5432?application_name=me@home"],
-])("the arguments of a client program get %s without its password", (uri, expected) => {
+])("the password is removed from %s before it is passed as an argument", (uri, expected) => {
   expect(withoutPassword(uri)).toBe(expected);
 });
 
-test("pg_dump gets the password through its environment, and its output counts only with exit code 0", async () => {
+test("pg_dump receives the password in its environment, and its output is used only on exit code 0", async () => {
   const directory = await tempDir();
   const program = join(directory, "pg_dump");
   await writeFile(program, `#!/bin/sh\necho "$PGPASSWORD $*" > "${program}.seen"; echo partial; exit 2\n`);

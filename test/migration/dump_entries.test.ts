@@ -23,11 +23,11 @@ test.each([
   ["a script", Buffer.from("CREATE TABLE a ();\n")],
   ["a truncated archive", Buffer.from("PGDMP\x01\x0e\x00\x04\x08\x01\x00")],
   ["an archive of a later format", Buffer.concat([Buffer.from("PGDMP\x01\x11\x00\x04\x08\x01"), Buffer.alloc(100)])],
-])("%s is not taken for an empty schema", (_, output) => {
+])("%s is not mistaken for an empty schema", (_, output) => {
   expect(() => readArchive(output)).toThrow(expect.objectContaining({ code: "dump_unreadable" }));
 });
 
-test("the column versions of PostgreSQL 15.20 are left out, and text that resembles them stays", () => {
+test("the column versions of PostgreSQL 15.20 are removed, and similar text is kept", () => {
   const alter = (column: string, options: string) => `ALTER TABLE ONLY s.t ALTER COLUMN ${column} SET (${options});\n`;
   const create = `CREATE TABLE s.t (a text DEFAULT '\n${alter("a", "pg_attver=1")}');\n`;
   const sql = [
@@ -42,7 +42,7 @@ test("the column versions of PostgreSQL 15.20 are left out, and text that resemb
   );
 });
 
-test("event triggers are restored last, and grants on functions at once", () => {
+test("event triggers are restored last, and grants on functions immediately", () => {
   const { database, objects } = dumpOf([
     entry({ type: "ACL", name: "DATABASE shop" }),
     entry({ type: "EVENT TRIGGER", name: "audit" }),
@@ -78,6 +78,6 @@ test.each([
   ["COMMENT ON TABLE s.\" IS '\" IS 'it IS ''\nlong';", 'COMMENT ON TABLE s." IS \'" IS NULL;'],
   ["ALTER ROLE a IN DATABASE d SET work_mem TO '5MB';", "ALTER ROLE a IN DATABASE d RESET work_mem;"],
   ["CREATE INDEX i ON s.t USING btree (a);", null],
-])("the opposite of %s", (statement, opposite) => {
+])("the inverse of %s", (statement, opposite) => {
   expect(oppositeOf(statement)).toBe(opposite);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { rolesToCopy } from "../../src/migration/schema/roles.js";
 
-test("roles of users are copied, including those whose names begin like Quorate's", () => {
+test("user roles are copied, including those with the prefix quorate_", () => {
   const users = [
     "CREATE ROLE quorate_app;",
     "ALTER ROLE quorate_app WITH LOGIN PASSWORD 'x';",

@@ -13,7 +13,7 @@ test.each([
   expect(statementsOf(`${statement}\nSELECT 'a$b$';`)).toEqual([statement, "SELECT 'a$b$';"]);
 });
 
-test("comments and the restrict commands of psql are no statements", () => {
+test("comments and the restrict commands of psql are not statements", () => {
   const script = "-- User Config \"o'brien\";\n\\restrict KEY1\n/* a /* ' */ ; */ CREATE ROLE a;\n\\unrestrict KEY1\n";
   expect(statementsOf(script)).toEqual(["CREATE ROLE a;"]);
 });

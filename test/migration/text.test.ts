@@ -29,7 +29,7 @@ function progress(phase: Progress["phase"], more: Partial<DatabaseProgress>): Pr
   };
 }
 
-test("the estimate goes by the bytes, or by the tables if many small ones are left", { tags: ["wording"] }, () => {
+test("the estimate is based on bytes, or on tables if many small ones remain", { tags: ["wording"] }, () => {
   const line = (more: Partial<DatabaseProgress>) =>
     waitLine(progress("copying", more), progress("copying", {}), 10_000);
   expect(line({})).toMatch(/^\.{20} 0 %.* 0 of 40 tables$/);
@@ -37,7 +37,7 @@ test("the estimate goes by the bytes, or by the tables if many small ones are le
   expect(line({ bytes_copied: 99 * MB, copied: 10 })).toMatch(/10 of 40 tables, 30 s left$/);
 });
 
-test("the target is ready only while changes arrive, and are close", { tags: ["wording"] }, () => {
+test("the target is ready only while replication is running with little lag", { tags: ["wording"] }, () => {
   const text = (more: Partial<DatabaseProgress>) => progressText(progress("following", more));
   expect(text({})).toContain("ready for quorate move switch");
   expect(text({ bytes_behind: 500 * MB })).toContain("lags behind");

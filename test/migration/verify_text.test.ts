@@ -13,7 +13,7 @@ async function shown(isTTY: boolean): Promise<string> {
   return text;
 }
 
-test("progress is redrawn on a terminal and printed as plain lines elsewhere, with control characters escaped", async () => {
+test("progress is redrawn on a terminal and printed as lines elsewhere, with control characters escaped", async () => {
   const [line = "", ...rest] = (await shown(false)).split("\n");
   expect(line).toMatch(/50 %.*public\.\\u001b\[2Jorders/);
   expect(rest).toEqual(["waiting", ""]);

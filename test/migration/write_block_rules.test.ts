@@ -9,8 +9,8 @@ import {
 } from "../../src/migration/cutover/write_block_rules.js";
 
 /**
- * All that two commands, the guard in Postgres and an application can do in any order, with a command that dies at any point: it
- * merely takes no further step.
+ * Model checks the write block: explores every interleaving of cutover commands, the guard in PostgreSQL and an
+ * application. A command can crash at any point, which is modeled by taking no further step.
  */
 
 type SideName = "old" | "new";
@@ -25,7 +25,7 @@ interface Command {
   readonly from: SideName;
   readonly at: "reads" | "finishes" | "shuts" | "brings" | "leaves" | "enters" | "ended";
   readonly knows: Attempt;
-  /** The door of `from`, at its first look. */
+  /** The write block state of `from` when the command first read it. */
   readonly seen: Access | null;
 }
 
@@ -38,7 +38,7 @@ interface World {
 
 interface Rules {
   readonly take: typeof take;
-  /** @param other the door of the side that is to enter, at a later look. */
+  /** @param other the write block state of the cluster that is to take over, read later. */
   readonly turnToEnter: (left: Access, other: Access) => number;
 }
 
@@ -51,7 +51,7 @@ function withDoor(world: World, side: SideName, door: Access): World {
   return { ...world, [side]: { ...world[side], door } };
 }
 
-/** One step of a command, as src/move/turn.ts takes them. */
+/** Executes one step of a command, in the same order as the cutover in src/migration. */
 function goOn(world: World, i: number, rules: Rules): World {
   const command = world.commands[i];
   if (command === undefined || command.at === "ended") return world;
@@ -75,11 +75,11 @@ function goOn(world: World, i: number, rules: Rules): World {
     const next = left.state === "open" ? "shuts" : decided ? "finishes" : "ended";
     return at({ at: next, knows: { turn: left.turn, attempt: `${i}` }, seen: left });
   }
-  // Anything may happen between the looks at the two sides.
+  // Other steps can interleave between the reads of the two clusters.
   if (command.at === "finishes" && seen !== null)
     return at({ at: "enters", knows: { ...knows, turn: rules.turnToEnter(seen, world[to].door) } });
   if (command.at === "shuts") return tries(from, "shut", knows, "brings");
-  // Rows that come later are not brought: the replication ends with the decision.
+  // Rows written later are not replicated, because replication ends with the decision.
   if (command.at === "brings")
     return at({ at: "leaves" }, { ...world, [to]: { ...world[to], rows: world[to].rows | world[from].rows } });
   if (command.at === "leaves") return tries(from, "leave", knows, "enters");
@@ -96,7 +96,7 @@ function nextOf(world: World, rules: Rules): readonly World[] {
         [side]: { door, rows: rows | (1 << world.written) },
         written: world.written + 1,
       });
-    // An administrator who is in a hurry forgets the move.
+    // An administrator ends the migration prematurely.
     const ended = rules.take(door, "end", { turn: door.turn, attempt: "end" });
     if (ended !== null) next.push(withDoor(world, side, ended));
     const back = rules.take(door, "takeBack", { turn: door.turn, attempt: door.attempt ?? "" });
@@ -108,14 +108,14 @@ function nextOf(world: World, rules: Rules): readonly World[] {
 const serves = ({ state }: Access) => state === "open" || state === "ended";
 
 function wrongIn({ old, new: fresh, written }: World): string | null {
-  if (serves(old.door) && serves(fresh.door)) return "both sides take writes";
+  if (serves(old.door) && serves(fresh.door)) return "both clusters accept writes";
   const all = (1 << written) - 1;
   for (const { door, rows } of [old, fresh])
-    if (serves(door) && rows !== all) return "a side serves, and lacks an acknowledged row";
+    if (serves(door) && rows !== all) return "a cluster accepts writes but is missing an acknowledged row";
   return null;
 }
 
-/** @param enough a harm at which it stops. @returns what went wrong anywhere, and how many worlds there are. */
+/** @param enough a violation at which the search stops. @returns all violations found, and the number of states. */
 function explore(directions: readonly SideName[], rules: Rules, enough = "") {
   const reads = { at: "reads", knows: { turn: 0, attempt: "" }, seen: null } as const;
   const first: World = {
@@ -147,7 +147,7 @@ const COMMANDS: readonly (readonly SideName[])[] = [
 ];
 
 test.each(COMMANDS.map((directions) => ({ directions })))(
-  "never two open doors, and no row is lost: $directions leave",
+  "at most one cluster accepts writes and no row is lost, with cutovers from $directions",
   ({ directions }) => {
     const { wrong, worlds } = explore(directions, RULES);
     expect(wrong).toEqual([]);
@@ -155,9 +155,9 @@ test.each(COMMANDS.map((directions) => ({ directions })))(
   },
 );
 
-const [LOST, TWO] = ["a side serves, and lacks an acknowledged row", "both sides take writes"];
+const [LOST, TWO] = ["a cluster accepts writes but is missing an acknowledged row", "both clusters accept writes"];
 
-/** @param blind makes of the real door and of what is known something that fits. */
+/** @param blind alters the actual state or the command's attempt so that the precondition of the step holds. */
 function careless(name: StepName, blind: (door: Access, knows: Attempt) => readonly [Access, Attempt]): Rules {
   const changed: Rules["take"] = (door, step, knows) => {
     const [seen, known] = step === name ? blind(door, knows) : [door, knows];
@@ -173,17 +173,25 @@ const anyState = (name: StepName) =>
 
 const BROKEN: readonly (readonly [string, Rules, string])[] = [
   [
-    "leaving asks not who shut the door",
+    "the leave step ignores which attempt blocked writes",
     careless("leave", (door, knows) => [{ ...door, attempt: knows.attempt }, knows]),
     LOST,
   ],
-  ["leaving does not see that the door is open again", anyState("leave"), LOST],
-  ["taking back does not see that the side has left", anyState("takeBack"), TWO],
-  ["ending does not see that the side has left", anyState("end"), TWO],
-  ["entering forgets the turn", careless("enter", (door, knows) => [door, { ...knows, turn: door.turn }]), TWO],
-  ["the side that enters is asked for its turn", { ...RULES, turnToEnter: (_, other) => other.turn }, TWO],
+  ["the leave step ignores that writes were unblocked", anyState("leave"), LOST],
+  ["the rollback step ignores that the cluster has already left", anyState("takeBack"), TWO],
+  ["the end step ignores that the cluster has already left", anyState("end"), TWO],
+  [
+    "the enter step ignores the cutover number",
+    careless("enter", (door, knows) => [door, { ...knows, turn: door.turn }]),
+    TWO,
+  ],
+  [
+    "the cutover number is read from the cluster that takes over",
+    { ...RULES, turnToEnter: (_, other) => other.turn },
+    TWO,
+  ],
 ];
 
-test.each(BROKEN)("the model notices if %s", (_, rules, harm) => {
+test.each(BROKEN)("the model detects a violation if %s", (_, rules, harm) => {
   expect(explore(["old", "new", "old"], rules, harm).wrong).toContain(harm);
 });

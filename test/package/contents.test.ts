@@ -11,8 +11,8 @@ const LEFT_OUT = new Set([".git", "node_modules", "dist"]);
 const manifest = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as Readonly<Record<string, unknown>>;
 
 /**
- * The repository's own files that `npm pack` takes. It packs a copy without dependencies: to compress these takes seconds, and
- * test/pg/package.pg.test.ts installs them.
+ * Returns the files of the repository that `npm pack` includes. Packs a copy without dependencies, which take seconds
+ * to compress and are covered by test/pg/package.pg.test.ts.
  */
 async function packedFiles(): Promise<ReadonlySet<string>> {
   const copy = await mkdtemp(join(tmpdir(), "quorate-test-"));
@@ -28,7 +28,7 @@ async function packedFiles(): Promise<ReadonlySet<string>> {
   }
 }
 
-/** Files that a page links to, counted from the root. */
+/** Returns the files that a page links to, relative to the repository root. */
 function linksOf(page: string): readonly string[] {
   const text = readFileSync(join(ROOT, page), "utf8");
   return [...text.matchAll(/\]\(([^)\s]+)\)/g)].flatMap(([, link = ""]) => {
@@ -43,14 +43,14 @@ describe("the package", () => {
     packed = await packedFiles();
   });
 
-  test("has every file that its README and its pages link to", () => {
+  test("contains every file that the README and the docs link to", () => {
     const pages = [...packed].filter((path) => /^(docs\/.*|[A-Z]+)\.md$/.test(path));
     expect(pages).toContain("docs/installation/install.md");
     const links = pages.flatMap((page) => linksOf(page).map((target) => ({ page, target })));
     expect(links.filter(({ target }) => !packed.has(target))).toEqual([]);
   });
 
-  test("has its licence, changelog and JSON Schema, the command and what systemd and Prometheus read", () => {
+  test("contains the license, changelog, JSON Schema, executable, systemd units and alert rules", () => {
     const ofSystemd = ["deploy/quorate.service", "deploy/quorate-pooler.service"];
     const documents = ["LICENSE", "CHANGELOG.md", "docs/reference/quorate.schema.json"];
     const needed = [...documents, "bin/quorate.js", ...ofSystemd, "deploy/quorate.rules.yml"];
@@ -59,7 +59,7 @@ describe("the package", () => {
     expect(readFileSync(join(ROOT, "LICENSE"), "utf8")).toMatch(/^\s+Apache License\n\s+Version 2\.0, January 2004\n/);
   });
 
-  test("has no source and no test, and carries its dependencies", () => {
+  test("contains no sources or tests, and bundles its dependencies", () => {
     expect([...packed].filter((path) => /^(src|bench)\/|\.[cm]?tsx?$/.test(path))).toEqual([]);
     expect(manifest.bundleDependencies).toEqual(Object.keys(manifest.dependencies ?? {}));
   });

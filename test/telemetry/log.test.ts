@@ -23,7 +23,7 @@ async function textOf(write: (logger: Logger) => void, prefixed = false): Promis
 }
 
 describe("log", () => {
-  test("for systemd's journal each line begins with its priority", async () => {
+  test("each line starts with its priority for the systemd journal", async () => {
     const lines = await textOf((logger) => {
       logger.info("a");
       logger.warn("b");
@@ -31,12 +31,12 @@ describe("log", () => {
       logger.child({ part: "x" }).warn("d");
       logger.info("e");
     }, true);
-    // A line that is already being written in the background may end up behind the flushed ones.
+    // A line that is already being written asynchronously may appear after the flushed ones.
     const said = lines.map((line) => `${JSON.parse(line.slice(3)).msg} ${line.slice(0, 3)}`);
     expect(said.sort()).toEqual(["a <6>", "b <4>", "c <3>", "d <4>", "e <6>"]);
   });
 
-  test("has one JSON line for each entry, with the node, the level as a word and bigints as text", async () => {
+  test("writes one JSON line per entry, with the node, the level name and bigints as strings", async () => {
     const lines = await linesOf((logger) => {
       logger.info({ term: 7n, evidence: { leader: "n2" } }, "suspected");
       logger.debug("not wanted");
@@ -51,7 +51,7 @@ describe("log", () => {
     });
   });
 
-  test("hides passwords wherever they stand", async () => {
+  test("redacts passwords in fields, messages and errors", async () => {
     const error = new Error("cannot reach postgresql://postgres:hunter2@h/db");
     const lines = await linesOf((logger) => {
       logger.info({ password: "hunter2", deep: [{ replication_password: "hunter2", superuserPassword: "hunter2" }] });
@@ -66,7 +66,7 @@ describe("log", () => {
     expect(lines[2]).toMatchObject({ err: { message: "cannot reach postgresql://postgres:[hidden]@h/db" } });
   });
 
-  test("shows names of password files, and cuts off a circular value", () => {
+  test("keeps the names of password files, and truncates a circular value", () => {
     const circle: Record<string, unknown> = { password_file: "/etc/pw", password: null };
     circle.self = circle;
     expect(redact(circle)).toMatchObject({ password_file: "/etc/pw", password: null });

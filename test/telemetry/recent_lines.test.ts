@@ -4,7 +4,7 @@ import { RecentLines, readLine } from "../../src/telemetry/recent_lines.js";
 
 const HOUR_MS = 3_600_000;
 
-test("keeps the lines of the last hour, and says whether some were dropped", () => {
+test("keeps the lines of the last hour, and reports whether any were dropped", () => {
   let nowMs = 0;
   const lines = new RecentLines(() => nowMs);
   lines.add('{"level":"info","time":"t","msg":"old"}');
@@ -18,7 +18,7 @@ test("keeps the lines of the last hour, and says whether some were dropped", () 
   expect(kept.at(-1)?.text.length).toBeLessThan(2000);
 });
 
-test("hears what the log writes", () => {
+test("receives the lines that the logger writes", () => {
   const lines = new RecentLines();
   const { logger } = createLog({ level: "info", base: {}, fd: 1, heard: lines.add, prefixed: true });
   logger.debug("not written");
@@ -26,7 +26,7 @@ test("hears what the log writes", () => {
   expect(lines.read().lines).toMatchObject([{ level: "warn", mark: "m", text: "a test writes this line" }]);
 });
 
-test("a line has its reason, and neither the row of an error nor the output of a callback", () => {
+test("a line keeps the error message, but not the error detail or the output of a callback", () => {
   const err = { message: "duplicate key", detail: "Key (mail)=(ada@example.org) already exists." };
   expect(readLine(JSON.stringify({ msg: "it failed", err })).text).toBe("it failed: duplicate key");
   const failed = "callbacks.on_start failed for leader: exit code 1: a secret; run it by hand: x";

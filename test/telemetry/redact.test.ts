@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { blotted, blotter, redactText } from "../../src/telemetry/redact.js";
 
-describe("passwords inside texts", () => {
+describe("redaction of passwords in text", () => {
   test.each([
     ["postgres://u:geheim@h/db is down", "postgres://u:[hidden]@h/db is down"],
     ["see postgresql://:ge:heim@h:5432", "see postgresql://:[hidden]@h:5432"],
@@ -14,16 +14,16 @@ describe("passwords inside texts", () => {
     expect(redactText(text)).toBe(shown);
   });
 
-  /** A search that begins anew at each of these parts takes minutes, and the test runs out of time. */
+  /** A quadratic search that restarts at each repetition would take minutes and time out. */
   test.each(["a-", "a://b:", "a://b:@", "password ", "password='", "password '", "password=\\"])(
-    "a long text of %j is searched once",
+    "a long repetition of %j is scanned once",
     (part) => {
       expect(redactText(part.repeat(1_000_000 / part.length)).length).toBeGreaterThan(0);
     },
   );
 });
 
-test("blots passwords and the words of withheld values, and leaves words that are no secret", () => {
+test("redacts passwords and the words of withheld values, and keeps words that are not secret", () => {
   const blot = blotter({
     passwords: ["abc", "postgres", "a+b(c"],
     withheld: ["aws s3 cp --key=K3Y.K3Y %p s3://bucket/%f /var/archive"],

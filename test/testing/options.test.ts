@@ -8,7 +8,7 @@ test.each([
   [{ detect: "soon" }, "detect: soon"],
   [{ postgres: 9 }, "postgres: 9"],
   [{ postgres: "/nowhere" }, "postgres: /nowhere"],
-])("%j is refused before anything is started", async (options, message) => {
+])("%j is rejected before anything is started", async (options, message) => {
   await expect(startCluster(options)).rejects.toThrow(message);
 });
 
@@ -16,6 +16,6 @@ test("an aborted signal starts nothing", async () => {
   await expect(startCluster({ signal: AbortSignal.abort(new Error("no time")) })).rejects.toThrow("no time");
 });
 
-test("a machine without PgBouncer is told which package it lacks", () => {
+test("the error for a missing PgBouncer names the package to install", () => {
   expect(() => findBouncer(null)).toThrow("`pgbouncer`");
 });

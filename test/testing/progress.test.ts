@@ -3,7 +3,7 @@ import { tellWhileItStarts } from "../../src/testing/index.js";
 
 afterEach(() => vi.useRealTimers());
 
-test("a start is silent for two seconds, and then says what it does until it ends", () => {
+test("startup prints nothing for two seconds, then reports progress until it completes", () => {
   vi.useFakeTimers();
   const told: string[] = [];
   const { end } = tellWhileItStarts(3, "/tmp/home", (sentence) => told.push(sentence));

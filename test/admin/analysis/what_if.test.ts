@@ -6,7 +6,10 @@ import { type NodeJson, statusOf } from "../../cli/statuses.js";
 const IDS = ["n1", "n2", "n3", "n4", "n5"];
 const ZONES = ["a", "a", "b", "b", "c"];
 
-/** Five nodes in three zones, of which n1 leads: a commit has copies in two zones. n3 is preferred, n5 never leads. */
+/**
+ * Five nodes in three zones, led by n1. A commit needs acks from two zones. n3 has priority, and n5 is not eligible to
+ * lead.
+ */
 function zoned(change: Partial<StatusJson> = {}, nodes: Readonly<Record<string, Partial<NodeJson>>> = {}): StatusJson {
   const [sample] = statusOf().nodes;
   const members = IDS.map((id, i) => ({
@@ -25,7 +28,7 @@ const ask = (status: StatusJson, ...lost: Lost[]) => {
   return found.ok ? found.answer : found.reason;
 };
 
-test("without followers writes go on, and it is known who comes next", () => {
+test("losing a follower does not stop writes, and the next candidates are listed", () => {
   expect(ask(zoned(), { node: "n2" })).toMatchObject({
     without: ["n2"],
     away: [],
@@ -35,41 +38,41 @@ test("without followers writes go on, and it is known who comes next", () => {
   });
 });
 
-test("without the leader the highest priority is elected, if the others prove that nothing is lost", () => {
+test("losing the leader elects the node with the highest priority, if no commit can be lost", () => {
   expect(ask(zoned(), { node: "n1" })).toMatchObject({
     writes: "after_failover",
     leader: "n3",
     electable: ["n3", "n2", "n4"],
   });
   expect(ask(zoned({ paused: true }), { node: "n1" })).toMatchObject({ writes: "stop", leader: null });
-  // A whole zone may be lost: n1 and n2 alone have never committed anything.
+  // A whole zone may be lost: n1 and n2 alone never formed a quorum.
   expect(ask(zoned(), { label: "zone", value: "a" })).toMatchObject({ without: ["n1", "n2"], leader: "n3" });
-  // n1 may have committed with n3 or n4. With n1 back these two are in one zone, and have committed nothing alone.
+  // n1 may have committed with n3 or n4 alone, so no leader can be elected until one of them returns.
   expect(ask(zoned(), { label: "zone", value: "b" }, { node: "n1" })).toMatchObject({
     writes: "stop",
   });
 });
 
-test("nodes that are away already count as lost, and are named", () => {
+test("nodes that are already down count as lost and are listed", () => {
   expect(ask(zoned({}, { n3: { reachable: false }, n5: { voter: false } }), { node: "n4" })).toMatchObject({
     away: ["n3", "n5"],
     writes: "stop",
   });
 });
 
-test("an unknown node or label is a mistake, and the known ones are told", () => {
+test("an unknown node or label is an error that lists the known ones", () => {
   expect(ask(zoned(), { node: "n9" })).toMatch(/n9.*n1, n2, n3, n4, n5/);
   expect(ask(zoned(), { label: "zone", value: "d" })).toMatch(/zone=d.*a, b, c/);
   expect(ask(zoned(), { label: "rack", value: "1" })).toContain("rack=1");
   expect(whatIf(statusOf({ ruleset: null }), [{ node: "n1" }]).ok).toBe(false);
 });
 
-test("while the rules change, the earlier ones bind as well", () => {
+test("during a ruleset change, the previous rulesets also apply", () => {
   const status = zoned();
   const { policy, cohort, members = [] } = status.ruleset ?? { policy: "majority", cohort: [] };
   const changing = { number: [3, 1] as [number, number], decided: false, policy: { at_least: 2 }, cohort, members };
   const others = ["n3", "n4", "n5"].map((node) => ({ node }));
-  // Two copies are enough for the new rules, and n1 and n2 are in one zone.
+  // The new ruleset needs two acks. The previous one needs two zones, and n1 and n2 are in the same zone.
   expect(ask(zoned({ ruleset: changing }), ...others)).toMatchObject({ writes: "go_on" });
   expect(ask(zoned({ ruleset: { ...changing, also: [{ policy, cohort, members }] } }), ...others)).toMatchObject({
     writes: "stop",

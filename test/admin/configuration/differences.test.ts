@@ -8,7 +8,7 @@ const node = (id: string, settings: Readonly<Record<string, string>> = {}, more 
   ...more,
 });
 
-test("names each value that differs, whatever the order of the nodes", () => {
+test("lists each value that differs, regardless of node order", () => {
   const file = { policy: "majority", nodes: [node("n1", { work_mem: "8MB" }), node("n2")] };
   expect(differencesOf(file, { policy: "majority", nodes: [file.nodes[1], file.nodes[0]] })).toEqual([]);
   expect(differencesOf(file, { policy: { at_least: 3 }, nodes: [node("n1", { jit: "off" }), node("n2")] })).toEqual([
@@ -18,7 +18,7 @@ test("names each value that differs, whatever the order of the nodes", () => {
   ]);
 });
 
-test("a node that one side lacks is one difference, and a key that another version does not know is none", () => {
+test("a missing node is one difference, and a key unknown to another version is ignored", () => {
   const file = { nodes: [node("n1", {}, { added_later: true }), node("n2")] };
   expect(differencesOf(file, { nodes: [node("n1"), node("n3")] })).toEqual([
     { path: "nodes.n2", file: "named", in_force: null },
@@ -26,14 +26,14 @@ test("a node that one side lacks is one difference, and a key that another versi
   ]);
 });
 
-test("a value that differs on every node is one difference", () => {
+test("a value that differs on every node is reported once", () => {
   const with_ = (work_mem: string) => ({ nodes: [node("n1", { work_mem }), node("n2", { work_mem })] });
   expect(differencesOf(with_("8MB"), with_("4MB"))).toEqual([
     { path: "postgres.settings.work_mem", file: '"8MB"', in_force: '"4MB"' },
   ]);
 });
 
-test("names with dots are compared as all others: of nodes, settings and labels", () => {
+test("compares node names, settings and labels that contain dots", () => {
   const of = (labels: object, more: readonly object[] = []) => ({
     nodes: [{ id: "db.a", labels }, { id: "db.b" }, ...more],
   });

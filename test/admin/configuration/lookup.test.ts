@@ -19,8 +19,8 @@ async function folderWith(...names: readonly string[]): Promise<string> {
   return folder;
 }
 
-describe("the configuration of a command that names none", () => {
-  test("is quorate.yaml or quorate.yml of this folder, else the installed one", async () => {
+describe("configuration file lookup", () => {
+  test("prefers quorate.yaml or quorate.yml in the current directory to the installed file", async () => {
     const here = await folderWith("quorate.yaml", "quorate.yml");
     const installed = await folderWith("quorate.yml");
     const [yaml, yml] = [join(here, "quorate.yaml"), join(here, "quorate.yml")];
@@ -32,7 +32,7 @@ describe("the configuration of a command that names none", () => {
     expect(findConfig({}, [here])).toBeNull();
   });
 
-  test("a command that reads another one can name the installed one", async () => {
+  test("finds the installed file when a command reads a different one", async () => {
     const installed = await folderWith("quorate.yaml");
     const file = join(installed, "quorate.yaml");
     expect(installedInstead("quorate.yaml", installed)).toBe(file);
@@ -40,7 +40,7 @@ describe("the configuration of a command that names none", () => {
     expect(installedInstead("quorate.yaml", await tempDir())).toBeNull();
   });
 
-  test("is that of QUORATE_CONFIG before all others, and -c wins", async () => {
+  test("QUORATE_CONFIG overrides the defaults, and -c overrides QUORATE_CONFIG", async () => {
     const named = join(await folderWith("quorate.yml"), "quorate.yml");
     const env = { QUORATE_CONFIG: named };
     expect(await cli(["config", "check"], [], env)).toMatchObject({ code: 0, stdout: expect.stringContaining(named) });
@@ -50,14 +50,14 @@ describe("the configuration of a command that names none", () => {
     });
   });
 
-  test("a file that was named with the other ending is pointed out", async () => {
+  test("suggests a file that differs only in its extension", async () => {
     const folder = await folderWith("quorate.yml");
     const { code, stderr } = await cli(["config", "check", join(folder, "quorate.yaml")]);
     expect([code, stderr]).toEqual([78, expect.stringContaining(`${folder}/quorate.yml`)]);
   });
 
   test(
-    "if there is none, the message says where it was looked for, and shows one",
+    "if no file exists, the error lists the searched paths and shows an example",
     skipUnless(!existsSync("/etc/quorate"), "this host has /etc/quorate"),
     async () => {
       const { code, stderr } = await cli(["config", "check"]);
@@ -68,7 +68,7 @@ describe("the configuration of a command that names none", () => {
   );
 });
 
-describe("options of all commands may stand before the command", () => {
+describe("global options before the command", () => {
   test.each([
     [["-c", "FILE", "config", "check"]],
     [["--config", "FILE", "config", "check"]],
@@ -82,7 +82,7 @@ describe("options of all commands may stand before the command", () => {
     expect(code).toBe(0);
   });
 
-  test("-o json too, and a command that needs no configuration ignores it", async () => {
+  test("accepts -o json, and ignores -c if the command needs no configuration", async () => {
     expect(JSON.parse((await cli(["-o", "json", "-c", "/nowhere.yaml", "version"])).stdout)).toMatchObject({});
   });
 
@@ -91,7 +91,7 @@ describe("options of all commands may stand before the command", () => {
     [["-c", "x.yaml", "statsu"], 64, /'statsu'.*^error code: unknown_command$/ms],
     [["-c"], 64, /unknown option '-c'/],
     [["--loud", "version"], 64, /unknown option '--loud'/],
-  ])("%j is a mistake as before", async (argv, code, printed) => {
+  ])("%j is a usage error", async (argv, code, printed) => {
     const run = await cli(argv);
     expect(run.code).toBe(code);
     expect(run.stderr).toMatch(printed);

@@ -25,7 +25,7 @@ async function served(uri: string | null = URI) {
 
 const uri = (...args: string[]) => cli(["uri", ...args], [registerUri]);
 
-test("quorate uri prints the members' address, for another role, database or kind of node too", async () => {
+test("quorate uri prints the URI of the members, with options for role, database and standbys", async () => {
   const file = await served();
   expect(await uri("-c", file)).toMatchObject({ code: 0, stdout: `${URI}\n` });
   const { stdout } = await uri("-c", file, "-U", "shop app", "-d", "a/b", "--prefer-standby");
@@ -33,7 +33,7 @@ test("quorate uri prints the members' address, for another role, database or kin
   expect(uriShape.parse(JSON.parse((await uri("-c", file, "-o", "json")).stdout)).uri).toBe(URI);
 });
 
-test("quorate uri says why there is none", async () => {
+test("quorate uri reports why no URI is available", async () => {
   const { file, portOf } = await servedCluster();
   const silent = await uri("-c", file);
   expect(silent).toMatchObject({ code: 3, stdout: "" });
@@ -53,7 +53,7 @@ async function psql(args: readonly string[], code: number | null = 0) {
   return { ...(await cli(["psql", ...args], [registerPsql(run)])), run: runs[0] };
 }
 
-test("quorate psql hands on what comes after --, and ends as psql does", async () => {
+test("quorate psql passes on the arguments after -- and exits with the code of psql", async () => {
   const file = await served();
   const query = await psql(["-c", file, "shop", "--", "-c", "select 1"], 3);
   expect(query.code).toBe(3);
@@ -62,7 +62,7 @@ test("quorate psql hands on what comes after --, and ends as psql does", async (
   expect((await psql(["-c", file, "--", "-x"])).run).toMatchObject({ args: ["-x"], uri: URI });
 });
 
-test("quorate psql --node asks no sidecar, and logs in with the password that this host has", async () => {
+test("quorate psql --node contacts no sidecar and uses the locally stored password", async () => {
   const folder = await tempDir();
   const file = join(folder, "quorate.yaml");
   const nodes = `{ n1: { host: 10.0.0.1, data_dir: ${folder}/n1 }, n2: { host: "fd00::2", data_dir: ${folder}/n2 } }`;
@@ -78,7 +78,7 @@ test("quorate psql --node asks no sidecar, and logs in with the password that th
   expect((await psql(["-c", file, "--node", "n2", "-U", "app"])).run?.password).toBeNull();
 });
 
-test("quorate psql opens on no witness, and says where it would", async () => {
+test("quorate psql refuses to connect to a witness", async () => {
   const file = join(await tempDir(), "quorate.yaml");
   const nodes = "{ n1: { host: 10.0.0.1 }, n2: { host: 10.0.0.2 }, n3: { host: 10.0.0.3, witness: true } }";
   await writeFile(file, `cluster: shop\nnodes: ${nodes}\npolicy: majority\ninsecure: true\n`);
@@ -87,13 +87,13 @@ test("quorate psql opens on no witness, and says where it would", async () => {
   expect(errorCode({ stderr })).toBe("node_is_witness");
 });
 
-test("quorate psql takes the socket of the leader on its host, and that of a named node if the superuser's password is not known", async () => {
+test("quorate psql uses the socket of a local leader, or of --node if the password is unknown", async () => {
   const { file, serve } = await servedCluster();
   const status = (established: boolean) => JSON.stringify(statusOf({ uri: URI, established }));
   let isEstablished = true;
   await serve("n1", { snapshot: () => status(isEstablished) });
   const address = async (...args: string[]) => (await psql(["-c", file, ...args])).run?.uri;
-  // As for an ordinary user, who may not enter there.
+  // The socket is not visible, as for an unprivileged user.
   expect(await address()).toBe(URI);
   const socket = join(dirname(file), "n1/state/socket");
   await mkdir(socket, { recursive: true });
@@ -103,7 +103,7 @@ test("quorate psql takes the socket of the leader on its host, and that of a nam
   expect(await address("--node", "n1", "-d", "shop")).toBe(own);
   expect(await address("--node", "n2")).toBe("postgresql://postgres@127.0.0.1:51/postgres");
   expect(await address("-U", "app")).toBe(URI.replace("postgres@", "app@"));
-  // A dump may change the password that is known now, and connect anew.
+  // Restoring a dump may change the stored password and then reconnect.
   await writeFile(join(socket, "../credentials.json"), JSON.stringify({ superuserPassword: "sesame" }));
   const first = URI.replace("@", `@${encodeURIComponent(socket)}:50,`);
   expect(await address()).toBe(first);
@@ -112,7 +112,7 @@ test("quorate psql takes the socket of the leader on its host, and that of a nam
   expect(await address()).toBe(URI);
 });
 
-test("a socket whose path psql would refuse is not taken", async () => {
+test("a socket path that is too long for psql is not used", async () => {
   const node = async (data_dir: string) => {
     await mkdir(join(data_dir, "state/socket"), { recursive: true });
     await writeFile(join(data_dir, "state/socket/.s.PGSQL.50"), "");
@@ -123,7 +123,7 @@ test("a socket whose path psql would refuse is not taken", async () => {
   expect(await socketUri(await node(join(home, "long".repeat(20))), { database: "shop" })).toBeNull();
 });
 
-test("quorate psql explains a query after -c, and a missing psql", async () => {
+test("quorate psql reports a query passed to -c, and a missing psql binary", async () => {
   const query = await psql(["-c", "select 1"]);
   expect(query.code).toBe(64);
   expect(errorCode(query)).toBe("file_not_found");
@@ -133,7 +133,7 @@ test("quorate psql explains a query after -c, and a missing psql", async () => {
   expect(errorCode(missing)).toBe("psql_not_installed");
 });
 
-test("psql gets the user's own password before ours; without a psql there is no exit code", async () => {
+test("the user's PGPASSWORD takes precedence, and a missing psql yields no exit code", async () => {
   const folder = await tempDir();
   const script = `#!/bin/sh
 [ "$1" = --version ] && echo "psql (PostgreSQL) 16.1" && exit
@@ -146,11 +146,11 @@ test "$PGPASSWORD-$PGREQUIREAUTH-$*" = "$WANTED" && exit 3`;
   expect(await psqlOf({})({ ...run, binDirs: [] })).toBeNull();
   const first = { ...run, uri: URI.replace("@", "@%2Fdata%2Fsocket:5432,") };
   expect(await psqlOf({ WANTED: `ours-scram-sha-256,none--x --dbname ${first.uri}` })(first)).toBe(3);
-  // The socket asks for no password, which such a login refuses.
+  // The socket does not request a password, so it is not used with the user's own password.
   expect(await psqlOf({ PGPASSWORD: "mine", WANTED: `mine---x --dbname ${URI}` })(first)).toBe(3);
 });
 
-test("list is another word for status", async () => {
+test("list is an alias of status", async () => {
   const { file } = await servedCluster();
   expect(await cli(["list", "-c", file], [registerStatus])).toEqual(
     await cli(["status", "-c", file], [registerStatus]),

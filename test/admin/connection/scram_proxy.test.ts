@@ -11,7 +11,10 @@ import { tempDir } from "../../temp_dir.js";
 
 const IN = Buffer.from([0x52, 0, 0, 0, 8, 0, 0, 0, 0]);
 
-/** Logs in through the gate as an old psql does: it gives the password to whoever asks. @returns what it is told. */
+/**
+ * Logs in through the proxy like psql before version 16, which answers any password request. @returns the bytes
+ * received.
+ */
 async function logIn(uri: string): Promise<string> {
   const socket = connect(Number(/:(\d+)\//.exec(uri)?.[1]), "127.0.0.1");
   let told = "";
@@ -31,29 +34,32 @@ async function gateTo(port: number): Promise<string> {
   return gate.uri;
 }
 
-test.each(Object.entries(ASKS))("a server that asks for %s is refused, and hears nothing of it", async (_, message) => {
-  const { port, heard } = await nosyServer(() => message);
-  expect(await logIn(await gateTo(port))).toMatch(/^E.*28000/s);
-  expect(heard()).toContain("quorate_probe");
-  expect(heard()).not.toContain("sesame");
-});
+test.each(Object.entries(ASKS))(
+  "a server that requests %s is rejected and never receives the password",
+  async (_, message) => {
+    const { port, heard } = await nosyServer(() => message);
+    expect(await logIn(await gateTo(port))).toMatch(/^E.*28000/s);
+    expect(heard()).toContain("quorate_probe");
+    expect(heard()).not.toContain("sesame");
+  },
+);
 
-test("a server that lets psql in without a password is passed on", async () => {
+test("a server that requires no password is proxied", async () => {
   const { port } = await nosyServer(() => Buffer.concat([IN, Buffer.from("ready")]));
   expect(await logIn(await gateTo(port))).toBe(`${IN.toString("latin1")}ready`);
 });
 
-test("a socket needs no gate", async () => {
+test("a Unix socket is not proxied", async () => {
   const gate = await openGate("postgresql://postgres@%2Fdata%2Fsocket:5432,10.0.0.1:5432/postgres");
   onTestFinished(() => gate.close());
   expect(gate.uri).toMatch(/^postgresql:\/\/postgres@%2Fdata%2Fsocket:5432,127\.0\.0\.1:\d+\/postgres$/);
 });
 
-test("a node that is down makes libpq try the next one", async () => {
+test("a node that is down makes libpq try the next host", async () => {
   expect(await logIn(await gateTo(1))).toMatch(/^E.*57P03/s);
 });
 
-test("SCRAM passes, without the variant that needs psql's own encryption, however the bytes arrive", () => {
+test("SCRAM is forwarded without channel binding, even if the message is fragmented", () => {
   const names = Buffer.from("SCRAM-SHA-256-PLUS\0SCRAM-SHA-256\0\0");
   const sasl = Buffer.concat([Buffer.from([0x52, 0, 0, 0, 8 + names.length, 0, 0, 0, 10]), names]);
   expect(login(sasl.subarray(0, 12))).toMatchObject({ state: "pending", rest: sasl.subarray(0, 12) });
@@ -62,7 +68,7 @@ test("SCRAM passes, without the variant that needs psql's own encryption, howeve
   expect(login(Buffer.concat([IN, Buffer.from("Z")]))).toMatchObject({ state: "in", rest: Buffer.from("Z") });
 });
 
-test("psql before version 16 gets an address of the gate, and a later one that of the nodes", async () => {
+test("psql before version 16 connects through the proxy, and later versions connect directly", async () => {
   const folder = await tempDir();
   const run = { args: [], uri: "postgresql://postgres@10.0.0.1:5432/postgres", password: "sesame", binDirs: [folder] };
   const address = async (version: string, environment = {}) => {

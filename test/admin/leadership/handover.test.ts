@@ -2,7 +2,7 @@ import { expect, it, test } from "vitest";
 import { tellOfUnlogged, underWay } from "../../../src/admin/leadership/handover.js";
 import { statusOf } from "../../cli/statuses.js";
 
-test("a switchover is over once the rules are decided, and every node serves that served before", () => {
+test("a switchover completes when the ruleset is decided and all previously healthy nodes are back", () => {
   const changed = { before: statusOf(), leader: "n2", term: 4 };
   const led = { leader: "n2", term: 4 };
   const undecided = { number: [4, 0] as [number, number], decided: false, policy: "majority" as const, cohort: ["n1"] };
@@ -17,7 +17,7 @@ test("a switchover is over once the rules are decided, and every node serves tha
 
 /** @module-tag wording */
 
-it("says what a leader loses that stops leading, and is silent if that is nothing", () => {
+it("warns about unlogged tables on the old leader only if they contain rows", () => {
   const said: string[] = [];
   const context = { stderr: { write: (text: string) => said.push(text) } } as never;
   const status = (tables: number | null) => ({ leader: "n1", nodes: [{ id: "n1", unlogged_tables: tables }] }) as never;

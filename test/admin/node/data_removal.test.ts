@@ -11,7 +11,7 @@ import { tempDir } from "../../temp_dir.js";
 
 const ports: NodeDataPorts = {
   leaveRoot: async () => undefined,
-  lock: () => Promise.reject(new Error("nothing is locked here")),
+  lock: () => Promise.reject(new Error("unexpected call of lock")),
   knownSystem,
   findPostmaster: () => Promise.resolve(null),
   outsideParts: () => Promise.resolve([]),
@@ -30,7 +30,7 @@ async function nodeWith(system: bigint | null, postgresDir: string | null = null
   return { id: "n1", data_dir, postgres: { data_dir: postgresDir } } as unknown as NodeConfig;
 }
 
-test("data that no sidecar has made or adopted is never removed by a command", async () => {
+test("no command removes data that a sidecar did not create or adopt", async () => {
   const unknown = await nodeWith(null);
   expect(await whyNotWhole(unknown, ports)).toContain(join(unknown.data_dir, "pgdata"));
   expect(await whyNotWhole(await nodeWith(73n), ports)).toBeNull();

@@ -1,19 +1,19 @@
 import { expect, test } from "vitest";
 import { endsItsContainer } from "../../../src/admin/node/startup_checks.js";
 
-/** Each parent above the sidecar, the nearest first, by its number and name. The last one has no parent that it can see. */
+/** Each case lists the sidecar's ancestors as [pid, name], nearest first. The parent of the last one is not visible. */
 test.each<[string, [number, string][], boolean]>([
-  ["is process 1 of a container", [], true],
-  ["is the child of an init of containers", [[1, "docker-init"]], true],
+  ["is PID 1 of a container", [], true],
+  ["is the child of a container init process", [[1, "docker-init"]], true],
   [
-    "has the image's init and Docker's above it",
+    "runs under the init processes of both the image and Docker",
     [
       [7, "tini"],
       [1, "docker-init"],
     ],
     true,
   ],
-  ["shares the processes of its pod", [[23, "tini"]], true],
+  ["shares the process namespace of its pod", [[23, "tini"]], true],
   ["was started by systemd", [[1, "systemd"]], false],
   [
     "was started in a terminal",
@@ -32,6 +32,6 @@ test.each<[string, [number, string][], boolean]>([
   expect(endsItsContainer(parents[0]?.[0] ?? 0, parentWith)).toBe(ends);
 });
 
-test("a test in a terminal or in CI ends no container", () => {
+test("the test process is not detected as the main process of a container", () => {
   expect(endsItsContainer()).toBe(false);
 });

@@ -4,7 +4,7 @@ import { loadConfig } from "../../../src/config/load.js";
 import { servedCluster } from "../../cli/served_cluster.js";
 import { statusOf } from "../../cli/statuses.js";
 
-test("a sidecar that waits for an adoption is back as soon as it answers: it will serve nothing before", async () => {
+test("a sidecar that awaits adoption counts as restarted as soon as it responds", async () => {
   const { file, serve } = await servedCluster();
   const blocked = { code: "not_adopted", reason: "n1 holds a Postgres", missing: [], next_step: "quorate adopt" };
   const waits = statusOf(
@@ -14,7 +14,7 @@ test("a sidecar that waits for an adoption is back as soon as it answers: it wil
   await serve("n1", { snapshot: () => JSON.stringify(waits) });
   const read = await loadConfig({ file, env: {}, secrets: "skip" });
   const node = read.kind === "loaded" ? read.config.nodes[0] : undefined;
-  if (read.kind !== "loaded" || node === undefined) throw new Error("the file of this test is refused");
+  if (read.kind !== "loaded" || node === undefined) throw new Error("could not load the test configuration");
   expect(await servesAgain(read.config, node, null, waits, () => true)).toMatchObject({
     row: { id: "n1" },
     leader: null,

@@ -11,7 +11,7 @@ const PATHS = ["ca: X/ca.crt", "cert: X/tls.crt", "key: X/tls.key"].join(", ");
 const node = (id: string, host: string) =>
   `${id}: { host: ${host}, tls: { ${PATHS.replaceAll("X", `quorate-tls/nodes/${id}`)} } }`;
 
-test("a command shows an administrator's certificate where there is one, and that of a node if it is named", async () => {
+test("a command presents the admin certificate by default, and the node certificate with --node", async () => {
   const folder = await tempDir();
   const file = join(folder, "quorate.yaml");
   await writeFile(

@@ -12,25 +12,25 @@ test.each([
   ["leave", "--standby", "postgresql://standby:sesame@10.0.0.1"],
   ["adopt", "--plan", "host=10.0.0.1 password=sesame"],
   ["adopt", "--plan", "postgresql://boss@10.0.0.1/shop?password=sesame"],
-])("a password on the command line is taken with a warning that names the safe way: %s %s %s", async (...args) => {
+])("a password on the command line is accepted with a warning that suggests passfile: %s %s %s", async (...args) => {
   const { stderr } = await run(...args, "-c", "/none.yaml");
   expect(stderr).toMatch(/^warning: .*passfile=FILE/);
   expect(stderr).not.toContain("sesame");
 });
 
-test("without one there is no warning", async () => {
+test("there is no warning without a password", async () => {
   const { stderr } = await run("adopt", "--plan", "host=10.0.0.1 passfile=/root/pgpass");
   expect(stderr).toBe("no Postgres at host=10.0.0.1 passfile=/root/pgpass\nerror code: inspection_failed\n");
 });
 
-test("what was typed wrongly is repeated without its password", async () => {
+test("an invalid argument is echoed without its password", async () => {
   const { code, stderr } = await run("leave", "--standby", '"host=10.0.0.1 password=sesame"');
   expect(code).toBe(64);
   expect([errorCode({ stderr }), stderr]).toEqual(["invalid_argument", expect.stringContaining("host=10.0.0.1")]);
   expect(stderr).not.toContain("sesame");
 });
 
-test.each(["leave", "adopt"])("the help of %s shows no password as an argument", async (command) => {
+test.each(["leave", "adopt"])("the help of %s has no example with a password", async (command) => {
   const { stdout } = await run(command, "--help");
   expect(stdout).toContain("passfile=");
   expect(stdout).not.toContain("password=");

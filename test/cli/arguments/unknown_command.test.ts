@@ -21,7 +21,7 @@ import { migration } from "../../../src/migration/index.js";
 import { tempDir } from "../../temp_dir.js";
 import { cli, errorCode } from "../cli_run.js";
 
-const UNUSED = () => Promise.reject(new Error("a wrong command line does nothing"));
+const UNUSED = () => Promise.reject(new Error("an invalid command line must not run an action"));
 const COMMANDS = [
   registerAdopt,
   registerCancel,
@@ -50,7 +50,7 @@ const COMMANDS = [
 
 async function typedAs(words: string) {
   const file = join(await tempDir(), "quorate.yaml");
-  // Nothing listens there, should a wrong command line ever be carried out.
+  // Nothing listens on these ports, in case an invalid command line is executed.
   const nodes = (await freePorts(3)).map(
     (port, i) => `n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }`,
   );
@@ -61,7 +61,7 @@ async function typedAs(words: string) {
 /** The corrected command on the last line, after its label; null if there is none. */
 const suggested = (stderr: string) => /^[\w ]+: (quorate .*)\n(?![\s\S])/m.exec(stderr)?.[1] ?? null;
 
-/** What people type, by where they come from, and the command that they mean. */
+/** Pairs of typed and intended command, grouped by the origin of the mistake. */
 const TYPED: Readonly<Record<string, readonly (readonly [string, string])[]>> = {
   patronictl: [
     ["switchover --master n1", "switchover"],
@@ -86,7 +86,7 @@ const TYPED: Readonly<Record<string, readonly (readonly [string, string])[]>> = 
     ["dsn", "uri"],
     ["query -c select", "psql"],
   ],
-  "a slip in the second word": [
+  "a typo in the subcommand": [
     ["config chek --details", "config check --details"],
     ["move swich --deadline 9s", "move switch --deadline 9s"],
     ["move rollback", "move back"],
@@ -121,7 +121,7 @@ const TYPED: Readonly<Record<string, readonly (readonly [string, string])[]>> = 
     ["uncordon n2", "maintenance n2 --end"],
   ],
   psql: [["\\l", "psql"]],
-  "habit and haste": [
+  "common mistakes": [
     ["status --watch", "watch"],
     ["status -w", "watch"],
     ["status n2", "status"],
@@ -144,7 +144,7 @@ const TYPED: Readonly<Record<string, readonly (readonly [string, string])[]>> = 
     ["diff", "config diff"],
     ["sql n2", "psql --node n2"],
   ],
-  "a word that makes it harmless, or the opposite": [
+  "a misspelled dry run or reversal": [
     ["adopt --dryrun", "adopt --dry-run"],
     ["adopt /var/lib/postgresql/15/main", "adopt --plan /var/lib/postgresql/15/main"],
     ["adopt plan /var/lib/postgresql/15/main", "adopt --plan /var/lib/postgresql/15/main"],
@@ -170,7 +170,7 @@ const NOT_UNDERSTOOD = [
 ];
 
 test.each(["delete n2", "drop n2", "removee n2", "rm n2", "kill n1", ...NOT_UNDERSTOOD])(
-  "quorate %s leads to no loss",
+  "quorate %s suggests no destructive command",
   async (typed) => {
     const { code, stderr } = await typedAs(typed);
     expect([code, suggested(stderr)]).toEqual([64, null]);
@@ -178,7 +178,7 @@ test.each(["delete n2", "drop n2", "removee n2", "rm n2", "kill n1", ...NOT_UNDE
 );
 
 test.each(["restart", "reinit", "maintenance"])(
-  "quorate %s of an unknown node does not lead to another one",
+  "quorate %s with an unknown node does not suggest another node",
   async (command) => {
     const { code, stderr } = await typedAs(`${command} nosuch`);
     expect(code).toBe(64);
@@ -188,14 +188,14 @@ test.each(["restart", "reinit", "maintenance"])(
 );
 
 test.each(["remove n3", "cancel", "config diff", "adopt --dry-run", "give-up n3", "reload", "maintenance n3"])(
-  "quorate %s asks no sidecar if --node names no node",
+  "quorate %s contacts no sidecar if --node is unknown",
   async (command) => {
     const { code, stderr } = await typedAs(`${command} --node nosuch`);
     expect([code, errorCode({ stderr })]).toEqual([64, "unknown_node"]);
   },
 );
 
-test("help of a command, as others have it, is no mistake", async () => {
+test("quorate help COMMAND prints the help of the command", async () => {
   const { code, stdout } = await cli(["help", "switchover"], COMMANDS);
   expect([code, stdout.split("\n")[0]]).toEqual([0, "Usage: quorate switchover [options]"]);
 });

@@ -28,7 +28,7 @@ const NOT_HERE = {
   refusal: { code: "not_here", reason: "the primary is on n2", missing: ["n2"], nextStep: "ask n2" },
 } as const satisfies AdoptResult;
 
-/** Serves n1, which names n2, and n2, which has the primary. */
+/** Starts two fake sidecars: n1 redirects to n2, which runs the primary. */
 async function served(answer: (request: AdoptRequest) => AdoptResult) {
   const { file, portOf } = await servedCluster();
   const asked: { readonly id: string; readonly request: AdoptRequest }[] = [];
@@ -60,7 +60,7 @@ const answering =
 
 const done = (request: AdoptRequest): AdoptResult => (request.dryRun ? PLAN : { kind: "done", leader: "n2", term: 2n });
 
-test("asks the node with the primary, shows the plan, and adopts once the person agrees", async () => {
+test("contacts the node with the primary, prints the plan, and adopts after confirmation", async () => {
   const { file, asked } = await served(done);
   const { code, stdout } = await cli(["adopt", "-c", file], [answering(true)]);
   expect(stdout).toMatch(/^ *n1 .*\n *n2 .*\n *n3 /m);
@@ -69,9 +69,9 @@ test("asks the node with the primary, shows the plan, and adopts once the person
 });
 
 test.each([
-  ["the person says no", true, 4, "not_confirmed"],
-  ["there is no terminal, and no --yes", false, 64, "confirmation_required"],
-])("touches nothing if %s", async (_, isTty, wanted, cause) => {
+  ["the user declines", true, 4, "not_confirmed"],
+  ["there is no terminal and no --yes", false, 64, "confirmation_required"],
+])("changes nothing if %s", async (_, isTty, wanted, cause) => {
   const { file, asked } = await served(done);
   const { code, stderr } = await cli(["adopt", "-c", file], [answering(false, isTty)]);
   expect(errorCode({ stderr })).toBe(cause);
@@ -79,7 +79,7 @@ test.each([
   expect(asked.every(({ request }) => request.dryRun)).toBe(true);
 });
 
-test("a refusal names all that stands in the way, also as JSON", async () => {
+test("a refusal lists all blockers, also in JSON", async () => {
   const refusal = { code: "not_adoptable", reason: "n3 holds another system", missing: ["n3"], nextStep: "move it" };
   const { file } = await served(() => ({ kind: "refused", refusal }) as AdoptResult);
   const { code, stdout } = await cli(["adopt", "--yes", "-o", "json", "-c", file], [answering(true)]);
@@ -87,7 +87,7 @@ test("a refusal names all that stands in the way, also as JSON", async () => {
   expect(adoptShape.parse(JSON.parse(stdout))).toMatchObject({ ok: false, refusal: { missing: ["n3"] }, plan: null });
 });
 
-test("what a person still has to do stands below the whole plan, and the order is refused until then", async () => {
+test("manual steps are printed after the plan, and adoption is refused until they are done", async () => {
   const step = {
     reason: "n2: pg_ctlcluster would start it again at the next boot",
     nextStep: "echo disabled > start.conf",

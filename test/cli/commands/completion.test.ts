@@ -10,7 +10,7 @@ import { cli } from "../cli_run.js";
 
 const REGISTERED = [registerStatus, registerRemove, registerReport];
 
-/** What bash offers when Tab is pressed after these words. */
+/** Returns the completions that bash offers after `words`. */
 async function offered(words: readonly string[]): Promise<readonly string[]> {
   const { stdout } = await cli(["completion", "bash"], REGISTERED);
   const folder = await tempDir();
@@ -40,17 +40,17 @@ test.each([
     ["completion", ""],
     ["bash", "zsh", "--help"],
   ],
-])("Tab after %j offers %j", async (words, expected) => {
+])("completes %j to %j", async (words, expected) => {
   expect(await offered(words)).toEqual(expected);
 });
 
-test("the manual has every command with its options and exit codes, and groff has nothing to complain of", async () => {
+test("the man page lists commands, options and exit codes, and groff reports no warnings", async () => {
   const { stdout } = await cli(["man"], REGISTERED);
   expect(stdout).toMatch(/^\.SS "quorate status \[options\]"$/m);
   expect(stdout).toMatch(/^\.SS "quorate config check \[options\] \[file\]"$/m);
   expect(stdout).toMatch(/^\.SS "quorate status .*\n(?:(?!\.SS).*\n)*.*\b0 .*\b1 .*\b2 .*\b3 /m);
   expect(stdout).not.toMatch(/^['.](?!TH|SH|SS|TP|PP|B |I |nf|fi)/m);
   const groff = spawnSync("groff", ["-man", "-Tutf8", "-ww"], { input: stdout, encoding: "utf8" });
-  // Not every machine has groff.
+  // groff is not installed everywhere.
   if (groff.error === undefined) expect(groff.stderr).toBe("");
 });

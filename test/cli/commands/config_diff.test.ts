@@ -14,7 +14,7 @@ afterEach(closeAll);
 
 const diff = (...args: string[]) => cli(["config", "diff", ...args], [registerConfigCheck]);
 
-/** Sidecars that have read these files. */
+/** Starts a fake sidecar for each node, with the given configuration file. */
 async function sidecars(of: Readonly<Record<string, string>>, ports: readonly number[]): Promise<void> {
   for (const [i, [id, file]] of Object.entries(of).entries()) {
     const read = await loadConfig({ file, env: {}, secrets: "skip" });
@@ -24,7 +24,7 @@ async function sidecars(of: Readonly<Record<string, string>>, ports: readonly nu
   }
 }
 
-test("names what each sidecar runs with, and how the file gets there; it changes nothing", async () => {
+test("reports how each sidecar differs from the file, and the commands that apply the file", async () => {
   const ports = await freePorts(3);
   const folder = await tempDir();
   const write = async (name: string, more: string) => {
@@ -51,7 +51,7 @@ test("names what each sidecar runs with, and how the file gets there; it changes
   expect(text.stdout).toMatch(/^n1 .*\nn2 .*\n {2}postgres\.settings\.work_mem: .*"4MB".*"8MB"/);
 });
 
-test("the same text in another folder is no difference, nor is a password in it; a setting of an extension is one", async () => {
+test("ignores the file's directory and passwords, but reports an extension setting", async () => {
   const ports = await freePorts(3);
   const write = async (more = "") => {
     const file = join(await tempDir(), "quorate.yaml");

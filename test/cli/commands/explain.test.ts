@@ -67,7 +67,7 @@ describe("the fields of the explanation", () => {
 });
 
 describe("the text of the explanation", { tags: ["wording"] }, () => {
-  test("of a healthy cluster: which nodes may fail next, with a failover and without one", () => {
+  test("healthy cluster: lists the tolerated failures, with and without a failover", () => {
     const all = text(answersOf(statusOf()));
     expect(all).toMatch(/^shop: n1 leads term 3: writes are acknowledged$/m);
     expect(all).toMatch(/^ {2}followers +n2 or n3$/m);
@@ -77,7 +77,7 @@ describe("the text of the explanation", { tags: ["wording"] }, () => {
     expect(all).not.toMatch(/next:|would be enough/);
   });
 
-  test("without one node: degraded, with the reason, and no other node may fail", () => {
+  test("one node down: degraded, with the reason, and no further failure is tolerated", () => {
     const gone: Partial<NodeJson> = { reachable: false, postgres: null, role: "none", seen_age_ms: 12_340 };
     const status = statusOf({ survives: [], spare: [] }, { n3: { ...gone, why_not: "connection refused" } });
     const told = explained(answersOf(status, ["n1", "n2"]));
@@ -91,13 +91,13 @@ describe("the text of the explanation", { tags: ["wording"] }, () => {
     expect(rendered).toMatch(/with the leader +no: if n1 fails, no node can take over until it or others are back$/m);
   });
 
-  test("of a pause", () => {
+  test("paused elections", () => {
     expect(explained(answersOf(statusOf({ paused: true }))).reasons).toEqual([
       "elections are paused: a leader that dies is not replaced",
     ]);
   });
 
-  test("of a leader without a quorum: which nodes are missing, and which would be enough", () => {
+  test("leader without a quorum: lists the missing nodes and the sets that would restore it", () => {
     const rendered = text(answersOf(statusOf({ blocked: NO_QUORUM }), ["n1"]));
     expect(rendered).toMatch(/^shop: n1 leads term 3, but every commit waits$/m);
     expect(rendered).toMatch(/^would be enough: n2 or n3$/m);
@@ -105,7 +105,7 @@ describe("the text of the explanation", { tags: ["wording"] }, () => {
     expect(rendered).not.toMatch(/may fail now/);
   });
 
-  test("without a leader: no election possible, an election under way, and no cluster yet are told apart", () => {
+  test("no leader: distinguishes an impossible election, a running election and no bootstrap", () => {
     const lost = { leader: null, established: false, survives: [], spare: [] };
     const cannot = explained(answersOf(statusOf({ ...lost, blocked: { ...NO_QUORUM, code: "not_enough" } }), ["n1"]));
     expect(cannot.summary).toBe("no leader is heard, and none can be elected");
@@ -122,7 +122,7 @@ describe("the text of the explanation", { tags: ["wording"] }, () => {
     expect(explained(answersOf(early)).summary).toMatch(/not established yet: it takes no writes/);
   });
 
-  test("what a node says of itself comes from its own answer, not from the best-informed one", () => {
+  test("the line of each node comes from that node's own response", () => {
     const behind = statusOf(
       { term: 2, leader: "n2" },
       { n3: { role: "none", promise: 4, term: 0, postgres: "stopped" } },
@@ -136,7 +136,7 @@ describe("the text of the explanation", { tags: ["wording"] }, () => {
     expect(told.reasons).toContain("n3 says that n2 leads term 2");
   });
 
-  test("of nodes that are not ready yet: what they do", () => {
+  test("nodes that are not ready: shows their current activity", () => {
     const cloning = { postgres: "cloning" as const, rejoin: { percent: 42 } };
     const status = statusOf({}, { n2: cloning, n3: { streaming: false } });
     expect(explained(answersOf(status)).reasons).toEqual([
@@ -145,17 +145,17 @@ describe("the text of the explanation", { tags: ["wording"] }, () => {
     ]);
   });
 
-  test("of a removed node that still streams: it is an observer, and will not vote by catching up", () => {
+  test("removed node that still streams: reported as an observer", () => {
     const removed = statusOf({}, { n3: { role: "observer", voter: false } });
     expect(explained(answersOf(removed)).reasons).toEqual(["n3: it is an observer: its copy does not count"]);
   });
 
-  test("of a witness that is no member yet: nothing of a Postgres, which it does not have", () => {
+  test("witness that is not a member yet: does not mention PostgreSQL", () => {
     const joining = statusOf({}, { n3: { role: "observer", voter: false, wal_from: "0/1000000" } });
     expect(explained(answersOf(joining)).nodes[2]?.says).toBe("observes term 3: its copy does not count; gets all WAL");
   });
 
-  test("with a witness: two copies of the data, and one until the clone of a lost node is done", () => {
+  test("with a witness: two copies of the data, and one until a lost node is cloned again", () => {
     const n3 = { role: "witness", wal_from: "0/1000000" } as const;
     const copies = (n2 = {}) => explained(answersOf(statusOf({}, { n2, n3 }))).copies;
     expect(copies()).toBe("2, on n1 and n2; on n3 the end of the WAL alone");
@@ -165,13 +165,13 @@ describe("the text of the explanation", { tags: ["wording"] }, () => {
     expect(explained(answersOf(statusOf())).copies).toBeUndefined();
   });
 
-  test("if no sidecar answers", () => {
+  test("no sidecar responds", () => {
     const told = explained(answersOf(statusOf(), []));
     expect(told.nodes[0]?.says).toBe("does not answer (nothing listens there)");
   });
 });
 
-describe("sets of nodes in words", { tags: ["wording"] }, () => {
+describe("formatting of node sets", { tags: ["wording"] }, () => {
   test.each([
     [[], "none"],
     [[["n1"]], "n1"],
@@ -196,7 +196,7 @@ describe("sets of nodes in words", { tags: ["wording"] }, () => {
   ])("%j", (sets, said) => expect(describeSets(sets)).toBe(said));
 });
 
-describe("colours", () => {
+describe("colors", () => {
   test.each([
     [{}, true, true],
     [{}, false, false],
@@ -209,7 +209,7 @@ describe("colours", () => {
 });
 
 describe("quorate explain", () => {
-  test("prints JSON of its schema; exit code 0 whatever is wrong, 3 if no sidecar answers", async () => {
+  test("prints JSON that matches its schema; exits with 0, or 3 if no sidecar responds", async () => {
     const { file, serve } = await servedCluster();
     const silent = await cli(["explain", "-c", file, "-o", "json"], [registerExplain]);
     expect(silent.code).toBe(3);
@@ -223,7 +223,7 @@ describe("quorate explain", () => {
     expect(told.nodes.map(({ answers }) => answers)).toEqual([true, false, false]);
   });
 
-  test("says why the leader was chosen, and what would happen without some nodes", async () => {
+  test("reports why the leader was chosen, and the effect of losing nodes", async () => {
     const { file, serve } = await servedCluster();
     const led = {
       term: 3,

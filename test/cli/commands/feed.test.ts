@@ -36,7 +36,7 @@ const TABLE: Table = {
   ],
 };
 
-test("every line has the documented shape, and a table is described once, until its columns change", () => {
+test("every line matches the schema, and a table is described again only when its columns change", () => {
   const transaction: Transaction = {
     lsn: "0/1A2B3C8",
     snapshot: false,
@@ -68,13 +68,13 @@ test("every line has the documented shape, and a table is described once, until 
   });
 });
 
-test("a program that reads has to say what may be lost with it", async () => {
+test("--ack is required if stdout is not a terminal", async () => {
   const { code, stderr } = await run("shop", "--uri", "postgresql://db/shop");
   expect([code, errorCode({ stderr })]).toEqual([64, "ack_mode_required"]);
   expect(stderr).toContain("--ack stdin");
 });
 
-test("what cannot work is refused before anything is tried", async () => {
+test("invalid options are rejected before connecting", async () => {
   const uri = ["--uri", "postgresql://db/shop", "--ack", "written"];
   expect(await run("shop", ...uri, "--slot", "quorate_x")).toMatchObject({
     code: 1,
@@ -82,11 +82,11 @@ test("what cannot work is refused before anything is tried", async () => {
   });
   expect(await run("shop", ...uri, "--after", "17")).toMatchObject({ code: 1, stderr: expect.stringContaining("LSN") });
   expect(await run("shop", ...uri, "--now", "--snapshot")).toMatchObject({ code: 64 });
-  // It would be ignored.
+  // -d would be ignored together with --uri.
   expect(await run("shop", ...uri, "-d", "shop")).toMatchObject({ code: 64 });
 });
 
-test("a terminal is not steered by a value, and the line still says the same", async () => {
+test("control characters are escaped on a terminal without changing the JSON value", async () => {
   const line = `${JSON.stringify({ note: "\u009b2J \u00e9" })}\n`;
   const shown = async (isTTY: boolean) => {
     const stdout = Object.assign(new PassThrough(), { isTTY });

@@ -22,15 +22,15 @@ const GONE: Partial<NodeJson> = {
   flush_lsn: "0/3000100",
   seen_age_ms: 42_000,
 };
-/** As n3 sees it after n1, which led, and n2 were destroyed. */
+/** The status of n3 after the leader n1 and n2 were destroyed. */
 const LEFT = statusOf(
   { leader: null, established: false, survives: [], spare: [] },
   { n1: GONE, n2: { ...GONE, flush_lsn: null } },
 );
 const NAMED = { nodes: ["n1", "n2"], policy: null, configured: ["n1", "n2", "n3"], observers: [] };
 
-describe("what is said before nodes are given up", () => {
-  test("the remaining nodes, and the sets that may have had the only copies of a commit", () => {
+describe("the plan of a forced removal", () => {
+  test("lists the remaining nodes, and the sets that may have held the only copies of a commit", () => {
     const planned = planGiveUp(answersOf(LEFT, ["n3"]), NAMED);
     if (!planned.ok) throw new Error(planned.refusal.reason);
     expect(planned.plan).toMatchObject({ gone: ["n1", "n2"], json: { remaining: ["n3"], lost_with: [["n1", "n2"]] } });
@@ -51,13 +51,13 @@ describe("what is said before nodes are given up", () => {
     );
   });
 
-  test("a witness alone has no data, and cannot go on", () => {
+  test("is refused if only a witness would remain", () => {
     const nodes = LEFT.nodes.map((node) => (node.id === "n3" ? { ...node, wal_from: "0/1000000" } : node));
     const planned = planGiveUp(answersOf({ ...LEFT, nodes }, ["n3"]), NAMED);
     expect(planned).toMatchObject({ ok: false, refusal: { code: "invalid_ruleset" } });
   });
 
-  test("an observer may have the newest log, and a member is asked all the same", () => {
+  test("sends the request to a member even if an observer has the newest WAL", () => {
     const nodes = LEFT.nodes.map((node) =>
       node.id === "n2" ? { ...node, reachable: true, member: false, flush_lsn: "0/3000090" } : node,
     );
@@ -70,13 +70,13 @@ describe("what is said before nodes are given up", () => {
     });
   });
 
-  test("nothing can be missing if no quorum fits into the nodes that are gone", () => {
+  test("reports no possible data loss if the removed nodes cannot form a quorum", () => {
     const ruleset = { number: [3, 0] as [number, number], decided: true, policy: "all", cohort: ["n1", "n2", "n3"] };
     const planned = planGiveUp(answersOf({ ...LEFT, ruleset }, ["n3"]), NAMED);
     expect(planned).toMatchObject({ ok: true, plan: { json: { lost_with: [] } } });
   });
 
-  test("a node that is heard refuses it, unless it was wiped; so does another one that does not answer", () => {
+  test("is refused if a named node is reachable and not wiped, or another node is unreachable", () => {
     const heard = (n1: Partial<NodeJson>) => ({
       ...LEFT,
       nodes: LEFT.nodes.map((node) => (node.id === "n1" ? { ...node, reachable: true, ...n1 } : node)),
@@ -88,7 +88,7 @@ describe("what is said before nodes are given up", () => {
   });
 });
 
-/** The sidecar of n3; nothing listens where n1 and n2 were. */
+/** Starts a fake sidecar for n3. Nothing listens on the ports of n1 and n2. */
 async function cluster() {
   const ports = await freePorts(3);
   const nodes = ports.map(
@@ -96,7 +96,7 @@ async function cluster() {
   );
   const file = join(await tempDir(), "quorate.yaml");
   await writeFile(file, `cluster: shop\nnodes:\n${nodes.join("")}policy: majority\n`);
-  const orders: HandoverRequest[] = [];
+  const requests: HandoverRequest[] = [];
   const done: HandoverResult = { kind: "done", leader: "n3", term: 4n };
   const n3 = party({
     id: "n3",
@@ -105,12 +105,12 @@ async function cluster() {
     snapshot: () => JSON.stringify(LEFT),
     deliver: (arrival) => {
       if (arrival.kind !== "failover") return;
-      orders.push(arrival.request);
+      requests.push(arrival.request);
       n3.transport.answer({ kind: "answer_handover", call: arrival.call, result: done });
     },
   });
   await n3.transport.start();
-  return { file, orders };
+  return { file, requests };
 }
 
 const run = (typed: string | null, ...args: string[]) => {
@@ -121,23 +121,23 @@ const run = (typed: string | null, ...args: string[]) => {
 };
 
 describe("quorate give-up", () => {
-  test("does nothing before the person has typed the same names again", async () => {
-    const { file, orders } = await cluster();
+  test("does nothing until the user retypes the node names", async () => {
+    const { file, requests } = await cluster();
     const script = await run(null, "n1", "n2", "-c", file);
     expect([script.code, errorCode(script)]).toEqual([64, "confirmation_required"]);
     const mistyped = await run("n1", "n1", "n2", "-c", file);
     expect([mistyped.code, errorCode(mistyped)]).toEqual([4, "not_confirmed"]);
     expect(await run("n1 n2", "n1", "n2", "--dry-run", "-c", file)).toMatchObject({ code: 0 });
-    expect(orders).toEqual([]);
+    expect(requests).toEqual([]);
     const { code, stdout } = await run("n2, n1", "n1", "n2", "-c", file);
     expect([code, stdout]).toEqual([0, expect.stringMatching(/^n3 .* 4\b/m)]);
-    expect(orders).toMatchObject([{ to: null, giveUp: { nodes: ["n1", "n2"], policy: null } }]);
+    expect(requests).toMatchObject([{ to: null, giveUp: { nodes: ["n1", "n2"], policy: null } }]);
   });
 
-  test("a script says --yes, and reads JSON", async () => {
-    const { file, orders } = await cluster();
+  test("supports --yes and JSON output for scripts", async () => {
+    const { file, requests } = await cluster();
     const { code, stdout } = await run(null, "n1", "n2", "--yes", "-o", "json", "--policy", "at_least:1", "-c", file);
-    expect(orders[0]?.giveUp?.policy).toEqual({ at_least: 1 });
+    expect(requests[0]?.giveUp?.policy).toEqual({ at_least: 1 });
     expect(giveUpShape.parse(JSON.parse(stdout))).toMatchObject({ ok: true, asked: "n3", plan: { remaining: ["n3"] } });
     expect(code).toBe(0);
     const { stdout: refused } = await run(null, "n1", "--yes", "-o", "json", "-c", file);

@@ -18,11 +18,11 @@ const run = (...args: string[]) =>
 
 interface Cluster {
   readonly file: string;
-  /** The orders that the sidecars got, such as `n1 switchover n2`. */
-  readonly orders: string[];
+  /** The requests that the sidecars received, such as `n1 switchover n2`. */
+  readonly requests: string[];
 }
 
-/** Two sidecars that give this answer to each order. n1 leads, unless `leads` is false. */
+/** Starts two fake sidecars that return `answer` for every request. n1 is the leader unless `leads` is false. */
 async function cluster(answer: HandoverResult | "dies", leads = true): Promise<Cluster> {
   const ports = await freePorts(2);
   const nodes = ports.map(
@@ -33,7 +33,7 @@ async function cluster(answer: HandoverResult | "dies", leads = true): Promise<C
   const empty = JSON.parse((await run("status", "-c", file, "-o", "json")).stdout) as object;
   const led = leads ? { leader: "n1", established: true } : {};
   let now: object = { term: 2, ...led };
-  const orders: string[] = [];
+  const requests: string[] = [];
   let pause = { paused: false, number: 0, by: "" };
   for (const [i, port] of ports.entries()) {
     const id = `n${i + 1}`;
@@ -44,9 +44,9 @@ async function cluster(answer: HandoverResult | "dies", leads = true): Promise<C
       snapshot: () => JSON.stringify({ ...empty, ...now, paused: pause.paused }),
       deliver: (arrival) => {
         if (arrival.kind === "switchover" || arrival.kind === "failover") {
-          orders.push(`${id} ${arrival.kind} ${arrival.request.to}`);
+          requests.push(`${id} ${arrival.kind} ${arrival.request.to}`);
           if (answer === "dies") {
-            // The other node reports the dead leader for a while yet.
+            // The other node keeps reporting the dead leader for a while.
             setTimeout(() => {
               now = { term: 3, leader: "n2", established: true };
             }, 1_000);
@@ -56,7 +56,7 @@ async function cluster(answer: HandoverResult | "dies", leads = true): Promise<C
           node.transport.answer({ kind: "answer_handover", call: arrival.call, result: answer });
         } else if (arrival.kind === "set_pause") {
           const { call, paused } = arrival;
-          orders.push(`${id} ${paused}`);
+          requests.push(`${id} ${paused}`);
           pause = { paused, number: pause.number + 1, by: id };
           node.transport.answer({ kind: "answer_pause", call, result: { pause } });
         }
@@ -64,16 +64,16 @@ async function cluster(answer: HandoverResult | "dies", leads = true): Promise<C
     });
     await node.transport.start();
   }
-  return { file, orders };
+  return { file, requests };
 }
 
 const DONE: HandoverResult = { kind: "done", leader: "n2", term: 3n };
 
 describe("quorate switchover and failover", () => {
-  test("a switchover asks the leader, and prints the new one", async () => {
-    const { file, orders } = await cluster(DONE);
+  test("a switchover is sent to the leader, and prints the new leader", async () => {
+    const { file, requests } = await cluster(DONE);
     const { code, stdout } = await run("switchover", "-c", file, "--to", "n2");
-    expect([code, orders]).toEqual([0, ["n1 switchover n2"]]);
+    expect([code, requests]).toEqual([0, ["n1 switchover n2"]]);
     expect(stdout).toMatch(/^n2 .* 3\b.*\n$/);
   });
 
@@ -83,10 +83,10 @@ describe("quorate switchover and failover", () => {
     expect([code, JSON.parse(stdout)]).toMatchObject([1, { ok: false, refusal: null, leader: "n2", term: 3 }]);
   }, 20_000);
 
-  test("a failover asks a follower; with -o json stdout holds JSON alone", async () => {
-    const { file, orders } = await cluster(DONE);
+  test("a failover is sent to a follower, and -o json prints only JSON on stdout", async () => {
+    const { file, requests } = await cluster(DONE);
     const { code, stdout } = await run("failover", "-c", file, "-o", "json");
-    expect([code, orders]).toEqual([0, ["n2 failover null"]]);
+    expect([code, requests]).toEqual([0, ["n2 failover null"]]);
     const json = handoverShape.parse(JSON.parse(stdout));
     expect(json).toMatchObject({
       ok: true,
@@ -99,7 +99,7 @@ describe("quorate switchover and failover", () => {
     });
   });
 
-  test("a refusal: exit code 4, with the reason, the missing nodes and the next step", async () => {
+  test("a refusal exits with 4 and reports the reason, the missing nodes and the next step", async () => {
     const refusal = { code: "target_lags", reason: "n2 is 9 bytes behind", missing: ["n2"], nextStep: "wait" } as const;
     const { file } = await cluster({ kind: "refused", refusal });
     const text = await run("switchover", "-c", file);
@@ -110,7 +110,7 @@ describe("quorate switchover and failover", () => {
     expect([code, json.ok, json.refusal?.missing]).toEqual([4, false, ["n2"]]);
   });
 
-  test("another node leads than the one that was named: exit code 1, with the leader and the reason", async () => {
+  test("if a node other than the target becomes leader, exits with 1 and reports the reason", async () => {
     const { file } = await cluster({ kind: "failed", leader: "n1", term: 3n, reason: "n2 was late" });
     const { code, stdout, stderr } = await run("switchover", "-c", file);
     expect([code, stdout]).toEqual([1, ""]);
@@ -118,13 +118,13 @@ describe("quorate switchover and failover", () => {
   });
 
   test("a switchover without a leader is refused", async () => {
-    const { file, orders } = await cluster(DONE, false);
+    const { file, requests } = await cluster(DONE, false);
     const { code, stderr } = await run("switchover", "-c", file);
-    expect([code, orders]).toEqual([4, []]);
+    expect([code, requests]).toEqual([4, []]);
     expect(errorCode({ stderr })).toBe("no_leader");
   });
 
-  test("mistakes of usage: exit code 64; no sidecar answers: 3", async () => {
+  test("exits with 64 on a usage error, and with 3 if no sidecar responds", async () => {
     const { file } = await cluster(DONE);
     expect((await run("switchover", "-c", file, "--to", "n9")).code).toBe(64);
     expect((await run("failover", "-c", file, "--deadline", "5")).code).toBe(64);
@@ -135,10 +135,10 @@ describe("quorate switchover and failover", () => {
 });
 
 describe("quorate pause and resume", () => {
-  test("any node takes the order, all keep it, and status shows it first", async () => {
-    const { file, orders } = await cluster(DONE);
+  test("any node accepts the request, all nodes store it, and status prints it first", async () => {
+    const { file, requests } = await cluster(DONE);
     const { code, stdout } = await run("pause", "-c", file, "-o", "json");
-    expect([code, orders]).toEqual([0, ["n1 true"]]);
+    expect([code, requests]).toEqual([0, ["n1 true"]]);
     expect(pauseShape.parse(JSON.parse(stdout))).toMatchObject({ ok: true, paused: true, kept_by: ["n1", "n2"] });
     const status = await run("status", "-c", file);
     expect([status.code, status.stdout]).toEqual([1, expect.stringMatching(/^.*quorate resume/)]);
@@ -146,6 +146,6 @@ describe("quorate pause and resume", () => {
       code: 0,
       stdout: expect.stringContaining("n1, n2"),
     });
-    expect(orders).toEqual(["n1 true", "n2 false"]);
+    expect(requests).toEqual(["n1 true", "n2 false"]);
   });
 });

@@ -13,11 +13,11 @@ import { statusOf } from "../statuses.js";
 const run = (file: string, ...args: string[]) =>
   cli([...args, "-c", file], [registerSwitchover, registerFailover, registerPause]);
 
-/** n1 leads, with a certificate of one authority. The commands' certificate is of the same authority, or of another one. */
+/** Starts a fake leader n1 with TLS. `sameAuthority` selects whether the same CA signs the client certificate. */
 async function overTls(sameAuthority: boolean) {
   const { file, portOf } = await servedCluster();
   const by = await authority();
-  const orders: string[] = [];
+  const requests: string[] = [];
   let paused = false;
   let led = { leader: "n1", term: 3 };
   const n1: Party = party({
@@ -28,12 +28,12 @@ async function overTls(sameAuthority: boolean) {
     tls: source(await material({ by, identity: node("n1") })),
     deliver: (arrival) => {
       if (arrival.kind === "switchover" || arrival.kind === "failover") {
-        orders.push(arrival.kind);
+        requests.push(arrival.kind);
         led = { leader: "n2", term: 4 };
         const result = { kind: "done", leader: "n2", term: 4n } as const;
         n1.transport.answer({ kind: "answer_handover", call: arrival.call, result });
       } else if (arrival.kind === "set_pause") {
-        orders.push("pause");
+        requests.push("pause");
         paused = arrival.paused;
         const result = { pause: { paused, number: 1, by: "n1" } };
         n1.transport.answer({ kind: "answer_pause", call: arrival.call, result });
@@ -52,13 +52,13 @@ async function overTls(sameAuthority: boolean) {
   };
   const probe = () =>
     fetchStatus({ node: "n1", host: "127.0.0.1", port: portOf("n1"), cluster: "shop", deadlineMs: 10_000, tls: own });
-  return { file, orders, install, probe };
+  return { file, requests, install, probe };
 }
 
-test("orders with a certificate of the cluster are carried out, orders without TLS are not", async () => {
-  const { file, orders, install } = await overTls(true);
+test("requests with a certificate of the cluster are executed, and requests without TLS are not", async () => {
+  const { file, requests, install } = await overTls(true);
   for (const verb of ["switchover", "failover", "pause"]) expect((await run(file, verb)).code).toBe(3);
-  expect(orders).toEqual([]);
+  expect(requests).toEqual([]);
   await install();
   expect(await run(file, "switchover", "--to", "n2")).toMatchObject({
     code: 0,
@@ -66,16 +66,16 @@ test("orders with a certificate of the cluster are carried out, orders without T
   });
   expect((await run(file, "failover", "--node", "n1")).code).toBe(0);
   expect(await run(file, "pause")).toMatchObject({ code: 0, stdout: expect.stringMatching(/\bn1\b/) });
-  expect(orders).toEqual(["switchover", "failover", "pause"]);
+  expect(requests).toEqual(["switchover", "failover", "pause"]);
 });
 
-test("orders with a certificate of another authority are not carried out", async () => {
-  const { file, orders, install, probe } = await overTls(false);
+test("requests with a certificate from another CA are not executed", async () => {
+  const { file, requests, install, probe } = await overTls(false);
   expect(await probe()).toMatchObject({ ok: false, refused: true });
   await install();
   for (const verb of ["switchover", "failover", "pause"]) {
     const { code, stderr } = await run(file, verb);
     expect([code, errorCode({ stderr })]).toEqual([3, "no_sidecar_answered"]);
   }
-  expect(orders).toEqual([]);
+  expect(requests).toEqual([]);
 });

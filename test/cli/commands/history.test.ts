@@ -33,8 +33,8 @@ function history(terms: readonly TermJson[], node = "n1"): HistoryJson {
 
 const UNTOLD = { founding: null, coordinator: null, recruited: null, started_unix_ms: null, phases: null };
 
-describe("the history for people", { tags: ["wording"] }, () => {
-  test("a line for each term and for each change of the rules under it", () => {
+describe("the text of the history", { tags: ["wording"] }, () => {
+  test("has one line for each term and for each ruleset change in it", () => {
     const change = { number: [3, 1], state: "decided", cause: "policy", at: "2026-01-01T00:01:00.000Z" } as const;
     const lines = renderHistory(
       history([
@@ -53,23 +53,23 @@ describe("the history for people", { tags: ["wording"] }, () => {
     expect(lines[4]).toMatch(/^4 +n1 .* - +- +- +\? +- +it was silent$/);
   });
 
-  test("an adoption is called one", () => {
+  test("labels an adoption", () => {
     const lines = renderHistory(
       history([term(2, "n1", { founding: true, adopted: true, cause: "failover by an operator: by ada" })]),
     );
     expect(lines).toMatch(/ adopted: by ada$/);
   });
 
-  test("of a cluster that has not been founded", () => {
+  test("reports a cluster that is not bootstrapped", () => {
     expect(renderHistory(history([]))).toMatch(/has not been founded/);
   });
 });
 
-describe("the newest of several logs", () => {
+describe("selection of the newest history", () => {
   const short = history([term(2, "n1")]);
   const long = history([term(2, "n1"), term(3, "n2")]);
 
-  test("is the one with the highest term; among equals the one with more details", () => {
+  test("prefers the highest term, then the history with more details", () => {
     expect(newestOf([short, long, short])).toBe(long);
     expect(newestOf([history([term(3, "n2")]), long])).toBe(long);
     const unsure = history([term(2, "n1"), term(3, "n2", { ...UNTOLD, established: false })]);
@@ -80,20 +80,20 @@ describe("the newest of several logs", () => {
     expect(newestOf([nowhere, long])).toBe(long);
   });
 
-  test("is null if there is none", () => expect(newestOf([])).toBeNull());
+  test("returns null for no histories", () => expect(newestOf([])).toBeNull());
 });
 
 describe("quorate history", () => {
   const run = (...args: string[]) => cli(["history", ...args], [registerHistory]);
 
-  test("no sidecar answers: 3, with the reason of each node", async () => {
+  test("exits with 3 and prints the reason for each node if no sidecar responds", async () => {
     const { file, portOf } = await servedCluster();
     const { code, stdout, stderr } = await run("-c", file);
     expect({ code, stdout }).toEqual({ code: 3, stdout: "" });
     for (const id of ["n1", "n2", "n3"]) expect(stderr).toMatch(new RegExp(`^${id}: .*127.0.0.1:${portOf(id)}`, "m"));
   });
 
-  test("a sidecar answers, and its Postgres does not run: 1", async () => {
+  test("exits with 1 if a sidecar responds but its PostgreSQL is not running", async () => {
     const { file, serve } = await servedCluster();
     await serve("n2", { history: () => Promise.reject(new Error("its Postgres does not run")) });
     const { code, stderr } = await run("-c", file);
@@ -101,7 +101,7 @@ describe("quorate history", () => {
     expect(stderr).toMatch(/^n2: its Postgres does not run$/m);
   });
 
-  test("shows the newest log; -n shows its last terms alone, --node the log of one node", async () => {
+  test("prints the newest history; -n limits the terms, and --node selects a node", async () => {
     const { file, serve } = await servedCluster();
     await serve("n1", { history: async () => JSON.stringify(history([term(2, "n1")])) });
     await serve("n2", { history: async () => JSON.stringify(history([term(2, "n1"), term(3, "n2")], "n2")) });

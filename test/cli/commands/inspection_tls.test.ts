@@ -26,7 +26,7 @@ const run = (file: string, verb: string, ...args: string[]) =>
   cli([verb, "-c", file, "-o", "json", ...args], [registerWatch(PIPE), registerHistory, registerExplain]);
 const watchOnce = (file: string) => run(file, "watch", "--count", "1");
 
-/** n1 has a certificate of one authority. The command's certificate is of the same authority, or of another one. */
+/** Starts a fake sidecar n1 with TLS. `sameAuthority` selects whether the same CA signs the client certificate. */
 async function overTls(sameAuthority: boolean) {
   const { file, serve } = await servedCluster();
   const by = await authority();
@@ -44,7 +44,7 @@ async function overTls(sameAuthority: boolean) {
   return { file, install };
 }
 
-test("without a certificate watch, history and explain end as status does; with one they get answers", async () => {
+test("watch, history and explain exit with 78 without a certificate, and succeed with one", async () => {
   const { file, install } = await overTls(true);
   for (const done of await Promise.all([watchOnce(file), run(file, "history"), run(file, "explain")]))
     expect([done.code, done.stdout, errorCode(done)]).toEqual([78, "", "no_usable_certificate"]);
@@ -60,7 +60,7 @@ test("without a certificate watch, history and explain end as status does; with 
   expect(explainShape.parse(JSON.parse(explained.stdout)).nodes[0]).toMatchObject({ id: "n1", answers: true });
 });
 
-test("a report is written without a certificate too; with an administrator's it has what the nodes tell", async () => {
+test("report works without a certificate, and includes node data with an admin certificate", async () => {
   const { file, install } = await overTls(true);
   const written = async (name: string) => {
     const output = join(dirname(file), name);

@@ -21,8 +21,8 @@ const register: RegisterCommand = (program, context) =>
   });
 const run = (...args: string[]) => cli(["maintenance", ...args], [register]);
 
-/** Sidecars n1 to n3, of which n1 leads until it hands over to n2. */
-async function cluster({ lead = "", away = [] as readonly string[], answer = null as HandoverResult | null } = {}) {
+/** Starts fake sidecars n1 to n3. n1 is the leader until a switchover to n2. */
+async function cluster({ lead = "", down = [] as readonly string[], answer = null as HandoverResult | null } = {}) {
   const ports = await freePorts(3);
   const nodes = ports.map(
     (port, i) =>
@@ -30,13 +30,13 @@ async function cluster({ lead = "", away = [] as readonly string[], answer = nul
   );
   const file = join(await tempDir(), "quorate.yaml");
   await writeFile(file, `cluster: shop\nnodes:\n${nodes.join("")}policy: majority\n`);
-  const orders: (RulesOrder | "switchover")[] = [];
+  const requests: (RulesOrder | "switchover")[] = [];
   let leader = "n1";
   const status = () => {
     const seen = statusOf({ leader });
     const there = seen.nodes.map((node) => ({
       ...node,
-      reachable: !away.includes(node.id),
+      reachable: !down.includes(node.id),
       voter: true,
       postgres: "running",
       streaming: true,
@@ -53,12 +53,12 @@ async function cluster({ lead = "", away = [] as readonly string[], answer = nul
       snapshot: status,
       deliver: (arrival) => {
         if (arrival.kind === "switchover") {
-          orders.push(arrival.kind);
+          requests.push(arrival.kind);
           if (answer === null) leader = "n2";
           const result = answer ?? { kind: "done", leader, term: 4n };
           node.transport.answer({ kind: "answer_handover", call: arrival.call, result });
         } else if (arrival.kind === "change_rules") {
-          orders.push(arrival.request);
+          requests.push(arrival.request);
           const result = { kind: "done", number: { term: 4n, subterm: 1 } } as const;
           node.transport.answer({ kind: "answer_change", call: arrival.call, result });
         }
@@ -66,36 +66,36 @@ async function cluster({ lead = "", away = [] as readonly string[], answer = nul
     });
     await node.transport.start();
   }
-  return { file, orders };
+  return { file, requests };
 }
 
 const mayLead = (id: string, eligible: boolean) => ({ policy: null, members: [{ id, eligible, labels: null }] });
 
-test("a follower leads no more, until the end of its maintenance", async () => {
-  const { file, orders } = await cluster();
+test("a follower is not eligible to lead until its maintenance ends", async () => {
+  const { file, requests } = await cluster();
   const begun = await run("n3", "-c", file, "--reason", "new disk");
   expect([begun.code, begun.stdout]).toEqual([0, expect.stringContaining("quorate maintenance n3 --end")]);
   const ended = await run("n3", "--end", "-c", file, "-o", "json");
   expect(maintenanceShape.parse(JSON.parse(ended.stdout))).toMatchObject({ ok: true, node: "n3", may_lead: true });
-  expect(orders).toMatchObject([mayLead("n3", false), mayLead("n3", true)]);
-  expect(orders[0]).toMatchObject({ cause: expect.stringMatching(/n3.*new disk/) });
+  expect(requests).toMatchObject([mayLead("n3", false), mayLead("n3", true)]);
+  expect(requests[0]).toMatchObject({ cause: expect.stringMatching(/n3.*new disk/) });
 });
 
-test("a leader hands over first; if it cannot, nothing is changed", async () => {
-  const { file, orders } = await cluster();
+test("a leader switches over first, and nothing changes if the switchover is refused", async () => {
+  const { file, requests } = await cluster();
   expect((await run("n1", "-c", file)).code).toBe(0);
-  expect(orders).toMatchObject(["switchover", mayLead("n1", false)]);
+  expect(requests).toMatchObject(["switchover", mayLead("n1", false)]);
   const refusal = { code: "target_lags", reason: "n2 lags", missing: ["n2"], nextStep: "wait for it" } as const;
   const stuck = await cluster({ answer: { kind: "refused", refusal } });
   const { code, stderr } = await run("n1", "-c", stuck.file);
   expect([code, stderr]).toEqual([4, expect.stringMatching(/n2 lags.*wait for it/)]);
-  expect(stuck.orders).toEqual(["switchover"]);
+  expect(stuck.requests).toEqual(["switchover"]);
 });
 
-test("refused while writes would stop without the node, unless that is wanted", async () => {
-  const { file, orders } = await cluster({ away: ["n2"] });
+test("is refused without --force if writes would stop without the node", async () => {
+  const { file, requests } = await cluster({ down: ["n2"] });
   const { code, stdout } = await run("n3", "-c", file, "--json");
-  expect([code, maintenanceShape.parse(JSON.parse(stdout)).refusal?.code, orders]).toEqual([
+  expect([code, maintenanceShape.parse(JSON.parse(stdout)).refusal?.code, requests]).toEqual([
     4,
     "writes_would_stop",
     [],
@@ -103,12 +103,12 @@ test("refused while writes would stop without the node, unless that is wanted", 
   expect((await run("n3", "--force", "-c", file)).code).toBe(0);
 });
 
-test("a node whose file lets it never lead has no maintenance to end, and an unknown node none at all", async () => {
-  const { file, orders } = await cluster({ lead: ", lead: false" });
+test("--end is refused for a node with lead: false, and an unknown node is a usage error", async () => {
+  const { file, requests } = await cluster({ lead: ", lead: false" });
   expect(await run("n3", "-c", file)).toMatchObject({ code: 0, stdout: expect.not.stringContaining("--end") });
-  orders.length = 0;
+  requests.length = 0;
   const { code, stdout } = await run("n3", "--end", "-c", file, "-o", "json");
-  expect([code, orders]).toEqual([4, []]);
+  expect([code, requests]).toEqual([4, []]);
   expect(maintenanceShape.parse(JSON.parse(stdout))).toMatchObject({ ok: false, refusal: { code: "never_leads" } });
   const unknown = await run("n9", "-c", file);
   expect([unknown.code, errorCode(unknown)]).toEqual([64, "unknown_node"]);

@@ -59,15 +59,15 @@ const TAKEN_BACK: ChangeResult = {
   refusal: { code: "cancelled", reason: "taken back", missing: [], nextStep: "" },
 };
 
-/** Sidecars n1 to n3, of which n1 leads. n1 leaves orders of `keeps` unanswered until they are taken back. */
-async function cluster(shown: Partial<StatusJson> = {}, keeps = false) {
+/** Starts fake sidecars n1 to n3, led by n1. With `staysPending`, n1 leaves requests pending until they are cancelled. */
+async function cluster(shown: Partial<StatusJson> = {}, staysPending = false) {
   const ports = await freePorts(3);
   const nodes = ports.map(
     (port, i) => `  n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }`,
   );
   const file = join(await tempDir(), "quorate.yaml");
   await writeFile(file, `cluster: shop\nnodes:\n${nodes.join("\n")}\npolicy: majority\n`);
-  const orders: CohortOrder[] = [];
+  const requests: CohortOrder[] = [];
   const cancelled: string[] = [];
   for (const [i, port] of ports.entries()) {
     const id = `n${i + 1}`;
@@ -76,12 +76,12 @@ async function cluster(shown: Partial<StatusJson> = {}, keeps = false) {
       id,
       port,
       peers: [],
-      snapshot: () => JSON.stringify({ ...statusOf(shown), orders: keeps && id === "n1" ? [WAITS] : [] }),
+      snapshot: () => JSON.stringify({ ...statusOf(shown), orders: staysPending && id === "n1" ? [WAITS] : [] }),
       deliver: (arrival) => {
         if (arrival.kind === "change_rules") {
           const { call, request } = arrival;
-          orders.push(request);
-          if (!keeps) return node.transport.answer({ kind: "answer_change", call, result: DONE });
+          requests.push(request);
+          if (!staysPending) return node.transport.answer({ kind: "answer_change", call, result: DONE });
           waiting = call;
           interrupts.emit("SIGINT");
         } else if (arrival.kind === "cancel_order") {
@@ -95,26 +95,26 @@ async function cluster(shown: Partial<StatusJson> = {}, keeps = false) {
     });
     await node.transport.start();
   }
-  return { file, orders, cancelled };
+  return { file, requests, cancelled };
 }
 
 describe("quorate join", () => {
-  test("a name that nobody has heard of is refused at once, and no leader is asked", async () => {
-    const { file, orders } = await cluster();
+  test("an unknown node is rejected without a request to the leader", async () => {
+    const { file, requests } = await cluster();
     const { code, stdout } = await run("join", "n7", "-c", file, "-o", "json");
-    expect([code, orders]).toEqual([64, []]);
+    expect([code, requests]).toEqual([64, []]);
     const { refusal } = cohortShape.parse(JSON.parse(stdout));
     expect(refusal).toMatchObject({ code: "member_unknown", missing: ["n7"] });
     expect(refusal?.reason).toContain("n1, n2, n3");
   });
 
-  test("its node can be named by --node, and the answer asked for by --json", async () => {
-    const { file, orders } = await cluster();
+  test("accepts --node and --json", async () => {
+    const { file, requests } = await cluster();
     const { code, stdout } = await run("join", "--node", "n7", "-c", file, "--json");
-    expect([code, orders, cohortShape.parse(JSON.parse(stdout)).refusal?.missing]).toEqual([64, [], ["n7"]]);
+    expect([code, requests, cohortShape.parse(JSON.parse(stdout)).refusal?.missing]).toEqual([64, [], ["n7"]]);
   });
 
-  test("says how a witness is to be written into the other files", async () => {
+  test("prints the configuration entry of a witness for the other nodes", async () => {
     const nodes = statusOf({}, { n3: { role: "witness", wal_from: "0/1000000" } }).nodes;
     const { file } = await cluster({ nodes });
     const { code, stdout } = await run("join", "n3", "-c", file);
@@ -124,10 +124,10 @@ describe("quorate join", () => {
     ]);
   });
 
-  test("Ctrl-C takes the order back", async () => {
-    const { file, orders, cancelled } = await cluster({}, true);
+  test("Ctrl-C cancels the request", async () => {
+    const { file, requests, cancelled } = await cluster({}, true);
     const { code } = await run("join", "n3", "-c", file);
-    expect([code, orders.length, cancelled]).toEqual([130, 1, ["n1"]]);
+    expect([code, requests.length, cancelled]).toEqual([130, 1, ["n1"]]);
     expect(interrupts.listenerCount("SIGINT")).toBe(0);
   });
 });
@@ -136,13 +136,13 @@ describe("quorate remove", () => {
   test("asks for confirmation on a terminal", async () => {
     isTty = true;
     says = false;
-    const { file, orders } = await cluster();
+    const { file, requests } = await cluster();
     const no = await run("remove", "n1", "-c", file);
-    expect([no.code, orders]).toEqual([4, []]);
+    expect([no.code, requests]).toEqual([4, []]);
     expect([errorCode(no), asked]).toEqual(["not_confirmed", [expect.stringContaining("n1")]]);
     says = true;
     expect((await run("remove", "n3", "-c", file)).code).toBe(0);
-    expect(orders).toMatchObject([{ remove: ["n3"] }]);
+    expect(requests).toMatchObject([{ remove: ["n3"] }]);
   });
 
   test("the prompt states which failures the remaining nodes tolerate", { tags: ["wording"] }, async () => {
@@ -157,21 +157,21 @@ describe("quorate remove", () => {
     ]);
   });
 
-  test("asks nothing with --yes, and nothing in a script", async () => {
-    const { file, orders } = await cluster();
+  test("does not prompt with --yes or without a terminal", async () => {
+    const { file, requests } = await cluster();
     expect((await run("remove", "n3", "-c", file)).code).toBe(0);
     isTty = true;
     expect((await run("remove", "n3", "--yes", "-c", file)).code).toBe(0);
-    expect([asked, orders.length]).toEqual([[], 2]);
+    expect([asked, requests.length]).toEqual([[], 2]);
   });
 
-  test("twice is no error, and a name that nobody has heard of is one", async () => {
+  test("removing a node twice succeeds, and an unknown node is an error", async () => {
     const { ruleset } = statusOf({});
-    const { file, orders } = await cluster({ ruleset: ruleset && { ...ruleset, cohort: ["n1", "n2"] } });
+    const { file, requests } = await cluster({ ruleset: ruleset && { ...ruleset, cohort: ["n1", "n2"] } });
     const { code } = await run("remove", "n3", "-c", file);
-    expect([code, orders.length]).toEqual([0, 1]);
+    expect([code, requests.length]).toEqual([0, 1]);
     const unknown = await run("remove", "nosuch", "-c", file, "--json");
-    expect([unknown.code, orders.length]).toEqual([64, 1]);
+    expect([unknown.code, requests.length]).toEqual([64, 1]);
     expect(cohortShape.parse(JSON.parse(unknown.stdout)).refusal).toMatchObject({
       code: "member_unknown",
       missing: ["nosuch"],
@@ -179,7 +179,7 @@ describe("quorate remove", () => {
   });
 });
 
-test("an order that waits stands in status and explain, with who gave it, and cancel takes it back", async () => {
+test("status and explain show a pending request and its author, and cancel cancels it", async () => {
   const { file } = await cluster({}, true);
   for (const command of ["status", "explain"])
     expect((await run(command, "-c", file)).stdout).toMatch(

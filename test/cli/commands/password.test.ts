@@ -5,7 +5,7 @@ import { registerPassword } from "../../../src/cli/commands/password.js";
 import { tempDir } from "../../temp_dir.js";
 import { cli, errorCode } from "../cli_run.js";
 
-test("prints the superuser's password from the file of this host, and says why it cannot", async () => {
+test("prints the superuser password from the local credentials file, or reports why it cannot", async () => {
   const folder = await tempDir();
   const file = join(folder, "quorate.yaml");
   const nodes = `{ n1: { host: 10.0.0.1, data_dir: ${folder}/n1 }, n2: { host: 10.0.0.2 } }`;
@@ -32,7 +32,7 @@ test("prints the superuser's password from the file of this host, and says why i
   expect(errorCode(await password())).toBe("credentials_unreadable");
 });
 
-test("says that SQL has changed the password, and restores it where the leader is", async () => {
+test("reports a password changed through SQL, and restores it on the leader only", async () => {
   const folder = await tempDir();
   const file = join(folder, "quorate.yaml");
   const n1 = `{ host: 10.0.0.1, data_dir: ${folder}/n1, postgres: { port: 5433 } }`;

@@ -31,8 +31,10 @@ const AFTER: Ruleset = {
 };
 const LAGS: OrderRefusal = { code: "not_connected", reason: "n3 lags", missing: ["n3"], nextStep: "wait for it" };
 
-/** Sidecars n1 to n3, of which n1 leads. It plans the change to `AFTER`, and makes it unless it is refused. */
-async function cluster({ refusal = null as OrderRefusal | null, keeps = false } = {}) {
+/**
+ * Starts fake sidecars n1 to n3, led by n1, which plans the change to `AFTER` and applies it unless `refusal` is set.
+ */
+async function cluster({ refusal = null as OrderRefusal | null, staysPending = false } = {}) {
   const ports = await freePorts(3);
   const nodes = ports.map((port, i) => `n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} }`);
   const dir = await tempDir();
@@ -43,7 +45,7 @@ async function cluster({ refusal = null as OrderRefusal | null, keeps = false } 
     (node, i) => `  ${node}, labels: { zone: ${"aab"[i]} }${i === 1 ? ", lead: false" : ""} }\n`,
   );
   await writeFile(zoned, `cluster: shop\nnodes:\n${labelled.join("")}policy: { zones: 2 }\n`);
-  const orders: RulesOrder[] = [];
+  const requests: RulesOrder[] = [];
   const cancelled: string[] = [];
   const names = { names: 'ANY 1 ("n2@3", "n3@3")', exact: true };
   const plan = { before: BEFORE, after: AFTER, refusal, enforced: { before: names, joint: names, after: null } };
@@ -59,10 +61,10 @@ async function cluster({ refusal = null as OrderRefusal | null, keeps = false } 
           node.transport.answer({ kind: "answer_change", call, result });
         if (arrival.kind === "change_rules") {
           const { call, request } = arrival;
-          orders.push(request);
+          requests.push(request);
           if (request.dryRun) return answer(call, { kind: "planned", plan });
           waiting = call;
-          if (keeps) return void interrupts.emit("SIGINT");
+          if (staysPending) return void interrupts.emit("SIGINT");
           const done: ChangeResult = { kind: "done", number: { term: 3n, subterm: 1 } };
           answer(call, refusal === null ? done : { kind: "refused", refusal });
         } else if (arrival.kind === "cancel_order") {
@@ -76,41 +78,41 @@ async function cluster({ refusal = null as OrderRefusal | null, keeps = false } 
     });
     await node.transport.start();
   }
-  return { file, zoned, orders, cancelled };
+  return { file, zoned, requests, cancelled };
 }
 
-test("a preset is put in force, and the command says what to write into the files", async () => {
-  const { file, orders } = await cluster();
+test("applies a preset and prints the line for the configuration files", async () => {
+  const { file, requests } = await cluster();
   const { code, stdout } = await run("set", "zones:2", "-c", file, "--wait", "3s", "--reason", "audit", "-o", "json");
   const json = policyShape.parse(JSON.parse(stdout));
   expect([code, json.ok, json.number, json.dry_run]).toEqual([0, true, [3, 1], false]);
-  expect(orders.map(({ dryRun, waitMs }) => [dryRun, waitMs])).toEqual([
+  expect(requests.map(({ dryRun, waitMs }) => [dryRun, waitMs])).toEqual([
     [true, 0],
     [false, 3000],
   ]);
-  expect(orders[1]).toMatchObject({ policy: AFTER.policy, members: [], join: [], remove: [] });
-  expect(orders[1]?.cause).toMatch(/zones:2.*audit/);
+  expect(requests[1]).toMatchObject({ policy: AFTER.policy, members: [], join: [], remove: [] });
+  expect(requests[1]?.cause).toMatch(/zones:2.*audit/);
   expect(json.plan?.after).toMatchObject({ copies: 2, commits_survive: 0, failover_survives: 0, setting: null });
   expect(json.next_step).toContain("policy: { zones: 2 }");
 });
 
-test("a file brings the labels and the right to lead of its members, and nodes by name join and go", async () => {
-  const { zoned, orders } = await cluster();
+test("a file supplies labels and eligibility, and --join and --remove change the members", async () => {
+  const { zoned, requests } = await cluster();
   const { code, stderr } = await run("set", zoned, "--join", "n4", "--remove", "n3");
   expect(code).toBe(0);
   // The warnings name the options that would make the members match the file.
   for (const option of ["--join n3", "--remove n4"]) expect(stderr).toContain(option);
-  expect(orders[1]).toMatchObject({ policy: AFTER.policy, join: ["n4"], remove: ["n3"] });
-  expect(orders[1]?.members).toEqual([
+  expect(requests[1]).toMatchObject({ policy: AFTER.policy, join: ["n4"], remove: ["n3"] });
+  expect(requests[1]?.members).toEqual([
     { id: "n1", labels: { zone: "a" }, eligible: true, priority: 1 },
     { id: "n2", labels: { zone: "a" }, eligible: false, priority: 1 },
   ]);
 });
 
 test("a check changes nothing", async () => {
-  const { file, orders } = await cluster();
+  const { file, requests } = await cluster();
   const { code } = await run("check", "{ zones: 2 }", "-c", file);
-  expect([code, orders.map(({ dryRun }) => dryRun)]).toEqual([0, [true]]);
+  expect([code, requests.map(({ dryRun }) => dryRun)]).toEqual([0, [true]]);
 });
 
 test("a check prints the requirements before, during and after the change", { tags: ["wording"] }, async () => {
@@ -122,7 +124,7 @@ test("a check prints the requirements before, during and after the change", { ta
   expect(stdout).toMatch(/it could begin now; nothing was changed\n$/);
 });
 
-test("a change that cannot begin now is refused with the reason", async () => {
+test("a change that cannot start now is refused with the reason", async () => {
   const { file } = await cluster({ refusal: LAGS });
   const dry = await run("set", "zones:2", "--dry-run", "-c", file);
   expect([dry.code, dry.stderr]).toEqual([4, expect.stringMatching(/n3 lags.*wait for it/)]);
@@ -130,17 +132,17 @@ test("a change that cannot begin now is refused with the reason", async () => {
   expect([code, stderr]).toEqual([4, expect.stringMatching(/n3 lags.*wait for it/)]);
 });
 
-test("Ctrl-C takes the order back", async () => {
-  const { file, orders, cancelled } = await cluster({ keeps: true });
+test("Ctrl-C cancels the request", async () => {
+  const { file, requests, cancelled } = await cluster({ staysPending: true });
   const { code } = await run("set", "all", "-c", file);
-  expect([code, orders.length, cancelled.length]).toEqual([130, 2, 1]);
+  expect([code, requests.length, cancelled.length]).toEqual([130, 2, 1]);
 });
 
 test.each([
   ["zone:2", "invalid_policy"],
   ["{ zones: ", "policy_syntax_error"],
   ["other.yaml", "file_not_found"],
-])("%s is refused before any node is asked", async (argument, cause) => {
+])("%s is rejected before any node is contacted", async (argument, cause) => {
   const { code, stderr } = await run("check", argument);
   expect([code, errorCode({ stderr })]).toEqual([64, cause]);
 });

@@ -29,13 +29,13 @@ test.each([
     /\/run\/pg\/\.s\.PGSQL\.6432.*\[pgbouncer\]/,
   ],
   [new Error("not allowed"), "pgbouncer_login_failed", /not allowed.*runuser -u postgres/],
-])("--check that does not reach the console says what to do: %s", async (error, cause, said) => {
+])("--check prints a hint if it cannot connect to the admin console: %s", async (error, cause, said) => {
   const { code, stderr } = await cli(["pooler", "--check", "--console", "/run/pg"], [registerPooler(refusing(error))]);
   expect([code, errorCode({ stderr })]).toEqual([1, cause]);
   expect(stderr).toMatch(said);
 });
 
-test("without a certificate it names the one for poolers", async () => {
+test("without a certificate, the hint names the pooler certificate", async () => {
   const { file } = await configuration();
   const parts = refusing(new Error("it started"));
   const { code, stderr } = await cli(["pooler", "-c", file], [registerPooler(parts)]);
@@ -44,7 +44,7 @@ test("without a certificate it names the one for poolers", async () => {
   expect(stderr).not.toContain("admin");
 });
 
-test("tls init --pooler says where its certificate goes", async () => {
+test("tls init --pooler reports where to install the certificate", async () => {
   const { file } = await configuration();
   const { code, stdout } = await cli(["tls", "init", "-c", file, "--pooler"]);
   expect(code).toBe(0);
@@ -58,7 +58,7 @@ async function fromOf(written: string): Promise<string> {
     "cluster: shop\nnodes: { n1: 10.0.0.2, n2: 10.0.0.3, n3: 10.0.0.4 }\npolicy: majority\ninsecure: true\n",
   );
   const parts: PoolerParts = {
-    check: () => Promise.reject(new Error("not asked")),
+    check: () => Promise.reject(new Error("unexpected call of check")),
     start: ({ from }) => {
       throw new Error(`from ${from?.host} port ${from?.port}`);
     },
@@ -70,7 +70,7 @@ test.each([
   ["10.0.0.9", "10.0.0.9 port 5432"],
   ["shop-db.example.com:6000", "shop-db.example.com port 6000"],
   ["[fd00::9]:5433", "fd00::9 port 5433"],
-])("--from %s is a single Postgres", async (written, place) => {
+])("--from %s is parsed as a standalone server", async (written, place) => {
   expect(await fromOf(written)).toContain(`from ${place}`);
 });
 
@@ -81,7 +81,7 @@ test.each([
   "postgres@10.0.0.9",
   "10.0.0.8,10.0.0.9",
   "host=10.0.0.9 port=1",
-])("--from %s would spoil PgBouncer's configuration", async (wrong) => {
+])("--from %s is rejected because it would corrupt the PgBouncer configuration", async (wrong) => {
   const stderr = await fromOf(wrong);
   expect([errorCode({ stderr }), stderr]).toEqual(["invalid_argument", expect.stringContaining(`--from ${wrong}`)]);
 });

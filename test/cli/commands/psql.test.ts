@@ -8,6 +8,6 @@ test.each([
   ["--dbname=shop --username app -x", { database: "shop", user: "app", rest: ["-x"] }],
   ["-c -d --set -U", { rest: ["-c", "-d", "--set", "-U"] }],
   ["shop -v d=1", { rest: ["shop", "-v", "d=1"] }],
-])("after --, %s", (words, expected) => {
+])("parses the arguments after --: %s", (words, expected) => {
   expect(psqlWords(words.split(" "))).toEqual(expected);
 });

@@ -17,7 +17,7 @@ const refusalOf = (status: StatusJson, node = "n2", ids?: readonly string[]) =>
 const trouble = (code: string) => ({ troubles: [{ code, text: "it is so", next: "mend it" }] });
 
 test.each<[string, string | null, Partial<StatusJson>, Readonly<Record<string, Partial<NodeJson>>>]>([
-  ["the others have everything", null, {}, {}],
+  ["the other members are healthy", null, {}, {}],
   [
     "the node itself is broken",
     null,
@@ -26,20 +26,30 @@ test.each<[string, string | null, Partial<StatusJson>, Readonly<Record<string, P
   ],
   ["there is no leader", "no_leader", { leader: null, established: false }, {}],
   ["the leader is not established", "no_leader", { established: false }, {}],
-  ["the node leads", "leads", { leader: "n2" }, {}],
+  ["the node is the leader", "leads", { leader: "n2" }, {}],
   ["elections are paused", "paused", { paused: true }, {}],
-  ["the rules change", "rules_change", { ruleset: { ...statusOf().ruleset, decided: false } as never }, {}],
-  ["another member is away", "others_amiss", {}, { n3: { reachable: false } }],
-  ["another member does not stream", "others_amiss", {}, { n3: { streaming: false } }],
-  ["another member has no vote", "others_amiss", {}, { n3: { voter: false } }],
+  [
+    "a ruleset change is in progress",
+    "rules_change",
+    { ruleset: { ...statusOf().ruleset, decided: false } as never },
+    {},
+  ],
+  ["another member is unreachable", "others_amiss", {}, { n3: { reachable: false } }],
+  ["another member is not streaming", "others_amiss", {}, { n3: { streaming: false } }],
+  ["another member is a non-voter", "others_amiss", {}, { n3: { voter: false } }],
   ["the leader has corrupt pages", "others_amiss", {}, { n1: trouble("corrupt_pages") }],
-  ["an archive is behind", null, {}, { n1: trouble("archive_behind") }],
-  ["every copy is needed", "needed", { ruleset: { ...statusOf().ruleset, policy: { at_least: 3 } } as never }, {}],
+  ["WAL archiving is behind", null, {}, { n1: trouble("archive_behind") }],
+  [
+    "the policy requires every node",
+    "needed",
+    { ruleset: { ...statusOf().ruleset, policy: { at_least: 3 } } as never },
+    {},
+  ],
 ])("%s: %s", (_, code, change, nodes) => {
   expect(refusalOf(statusOf(change, nodes))).toBe(code);
 });
 
-test("the leader must say itself that it leads, and the node's own word does not count", () => {
+test("the leader itself must confirm its leadership, and the target's own status is ignored", () => {
   expect(refusalOf(statusOf(), "n2", ["n2", "n3"])).toBe("leader_silent");
   expect(refusalOf(statusOf(), "n2", ["n2"])).toBe("no_leader");
   expect(refusalOf(statusOf({ ruleset: { ...statusOf().ruleset, cohort: ["n1", "n3"] } as never }))).toBeNull();
@@ -54,7 +64,7 @@ const PORTS: NodeDataPorts = {
 };
 const person = (yes: () => boolean) => ({ isTty: true, yes: async () => yes() });
 
-/** n2 has data here, and n1 and n3 answer. */
+/** Creates a local data directory for n2, and starts fake sidecars n1 and n3. */
 async function stopped(status = statusOf(), witness?: string) {
   const cluster = await servedCluster();
   const dataDir = join(cluster.file, "..", "n2");
@@ -74,7 +84,7 @@ async function stopped(status = statusOf(), witness?: string) {
   return { dataDir, reinit, now };
 }
 
-test("removes data and state of a stopped node, and nothing else", async () => {
+test("removes only the data and state of a stopped node", async () => {
   const { dataDir, reinit } = await stopped();
   const { code, stdout } = await reinit(["n2", "-o", "json"]);
   const json = reinitShape.parse(JSON.parse(stdout));
@@ -85,7 +95,7 @@ test("removes data and state of a stopped node, and nothing else", async () => {
   expect([again.code, errorCode(again)]).toEqual([64, "data_dir_not_local"]);
 });
 
-test("removes the log of a witness, and no folder of that name beside a Postgres", async () => {
+test("removes the wal directory of a witness, but not that of a node with PostgreSQL", async () => {
   const { dataDir, reinit } = await stopped();
   await mkdir(join(dataDir, "wal"));
   expect([(await reinit(["n2"])).code, await readdir(dataDir)]).toEqual([0, ["pgdata.kept-1", "wal"]]);
@@ -96,7 +106,7 @@ test("removes the log of a witness, and no folder of that name beside a Postgres
 
 test.each<[string, Partial<NodeDataPorts>, Partial<StatusJson>, object]>([
   [
-    "a policy that needs it",
+    "a policy that requires the node",
     {},
     { ruleset: { ...statusOf().ruleset, policy: { at_least: 3 } } as never },
     { code: "needed" },
@@ -108,26 +118,26 @@ test.each<[string, Partial<NodeDataPorts>, Partial<StatusJson>, object]>([
     { code: "data_elsewhere", reason: expect.stringContaining("/mnt/ts") },
   ],
   [
-    "a sidecar that systemd does not run",
+    "a running sidecar that systemd does not manage",
     { lock: async () => ({ kind: "refused", ownerPid: process.pid, message: "" }) },
     {},
     { code: "sidecar_runs", reason: expect.stringContaining(String(process.pid)) },
   ],
-])("touches nothing because of %s", async (_, ports, change, refusal) => {
+])("removes nothing because of %s", async (_, ports, change, refusal) => {
   const { dataDir, reinit } = await stopped(statusOf(change));
   const { code, stdout } = await reinit(["n2", "--json"], ports);
   expect([code, reinitShape.parse(JSON.parse(stdout)).refusal]).toMatchObject([4, refusal]);
   expect(existsSync(join(dataDir, "pgdata/base"))).toBe(true);
 });
 
-test("speaks of no Postgres where the sidecar of a witness is to be stopped", async () => {
+test("prints the command that stops the running sidecar of a witness", async () => {
   const runs: Partial<NodeDataPorts> = { lock: async () => ({ kind: "refused", ownerPid: process.pid, message: "" }) };
   const { reinit } = await stopped(statusOf(), "n2");
   const { stderr } = await reinit(["n2"], runs);
   expect(stderr).toContain(`kill -TERM ${process.pid}`);
 });
 
-test("a dry run needs no yes, touches nothing, and is refused as the order would be", async () => {
+test("a dry run needs no confirmation, removes nothing, and applies the same checks", async () => {
   const { dataDir, reinit, now } = await stopped();
   const dry = await reinit(["n2", "--dry-run"], {}, () => false);
   expect([dry.code, dry.stdout]).toEqual([0, expect.stringContaining(dataDir)]);
@@ -138,7 +148,7 @@ test("a dry run needs no yes, touches nothing, and is refused as the order would
   expect(existsSync(join(dataDir, "pgdata/base"))).toBe(true);
 });
 
-test("asks before it removes anything, and looks once more after that", async () => {
+test("asks for confirmation, and checks the cluster again before removing anything", async () => {
   const { dataDir, reinit, now } = await stopped();
   const no = await reinit(["n2"], {}, () => false);
   expect([no.code, no.stdout, errorCode(no)]).toEqual([4, "", "not_confirmed"]);

@@ -7,14 +7,14 @@ import { answersOf, statusOf } from "../statuses.js";
 
 const AWAY = statusOf({}, { n3: { streaming: false } });
 
-test("only a leader is refused: if its Postgres would start anew, or if another member is away", () => {
+test("only a leader is refused: if PostgreSQL would restart, or if another member is down", () => {
   expect(whyNotNow(answersOf(statusOf()), "n1", null)).toBeNull();
   expect(whyNotNow(answersOf(statusOf()), "n1", "it archives now")).toMatchObject({ code: "starts_anew" });
   expect(whyNotNow(answersOf(AWAY), "n1", null)).toMatchObject({ code: "others_away", missing: ["n3"] });
   expect(whyNotNow(answersOf(AWAY), "n2", "it archives now")).toBeNull();
 });
 
-test("says what to do if the sidecar does not run, or if systemd does not run it", async () => {
+test("prints a hint if the sidecar is not running or is not managed by systemd", async () => {
   const { file, serve } = await servedCluster();
   const reload = () => cli(["reload", "-c", file, "--node", "n1", "--json"], [registerReload(async () => null)]);
   const silent = await reload();

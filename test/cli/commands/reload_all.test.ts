@@ -16,7 +16,7 @@ const REFUSED: ReloadResult = {
   refusal: { code: "configuration_refused", reason: MISTAKE, missing: [], nextStep: "mend it on 10.0.0.1" },
 };
 
-/** A sidecar of a version that knows the question alone. */
+/** Starts a sidecar of an older version, which implements only the status RPC. */
 async function serveOlder(port: number, node: string): Promise<void> {
   const server = new Server();
   onTestFinished(() => server.forceShutdown());
@@ -31,7 +31,7 @@ async function serveOlder(port: number, node: string): Promise<void> {
   );
 }
 
-test("a refusal comes back in the node's own words, an older sidecar with the command for its host, a silent one with its reason", async () => {
+test("reports a node's refusal, the manual command for an older sidecar, and an unreachable node", async () => {
   const { file, serve, portOf } = await servedCluster();
   await serve("n1", { snapshot: () => STATUS, reload: async () => REFUSED });
   await serveOlder(portOf("n2"), "n2");
@@ -47,7 +47,7 @@ test("a refusal comes back in the node's own words, an older sidecar with the co
   for (const value of [MISTAKE, "mend it on 10.0.0.1"]) expect(text.stdout).toContain(value);
 });
 
-test("no sidecar answers, and a node beside --all", async () => {
+test("exits with 3 if no sidecar responds, and rejects --node together with --all", async () => {
   const { file } = await servedCluster();
   const run = (...more: string[]) => cli(["reload", "--all", "-c", file, ...more], [registerReload(async () => null)]);
   expect((await run()).code).toBe(3);

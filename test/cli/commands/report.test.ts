@@ -19,10 +19,10 @@ import { statusOf } from "../statuses.js";
 afterEach(closeAll);
 
 const HTML = "<img src=x onerror=alert(1)>";
-/** Every secret has this in it. */
+/** Matches every secret in the fixtures. */
 const SECRET = /geheim/i;
 
-/** A configuration that is full of secrets, and of names that look like HTML. */
+/** Writes a configuration that contains many secrets, and names that look like HTML. */
 async function secretive() {
   const home = await tempDir();
   const ports = await freePorts(2);
@@ -59,7 +59,7 @@ const LOGGED = [
   { msg: `${HTML} is no node, and geheim-of-a-file no password` },
 ].map((line) => JSON.stringify({ level: "warn", time: new Date().toISOString(), node: "n1", ...line }));
 
-/** n1 answers as a sidecar does that has read this file, and has logged what it should not. */
+/** Starts a fake sidecar n1 that has loaded `file` and has logged secrets. */
 async function serveN1(file: string, port: number): Promise<void> {
   const read = await loadConfig({ file, env: {}, secrets: "read" });
   const node = read.kind === "loaded" ? read.config.nodes[0] : undefined;
@@ -96,7 +96,7 @@ const NOT_TOLD = { ended_at: null, lsn: null, coordinator: null, recruited: null
 const report = (file: string, ...args: string[]) =>
   cli(["report", "-c", file, ...args], [registerReport], { SOME_TOKEN: "geheim-of-the-environment" });
 
-/** What `tar` of this machine finds in it. */
+/** Extracts the archive with the system's `tar`, and returns the contents by path. */
 async function unpacked(archive: string): Promise<ReadonlyMap<string, string>> {
   const folder = `${archive}.d`;
   await mkdir(folder);
@@ -110,7 +110,7 @@ async function unpacked(archive: string): Promise<ReadonlyMap<string, string>> {
   );
 }
 
-test("one archive has all that is told and none of the secrets, and names what is missing", async () => {
+test("the archive contains the collected data without secrets, and lists what is missing", async () => {
   const { home, file, ports } = await secretive();
   await serveN1(file, ports[0] ?? 0);
   const log = join(home, "n2.log");
@@ -134,7 +134,7 @@ test("one archive has all that is told and none of the secrets, and names what i
   expect(files.get("n1/machine.json")).toContain('"postgres": "15.18"');
 });
 
-test("its page is readable by itself: no script, no request, and names stay names", async () => {
+test("the HTML page is self-contained: no scripts, no requests, and escaped names", async () => {
   const { home, file, ports } = await secretive();
   await serveN1(file, ports[0] ?? 0);
   const archive = join(home, "r.tar.gz");
@@ -146,7 +146,7 @@ test("its page is readable by itself: no script, no request, and names stay name
   expect(page.match(/class="drawing" width="100%"/g)?.length).toBeGreaterThan(2);
 });
 
-test("it is written while no sidecar answers, and where the configuration is refused", async () => {
+test("a report is written even if no sidecar responds or the configuration is invalid", async () => {
   const { home, file } = await secretive();
   const silent = await report(file, "--output", join(home, "silent.tar.gz"), "--log", "/nowhere");
   expect(silent.code).toBe(0);
@@ -158,7 +158,7 @@ test("it is written while no sidecar answers, and where the configuration is ref
   for (const text of (await unpacked(join(home, "refused.tar.gz"))).values()) expect(text).not.toMatch(SECRET);
 });
 
-test("it replaces no file, and says what --output means here", async () => {
+test("does not overwrite a file, and explains that -o is not the output format", async () => {
   const { home, file } = await secretive();
   const taken = join(home, "superuser");
   const exists = await report(file, "--output", taken);
@@ -168,7 +168,7 @@ test("it replaces no file, and says what --output means here", async () => {
   expect(await report(join(home, "none.yaml"))).toMatchObject({ code: 78, stdout: "" });
 });
 
-test("of a witness only the disk of its log is looked at, since it has no data of a Postgres", async () => {
+test("a witness reports only the disk of its WAL, because it has no PostgreSQL data directory", async () => {
   const folder = await tempDir();
   const disksOf = async (witness: boolean) => {
     const node = { id: "n3", data_dir: folder, witness, postgres: { data_dir: null, superuser: {}, replication: {} } };
@@ -180,7 +180,7 @@ test("of a witness only the disk of its log is looked at, since it has no data o
   expect([await disksOf(false), await disksOf(true)]).toEqual([[folder, join(folder, "pgdata")], [folder]]);
 });
 
-test("it collects the newest journal lines of its own cluster, and none of another", async () => {
+test("collects the newest journal lines of its own cluster only", async () => {
   const { home, file } = await secretive();
   const line = (cluster: string, msg: string) =>
     `${JSON.stringify({ level: "warn", time: new Date().toISOString(), cluster, node: "n1", msg })}\n`;

@@ -26,10 +26,12 @@ const HELD = [{ name: "work_mem", wanted: "many", runs: "4MB", why: "Postgres re
 
 interface Cluster {
   readonly file: string;
-  readonly orders: (RestartRequest & { readonly id: string })[];
+  readonly requests: (RestartRequest & { readonly id: string })[];
 }
 
-/** Two sidecars: n1 leads, and a setting of n2 needs a restart. With `null` they do not answer orders. */
+/**
+ * Starts two fake sidecars: n1 leads, and n2 has a setting pending restart. If `answer` is null, requests stay pending.
+ */
 async function cluster(answer: RestartResult | null, streaming = true, more: readonly object[] = []): Promise<Cluster> {
   const ports = await freePorts(2);
   const nodes = ports.map(
@@ -46,7 +48,7 @@ async function cluster(answer: RestartResult | null, streaming = true, more: rea
     { ...follower, pending_restart: PENDING, held_settings: HELD },
     ...more.map((row) => ({ ...follower, ...row })),
   ];
-  const orders: Cluster["orders"] = [];
+  const requests: Cluster["requests"] = [];
   for (const [i, port] of ports.entries()) {
     const id = `n${i + 1}`;
     const node = party({
@@ -56,7 +58,7 @@ async function cluster(answer: RestartResult | null, streaming = true, more: rea
       snapshot: () => JSON.stringify({ ...empty, term: 2, leader: "n1", established: true, nodes: rows }),
       deliver: (arrival) => {
         if (arrival.kind === "restart") {
-          orders.push({ id, ...arrival.request });
+          requests.push({ id, ...arrival.request });
           if (answer !== null) node.transport.answer({ kind: "answer_restart", call: arrival.call, result: answer });
           else terminal.emit("SIGINT");
         } else if (arrival.kind === "cancel_order") {
@@ -67,25 +69,25 @@ async function cluster(answer: RestartResult | null, streaming = true, more: rea
     });
     await node.transport.start();
   }
-  return { file, orders };
+  return { file, requests };
 }
 
 const DONE: RestartResult = { kind: "done", leader: "n1", term: 2n, handedOver: false };
 
 describe("quorate restart --all", () => {
-  test("leaves out a witness, which has no Postgres", async () => {
-    const { file, orders } = await cluster(DONE, true, [
+  test("skips witnesses", async () => {
+    const { file, requests } = await cluster(DONE, true, [
       { id: "n0", role: "witness", wal_from: "0/1000000" },
       { id: "n3", role: "observer", wal_from: "0/1000000" },
     ]);
     const { code } = await run("restart", "--all", "-c", file);
-    expect([code, orders.map(({ id }) => id)]).toEqual([0, ["n2", "n1"]]);
+    expect([code, requests.map(({ id }) => id)]).toEqual([0, ["n2", "n1"]]);
   });
 
-  test("restarts the followers first and the leader last, and with --pending only those that need it", async () => {
-    const { file, orders } = await cluster(DONE);
+  test("restarts the followers before the leader, and with --pending only nodes that need it", async () => {
+    const { file, requests } = await cluster(DONE);
     const { code, stdout } = await run("restart", "--all", "-c", file);
-    expect([code, orders.map(({ id }) => id)]).toEqual([0, ["n2", "n1"]]);
+    expect([code, requests.map(({ id }) => id)]).toEqual([0, ["n2", "n1"]]);
     expect(stdout).toContain("n2, n1");
     const pending = await run("restart", "--all", "--pending", "-c", file, "--json");
     expect(restartAllShape.parse(JSON.parse(pending.stdout))).toMatchObject({
@@ -93,24 +95,24 @@ describe("quorate restart --all", () => {
       nodes: [{ node: "n2" }],
       left: [],
     });
-    expect(orders.slice(2)).toMatchObject([{ id: "n2", pendingOnly: true }]);
+    expect(requests.slice(2)).toMatchObject([{ id: "n2", pendingOnly: true }]);
   });
 
-  test("stops where a node does not stream, or does not come back, and names those that are left", async () => {
+  test("stops at a node that is not streaming or does not return, and lists the remaining nodes", async () => {
     const away = await cluster(DONE, false);
     const refused = await run("restart", "--all", "-c", away.file, "--json");
-    expect([refused.code, away.orders]).toEqual([4, []]);
+    expect([refused.code, away.requests]).toEqual([4, []]);
     expect(JSON.parse(refused.stdout)).toMatchObject({
       left: ["n2", "n1"],
       refusal: { code: "nodes_away", missing: ["n2"] },
     });
     const late = await cluster({ kind: "unknown", reason: "n2 does not stream yet", nextStep: "look" });
     const { code, stderr } = await run("restart", "--all", "-c", late.file);
-    expect([code, late.orders.length]).toEqual([1, 1]);
+    expect([code, late.requests.length]).toEqual([1, 1]);
     expect(stderr).toMatch(/n2, n1.*n2 does not stream yet.*look/);
   });
 
-  test("does not say that no setting waits on a node that is not heard", async () => {
+  test("does not assume that an unreachable node has no pending settings", async () => {
     const silent = { id: "n3", reachable: false, postgres: null, streaming: false };
     const { file } = await cluster(DONE, true, [silent]);
     const { code, stdout, stderr } = await run(
@@ -127,20 +129,20 @@ describe("quorate restart --all", () => {
     });
   });
 
-  test("Ctrl-C ends it, and a single node beside it is a mistake", async () => {
-    const { file, orders } = await cluster(null);
+  test("Ctrl-C interrupts it, and a node name together with --all is a usage error", async () => {
+    const { file, requests } = await cluster(null);
     const { code, stdout } = await run("restart", "--all", "-c", file, "--json");
-    expect([code, orders.length, restartAllShape.parse(JSON.parse(stdout)).left]).toEqual([130, 1, ["n2", "n1"]]);
+    expect([code, requests.length, restartAllShape.parse(JSON.parse(stdout)).left]).toEqual([130, 1, ["n2", "n1"]]);
     expect((await run("restart", "n2", "--all", "-c", file)).code).toBe(64);
   });
 });
 
 describe("quorate restart", () => {
-  test("asks the node itself, and prints its pending settings and the outcome", async () => {
-    const { file, orders } = await cluster(DONE);
+  test("sends the request to the node itself, and prints its pending settings and the result", async () => {
+    const { file, requests } = await cluster(DONE);
     const { code, stdout, stderr } = await run("restart", "n2", "-c", file);
     expect(code).toBe(0);
-    expect(orders).toEqual([{ id: "n2", force: false, pendingOnly: false, deadlineMs: 60_000, cause: NO_REASON }]);
+    expect(requests).toEqual([{ id: "n2", force: false, pendingOnly: false, deadlineMs: 60_000, cause: NO_REASON }]);
     expect(stdout).toMatch(/^n2 .* n1 .* 2\b.*\n$/);
     expect(stderr).toContain("max_connections 100 -> 200");
   });
@@ -150,15 +152,15 @@ describe("quorate restart", () => {
     expect(stderr).toContain("n1 leads: it hands over to another node first, and comes back as a follower\n");
   });
 
-  test("a leader hands over first; with -o json stdout holds JSON alone", async () => {
-    const { file, orders } = await cluster({ kind: "done", leader: "n2", term: 3n, handedOver: true });
+  test("a leader switches over first, and -o json prints only JSON on stdout", async () => {
+    const { file, requests } = await cluster({ kind: "done", leader: "n2", term: 3n, handedOver: true });
     const { code, stdout } = await run("restart", "n1", "--pending", "--force", "-c", file, "-o", "json");
-    expect([code, orders[0]]).toMatchObject([0, { id: "n1", force: true, pendingOnly: true }]);
+    expect([code, requests[0]]).toMatchObject([0, { id: "n1", force: true, pendingOnly: true }]);
     const json = restartShape.parse(JSON.parse(stdout));
     expect(json).toMatchObject({ ok: true, node: "n1", restarted: true, handed_over: true, leader: "n2", term: 3 });
   });
 
-  test("a refusal: exit code 4, with the reason, the missing nodes and the next step", async () => {
+  test("a refusal exits with 4 and reports the reason, the missing nodes and the next step", async () => {
     const refusal = { code: "commits_would_wait", reason: "n3 is away", missing: ["n3"], nextStep: "wait" } as const;
     const { file } = await cluster({ kind: "refused", refusal });
     const text = await run("restart", "n2", "-c", file);
@@ -168,7 +170,7 @@ describe("quorate restart", () => {
     expect(json).toMatchObject({ ok: false, restarted: false, pending: PENDING, refusal: { missing: ["n3"] } });
   });
 
-  test("no setting needs a restart: exit code 0; the node does not stream again in time: 1", async () => {
+  test("exits with 0 if no restart is needed, and with 1 if streaming does not resume in time", async () => {
     const none = await cluster({ kind: "not_needed" });
     const not = await run("restart", "n2", "--pending", "-c", none.file, "-o", "json");
     expect([not.code, restartShape.parse(JSON.parse(not.stdout)).restarted]).toEqual([0, false]);
@@ -178,26 +180,26 @@ describe("quorate restart", () => {
     expect(stderr).toMatch(/n2 does not stream yet.*look/);
   });
 
-  test("Ctrl-C: exit code 130, and a message that the order goes on", async () => {
-    const { file, orders } = await cluster(null);
+  test("Ctrl-C exits with 130 and reports that the restart continues", async () => {
+    const { file, requests } = await cluster(null);
     const { code, stdout, stderr } = await run("restart", "n2", "-c", file);
-    expect([code, stdout, orders.length]).toEqual([130, "", 1]);
+    expect([code, stdout, requests.length]).toEqual([130, "", 1]);
     expect(stderr).toMatch(/Postgres is stopped.*quorate status/);
     expect(terminal.listenerCount("SIGINT")).toBe(0);
   });
 
-  test("mistakes of usage: exit code 64; the sidecar does not answer: 3", async () => {
-    const { file, orders } = await cluster(DONE);
+  test("exits with 64 on a usage error, and with 3 if the sidecar does not respond", async () => {
+    const { file, requests } = await cluster(DONE);
     expect((await run("restart", "n9", "-c", file)).code).toBe(64);
     expect((await run("restart", "n1", "--node", "n2", "-c", file)).code).toBe(64);
     expect((await run("restart", "n2", "--deadline", "5", "-c", file)).code).toBe(64);
     await closeAll();
     expect((await run("restart", "n2", "-c", file)).code).toBe(3);
-    expect(orders).toEqual([]);
+    expect(requests).toEqual([]);
   });
 });
 
-test("status and explain show settings that need a restart, settings that a restart would not help, and the next step", async () => {
+test("status and explain show pending settings, rejected settings and the next step", async () => {
   const { file } = await cluster(DONE);
   const { stdout } = await run("status", "-c", file);
   expect(stdout).toMatch(/n2 .*max_connections 100 -> 200/);
@@ -208,7 +210,7 @@ test("status and explain show settings that need a restart, settings that a rest
   expect((await run("explain", "-c", file)).stdout).toMatch(/n2 .*max_connections 100 -> 200/);
 });
 
-test("while a member is away, no restart of another one is advised", () => {
+test("no restart is suggested while another member is down", () => {
   const waits = { n2: { pending_restart: PENDING } };
   expect(restartNext(statusOf({}, waits))).toBe("quorate restart n2 --pending");
   expect(restartNext(statusOf({}, { ...waits, n3: waits.n2 }))).toBe("quorate restart --all --pending");

@@ -9,7 +9,7 @@ import { cli, errorCode } from "../cli_run.js";
 const ORDINARY_USER = 65_534;
 const isRoot = process.geteuid?.() === 0;
 
-/** `quorate run` of n1 with this data_dir, up to where the sidecar would be started. */
+/** Runs `quorate run` for n1 with `dataDir`, up to the point where the sidecar would start. */
 async function run(directory: string, dataDir: string) {
   const file = join(directory, "quorate.yaml");
   const n2 = "n2: { host: 127.0.0.1, port: 7433, data_dir: other, postgres: { port: 5433 } }";
@@ -17,7 +17,7 @@ async function run(directory: string, dataDir: string) {
     file,
     `cluster: shop\nnodes:\n  n1: { host: 127.0.0.1, data_dir: ${dataDir} }\n  ${n2}\npolicy: majority\n`,
   );
-  // Root may write anywhere, so a test that runs as root changes to another user meanwhile.
+  // Root can write anywhere, so switch to an unprivileged user for the duration of the command.
   if (isRoot) process.seteuid?.(ORDINARY_USER);
   const prepare = async () => () => Promise.reject(new Error("started"));
   try {
@@ -27,7 +27,7 @@ async function run(directory: string, dataDir: string) {
   }
 }
 
-/** A directory with a folder `lib` that only root may write in. */
+/** Creates a directory with a subdirectory `lib` that only root can write to. */
 async function closed(): Promise<string> {
   const directory = await tempDir();
   await chmod(directory, 0o755);
@@ -36,14 +36,14 @@ async function closed(): Promise<string> {
 }
 
 describe("the data directory of quorate run", () => {
-  test("is made, with its parents", async () => {
+  test("is created with its parents", async () => {
     const directory = await tempDir();
     await chmod(directory, 0o777);
     expect((await run(directory, "a/n1")).stderr).toMatch(/^started$/m);
     expect((await stat(join(directory, "a/n1"))).isDirectory()).toBe(true);
   });
 
-  test("if the user may not make it: the message names the key, the user and the command that helps", async () => {
+  test("if it cannot be created, the error names the key, the user and the command to run", async () => {
     const directory = await closed();
     const { code, stderr } = await run(directory, "lib/shop/n1");
     const path = join(directory, "lib/shop/n1");
@@ -54,7 +54,7 @@ describe("the data directory of quorate run", () => {
     expect(stderr).toMatch(/sudo install -d -o \S+ \S+lib\/shop\/n1/);
   });
 
-  test("if it holds another user's data: the advice is not to create it anew", NEEDS_ROOT, async () => {
+  test("if it contains another user's data, the hint is to change its owner", NEEDS_ROOT, async () => {
     const directory = await closed();
     await mkdir(join(directory, "lib/pgdata"));
     const { code, stderr } = await run(directory, "lib");
@@ -63,7 +63,7 @@ describe("the data directory of quorate run", () => {
     expect(stderr).not.toContain("sudo install");
   });
 
-  test("if it is below a file: the message gives the system's error and the key", async () => {
+  test("if a parent is a file, the error includes the system error and the key", async () => {
     const directory = await tempDir();
     await chmod(directory, 0o777);
     await writeFile(join(directory, "file"), "");

@@ -23,7 +23,7 @@ test.each<[string, number | undefined]>([
 });
 
 describe("switchover --at", () => {
-  test("refuses what is no time, and a time that is over", async () => {
+  test("rejects an invalid time and a time in the past", async () => {
     const { file } = await servedCluster();
     const at = (time: string) => cli(["switchover", "-c", file, "--at", time], [registerSwitchover]);
     const [invalid, past] = [await at("soon"), await at("2020-01-01T00:00")];
@@ -31,7 +31,7 @@ describe("switchover --at", () => {
     expect([past.code, errorCode(past)]).toEqual([64, "time_in_past"]);
   });
 
-  test("orders nothing before, and nothing after Ctrl-C", async () => {
+  test("sends no request before the scheduled time or after Ctrl-C", async () => {
     const { file, portOf } = await servedCluster();
     const received: string[] = [];
     const snapshot = () => JSON.stringify(statusOf());
@@ -52,7 +52,7 @@ describe("switchover --at", () => {
     expect([(await run).code, received]).toEqual([130, []]);
   });
 
-  test("goes on at that time", async () => {
+  test("proceeds at the scheduled time", async () => {
     const beganMs = Date.now();
     expect(await untilWallTime(beganMs + 200, new EventEmitter())).toBe(true);
     expect(Date.now() - beganMs).toBeGreaterThanOrEqual(200);

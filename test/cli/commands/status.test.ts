@@ -34,7 +34,7 @@ async function cluster(): Promise<Cluster> {
 const status = (...args: string[]) => cli(["status", ...args], [registerStatus]);
 
 describe("quorate status", () => {
-  test("no sidecar answers: the reason of each node, and the next step", async () => {
+  test("if no sidecar responds, prints the reason for each node and the next step", async () => {
     const { file, ports } = await cluster();
     const { code, stdout } = await status("-c", file);
     expect(code).toBe(3);
@@ -43,7 +43,7 @@ describe("quorate status", () => {
     expect(JSON.parse((await status("-c", file, "-o", "json")).stdout)).toMatchObject({ leader: null });
   });
 
-  test("a leader that is not established yet is shown as leader; the exit code is that of no leader", async () => {
+  test("shows a leader that is not established yet, and exits as if there were no leader", async () => {
     const { file, ports } = await cluster();
     const answer: StatusJson = {
       ...JSON.parse((await status("-c", file, "-o", "json")).stdout),
@@ -103,7 +103,7 @@ describe("quorate status", () => {
     expect(shown(null)).not.toMatch(/^lease/m);
   });
 
-  test("shows no Postgres of a witness, whether it is a member or not", { tags: ["wording"] }, () => {
+  test("shows no PostgreSQL state for a witness, whether or not it is a member", { tags: ["wording"] }, () => {
     const shown = (role: "witness" | "observer" | "none") =>
       render(statusOf({}, { n3: { role, wal_from: "0/1000000" } }), [], paintFor({}, false));
     for (const role of ["witness", "observer", "none"] as const)
@@ -111,7 +111,7 @@ describe("quorate status", () => {
     expect(shown("witness")).toMatch(/^copies of the data +2, on n1 and n2; /m);
   });
 
-  test("over TLS: warns of a certificate that expires soon, and ends if the command has none", async () => {
+  test("with TLS, warns about an expiring certificate and fails without a client certificate", async () => {
     const { file, ports } = await cluster();
     const answer: StatusJson = JSON.parse((await status("-c", file, "-o", "json")).stdout);
     const by = await authority();
@@ -137,7 +137,7 @@ describe("quorate status", () => {
     expect(json.warnings).toEqual([expect.stringMatching(/n1 .*quorate tls init --renew/)]);
   });
 
-  test("warns of a configuration file that lacks a member, and of no other file", () => {
+  test("warns only about a configuration file that omits a member", () => {
     const nodes = ["n1", "n2", "n3"].map((id) => ({ id }));
     const config = { nodes, policy: "majority" } as unknown as ClusterConfig;
     const cohort = ["n1", "n2", "n3"];
@@ -161,7 +161,7 @@ describe("quorate status", () => {
     expect(shownOf(config, answersOf(upgraded, ["n2"]), null).nodes[2]?.quorate_version).toBe("0.3.0");
   });
 
-  test("says which policy and which nodes of its own file are not in force, and what to do", () => {
+  test("warns if the policy or nodes in the local file are not in effect, with a hint", () => {
     const nodes = ["n1", "n2", "n3", "n4"].map((id) => ({ id }));
     const config = { file: "q.yaml", nodes, policy: { at_least: 3 } } as unknown as ClusterConfig;
     const warned = (status: StatusJson) => shownOf(config, answersOf(status), null).warnings;
@@ -173,7 +173,7 @@ describe("quorate status", () => {
     expect(warned(statusOf({}, { n1: { troubles } }))).toHaveLength(1);
   });
 
-  test("says where no sidecar can tell the users of the machine apart", () => {
+  test("warns on platforms where local clients cannot be authenticated", () => {
     const nodes = ["n1", "n2", "n3"].map((id) => ({ id }));
     const alone = { nodes, policy: "majority", insecure: false } as unknown as ClusterConfig;
     const warned = (config: ClusterConfig, platform: NodeJS.Platform) =>
@@ -183,7 +183,7 @@ describe("quorate status", () => {
     expect(warned({ ...alone, insecure: true }, "darwin")).toEqual([]);
   });
 
-  test("a node that is not in the file is a wrong command line, as for all commands", async () => {
+  test("a node that is not in the configuration is a usage error", async () => {
     const { file } = await cluster();
     const { code, stdout, stderr } = await status("-c", file, "--node", "n9");
     expect({ code, stdout }).toEqual({ code: 64, stdout: "" });

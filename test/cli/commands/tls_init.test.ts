@@ -25,7 +25,7 @@ async function start(yaml = YAML) {
 const mode = async (path: string) => ((await stat(path)).mode & 0o777).toString(8);
 
 describe("quorate tls init", () => {
-  test("makes an authority, and a certificate for each node and an administrator; only the owner can read the keys", async () => {
+  test("creates a CA and certificates for each node and an admin, with keys only the owner can read", async () => {
     const { dir, init } = await start();
     const { code, stdout } = await init("-o", "json");
     expect(code).toBe(0);
@@ -54,7 +54,7 @@ describe("quorate tls init", () => {
     expect([await mode(join(dir, "ca.key")), await mode(dir)]).toEqual(["600", "700"]);
   });
 
-  test("a second run keeps all files, and says so; --node adds a certificate for a new node", async () => {
+  test("a second run keeps all files, and --node adds a certificate for a new node", async () => {
     const { dir, init } = await start();
     await init();
     const files = ["ca.crt", "ca.key", "nodes/n1/tls.crt", "nodes/n1/tls.key", "admin/tls.crt"];
@@ -71,7 +71,7 @@ describe("quorate tls init", () => {
     expect(await read()).toEqual(before);
   });
 
-  test("--renew makes new certificates from the same authority, with --node for the named nodes alone", async () => {
+  test("--renew issues new certificates from the same CA, with --node only for the named nodes", async () => {
     const { dir, init } = await start();
     await init();
     const read = (file: string) => readFile(join(dir, file), "utf8");
@@ -89,7 +89,7 @@ describe("quorate tls init", () => {
     expect([await read("ca.crt"), await read("ca.key"), await read("nodes/n2/tls.crt")]).toEqual([ca, key, n2]);
   });
 
-  test("refuses an authority without its key, and leaves it alone: there is never a second one under the same name", async () => {
+  test("fails if the CA key is missing or invalid, and never replaces the CA", async () => {
     const { dir, init } = await start();
     await init();
     const cert = await readFile(join(dir, "ca.crt"), "utf8");
@@ -102,7 +102,7 @@ describe("quorate tls init", () => {
     expect(await init("--renew")).toMatchObject({ code: 1, stderr: expect.stringContaining("`quorate tls init`") });
   });
 
-  test("config check accepts the files that it makes, on the host of the node", async () => {
+  test("config check accepts the generated files on the host of the node", async () => {
     const { folder, file, init } = await start();
     // This host is 10.0.0.1, n1.
     const missing = await cli(["config", "check", file]);
@@ -124,7 +124,7 @@ describe("quorate tls init", () => {
   test.each([
     [["--days", "0"], /--days.*3650/],
     [["--node", "n+4"], /"n\+4".*^error code: invalid_node_id$/ms],
-  ])("%s is a mistake of usage", async (args, reason) => {
+  ])("%s is a usage error", async (args, reason) => {
     const { init } = await start();
     const { code, stderr } = await init(...args);
     expect(code).toBe(64);

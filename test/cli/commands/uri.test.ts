@@ -7,7 +7,9 @@ import { NEEDS_ROOT } from "../../setup/skip.js";
 import { cli } from "../cli_run.js";
 import { servedCluster } from "../served_cluster.js";
 
-/** Listens in the place of a sidecar. It speaks as a server of gRPC does, and hangs up on the first question. */
+/**
+ * A process that listens on a sidecar's port. It sends an HTTP/2 SETTINGS frame, and disconnects on the first request.
+ */
 const SQUATS = `
 require("node:net").createServer((socket) => {
   socket.on("error", () => undefined).on("data", () => {
@@ -31,13 +33,13 @@ describe("a command on loopback without TLS", NEEDS_ROOT, () => {
     return { said: said(), stderr };
   }
 
-  test.each([null, 0])("asks nobody else in the place of a sidecar whose data_dir belongs to %s", async (owner) => {
+  test.each([null, 0])("sends nothing to another user's listener if data_dir is owned by %s", async (owner) => {
     const { said, stderr } = await askWhere(owner);
     expect(stderr).toMatch(/n1: [^;]*\b65534\b/);
     expect(said).toBe("listens\n");
   });
 
-  test("asks the user to whom the data_dir of the node belongs", async () => {
+  test("sends the request to a listener of the user who owns data_dir", async () => {
     const { said, stderr } = await askWhere(ANOTHER_USER);
     expect(stderr).not.toMatch(/\b65534\b/);
     expect(said).toContain("asked");

@@ -42,14 +42,14 @@ class FakeTerminal implements Terminal {
   }
 }
 
-describe("what changed", () => {
-  test("positions and ages are no change, and the first status is a change of everything", () => {
+describe("change detection", () => {
+  test("ignores positions and ages, and reports everything for the first status", () => {
     expect(changesBetween(statusOf(), statusOf({ quorum_lsn: "0/9000000" }, { n2: { lag_bytes: 4711 } }))).toEqual([]);
     expect(changesBetween(null, null)).toEqual([]);
     expect(changesBetween(null, statusOf())).toHaveLength(5);
   });
 
-  test("a witness has no Postgres that could change", { tags: ["wording"] }, () => {
+  test("reports no PostgreSQL state for a witness", { tags: ["wording"] }, () => {
     const witness = (role: "witness" | "none") => statusOf({}, { n3: { role, wal_from: "0/1000000" } });
     expect(changesBetween(witness("none"), witness("witness"))).toContain("n3 is witness");
   });
@@ -71,17 +71,17 @@ describe("what changed", () => {
   });
 });
 
-describe("a picture", () => {
+describe("screen rendering", () => {
   const common = { at: "12:00:00", paint: paintFor({}, false), everyMs: 200, events: [] };
 
-  test("shows the state, the nodes and the recent changes, the newest first", { tags: ["wording"] }, () => {
+  test("shows the state, the nodes and the recent changes, newest first", { tags: ["wording"] }, () => {
     const status = statusOf();
     const picture = renderPicture({ ...common, status, answers: answersOf(status), events: ["a", "b"] });
     expect(picture).toMatch(/^shop: healthy\nnode .*\nn1 +leader +running/);
     expect(picture).toMatch(/\nchanged lately\n {2}b\n {2}a\n\n12:00:00 {2}every 200 ms, Ctrl-C ends$/);
   });
 
-  test("on 80 columns and 10 rows: every node, and what to do, in whole sentences", () => {
+  test("80 columns and 10 rows fit every node and the complete next step", () => {
     const blocked = {
       code: "not_sufficient",
       missing: ["n2", "n3"],
@@ -99,7 +99,7 @@ describe("a picture", () => {
       expect(lines.join(" ").replaceAll(/ +/g, " ")).toContain(sentence);
   });
 
-  test("is cut to the screen; colours take no room and do not run on", () => {
+  test("clips to the screen; color codes have no width and are reset", () => {
     expect(fitLines("abcdef\nx\ny", { columns: 4, rows: 2 })).toEqual(["abc", "x"]);
     const red = `${ESC}[31mabcdef${ESC}[39m`;
     expect(fitLines(red, { columns: 7, rows: 1 })).toEqual([red]);
@@ -109,7 +109,7 @@ describe("a picture", () => {
 });
 
 describe("polling", () => {
-  test("a node that does not answer delays no other; a node that stops answering becomes silent", async () => {
+  test("an unresponsive node delays no other, and a node that stops responding is reported", async () => {
     const stop = new AbortController();
     const asked = { n1: 0, n2: 0, n3: 0 };
     const status = statusOf();
@@ -139,7 +139,7 @@ describe("polling", () => {
 describe("quorate watch", () => {
   const run = (terminal: Terminal, ...args: string[]) => cli(["watch", ...args], [registerWatch(terminal)]);
 
-  test("-o json: one object a line, without delay by a node that accepts the connection and never answers", async () => {
+  test("-o json prints one object per line, and is not delayed by a node that never responds", async () => {
     const { file, portOf, serve } = await servedCluster();
     await serve("n1", { snapshot: () => JSON.stringify(statusOf()) });
     const taken: Socket[] = [];
@@ -170,7 +170,7 @@ describe("quorate watch", () => {
     expect(lines[2]).toMatchObject({ leader: "n1", silent: [{ id: "n2" }, { id: "n3" }] });
   });
 
-  test("on a terminal: the alternate screen, redrawn when its size changes; the last picture stays; 130 at Ctrl-C", async () => {
+  test("on a terminal, uses the alternate screen, redraws on resize and keeps the last frame on Ctrl-C", async () => {
     const { file, serve } = await servedCluster();
     const terminal = new FakeTerminal(true);
     let asked = 0;
@@ -195,7 +195,7 @@ describe("quorate watch", () => {
     expect(after).toMatch(/n1 +leader +running/);
   });
 
-  test("into a pipe: a line for each change; ends when the pipe is closed", async () => {
+  test("on a pipe, prints one line for each change and exits when the pipe closes", async () => {
     const { file, serve } = await servedCluster();
     const terminal = new FakeTerminal(false);
     let asked = 0;
@@ -224,7 +224,7 @@ describe("quorate watch", () => {
     ["--interval", "10ms"],
     ["--interval", "soon"],
     ["--count", "0"],
-  ])("%s %s is a mistake of usage", async (...args) => {
+  ])("%s %s is a usage error", async (...args) => {
     expect(await run(new FakeTerminal(false), ...args)).toMatchObject({ code: 64, stdout: "" });
   });
 });

@@ -14,7 +14,7 @@ function says(text: string) {
     });
 }
 
-test("what other nodes say cannot steer the terminal; colours, line ends and tabs pass", async () => {
+test("control sequences from other nodes are escaped, except colors, newlines and tabs", async () => {
   const hostile = `${ESC}]0;title\u0007 ${ESC}[2J ${ESC}[31mred${ESC}[0m\r\t\u009b1A \u202ename\n\u00e9`;
   const shown = `\\u001b]0;title\\u0007 \\u001b[2J ${ESC}[31mred${ESC}[0m\\u000d\t\\u009b1A \\u202ename\n\u00e9\n`;
   const { stdout, stderr } = await cli(["say"], [says(hostile)]);
