@@ -1,4 +1,4 @@
-/** The drawing of how far each node was behind the leader: a small chart for each, all on one scale. */
+/** Draws replication lag over time: one small chart per node, all on the same scale. */
 
 import { lookUp } from "../core/look_up.js";
 import type { Sight } from "../core/status/lately.js";
@@ -8,18 +8,18 @@ import { SIGHT_LASTS_MS } from "./past.js";
 const ROW = 52;
 const CHART = 30;
 const AXIS = 18;
-/** The room for the longest figures. */
+/** Width reserved for the longest summary text, in pixels. */
 const FIGURES = 180;
-/** Units of the charts, which are stretched to the width of the page. */
+/** Size of a chart's viewBox. The chart is stretched to the page width. */
 const WIDE = 1000;
 const HIGH = 100;
-/** What a node lacks that keeps up. Everything below this is flat. */
+/** Normal lag of a healthy standby. The scale is nearly flat below this. */
 const USUAL_BYTES = 64 * 1024;
-/** The top of the scale at least: one file of the log. Less is no reason to look closer. */
+/** The scale extends to at least one WAL segment, so that insignificant lag looks small. */
 const TOP_MIN_BYTES = 16 * 1024 * 1024;
 
 interface Stretch extends Span {
-  /** Null: the node was not heard, or there was no leader to compare it with. */
+  /** Null if the node was unreachable or there was no leader to compare with. */
   readonly bytes: number | null;
 }
 
@@ -34,7 +34,7 @@ export function drawLag(sights: readonly Sight[], nodes: readonly string[], span
     return `${says}${chart(stretches, span, most, y + 18)}`;
   });
   const described = all.map(({ id, stretches }) => `${id}: ${figures(stretches)}`).join("; ");
-  return picture(bottom + AXIS, `behind the leader: ${described}`, `${ticks(span, 0, bottom)}${rows.join("")}`);
+  return picture(bottom + AXIS, `Replication lag: ${described}`, `${ticks(span, 0, bottom)}${rows.join("")}`);
 }
 
 function stretchesOf(sights: readonly Sight[], id: string, { fromMs, toMs }: Span): readonly Stretch[] {
@@ -51,12 +51,12 @@ function mostOf(stretches: readonly Stretch[]): number | null {
 
 function figures(stretches: readonly Stretch[]): string {
   const most = mostOf(stretches);
-  if (most === null) return "not known";
+  if (most === null) return "unknown";
   const now = stretches.at(-1)?.bytes ?? null;
-  return `${now === null ? "not known now" : `${size(now)} now`}, ${size(most)} at most`;
+  return `${now === null ? "unknown now" : `${size(now)} now`}, max ${size(most)}`;
 }
 
-/** Logarithmic: a node that lacks some megabytes is seen beside one that lacks a hundred gigabytes. */
+/** Logarithmic, so that a lag of a few megabytes is still visible next to one of 100 GB. */
 function heightOf(bytes: number, most: number): number {
   return Math.log(1 + bytes / USUAL_BYTES) / Math.log(1 + most / USUAL_BYTES);
 }
@@ -82,7 +82,7 @@ function chart(stretches: readonly Stretch[], span: Span, most: number, y: numbe
   return `${track}${unheard.join("")}${stretched}`;
 }
 
-/** Known stretches without a gap between them. */
+/** Groups the intervals with known lag into contiguous runs. */
 function runsOf(stretches: readonly Stretch[]): readonly (readonly Stretch[])[] {
   const runs: Stretch[][] = [];
   let endMs = Number.NaN;

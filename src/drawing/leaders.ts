@@ -1,13 +1,13 @@
-/** The drawing of who led when: a line for each node, and a band across all where no commit was acknowledged. */
+/** Draws the leadership timeline: one row per node, and a band across all rows for each write outage. */
 import { duration, moment, percent, picture, placeOf, type Span, text, ticks } from "./markup.js";
 import type { Past, PastEvent } from "./past.js";
 
 const ROW = 34;
 const EVENTS = 20;
 const AXIS = 18;
-const OUTAGE_LABELS = { no_leader: "no leader", commits_blocked: "every commit waits" } as const;
+const OUTAGE_LABELS = { no_leader: "no leader", commits_blocked: "commits blocked" } as const;
 
-/** @param nodes in the order of their lines. */
+/** @param nodes node names in row order. */
 export function drawLeaders(past: Past, nodes: readonly string[]): string {
   const { span, reigns, outages, events } = past;
   const former = reigns.map(({ leader }) => leader).filter((id) => !nodes.includes(id));
@@ -31,7 +31,7 @@ export function drawLeaders(past: Past, nodes: readonly string[]): string {
   );
 }
 
-/** A line beside the area: an outage of a second is seen in a day too. */
+/** The rectangle gets a line on its left edge, so that a one-second outage is still visible on a scale of one day. */
 function bar(kind: string, { fromMs, toMs }: Span, span: Span, y: number, height: number): string {
   const [from, to] = [placeOf(fromMs, span), placeOf(toMs, span)];
   const x = percent(from);
@@ -47,10 +47,10 @@ const SHAPES: Readonly<Record<PastEvent["kind"], string>> = {
 };
 
 export const KINDS: Readonly<Record<PastEvent["kind"], string>> = {
-  founded: "founded",
+  founded: "bootstrap",
   failover: "failover",
-  order: "ordered",
-  rules: "rules changed",
+  order: "operator request",
+  rules: "ruleset change",
 };
 
 function markOf({ atMs, kind, says }: PastEvent, span: Span): string {
@@ -58,7 +58,7 @@ function markOf({ atMs, kind, says }: PastEvent, span: Span): string {
   return `<svg x="${percent(placeOf(atMs, span))}" overflow="visible">${title}${SHAPES[kind]}</svg>`;
 }
 
-/** The shapes of the drawing with their meanings. */
+/** The legend of the leadership timeline. */
 export function leadersLegend(): string {
   const shape = (body: string, says: string) =>
     `<span><svg class="drawing sign" width="16" height="16" aria-hidden="true">${body}</svg> ${text(says)}</span>`;
@@ -66,8 +66,8 @@ export function leadersLegend(): string {
     shape(`<svg x="8" overflow="visible">${body}</svg>`, KINDS[kind as PastEvent["kind"]]),
   );
   return `<p class="legend">${[
-    shape('<rect class="led" y="3" width="16" height="11"/>', "leads"),
-    shape('<rect class="out" width="16" height="16"/>', "no commits"),
+    shape('<rect class="led" y="3" width="16" height="11"/>', "leader"),
+    shape('<rect class="out" width="16" height="16"/>', "write outage"),
     ...marks,
   ].join(" ")}</p>`;
 }
@@ -77,11 +77,11 @@ function describe({ reigns, outages }: Past): string {
   const out = outages.map(
     ({ fromMs, toMs, why }) => `${OUTAGE_LABELS[why]} for ${duration(toMs - fromMs)} from ${moment(fromMs)}`,
   );
-  const shown = [led.length === 0 ? "no leader is known" : `led, in UTC: ${led.slice(-LISTED).join(", ")}`];
+  const shown = [led.length === 0 ? "no known leader" : `Leaders (UTC): ${led.slice(-LISTED).join(", ")}`];
   return [...shown, ...out.slice(-LISTED)].join("; ");
 }
 
-/** The tables below a drawing have all. */
+/** Maximum number of entries in the accessible description. The table below the drawing lists all of them. */
 const LISTED = 10;
 
 export function eventsTable({ events, outages }: Past): string {
@@ -93,9 +93,12 @@ export function eventsTable({ events, outages }: Past): string {
       says: `for ${duration(toMs - fromMs)}`,
     })),
   ].sort((a, b) => b.atMs - a.atMs);
-  if (rows.length === 0) return "<p>Nothing has changed.</p>";
+  if (rows.length === 0) return "<p>No events.</p>";
   const cells = rows.map(
     ({ atMs, kind, says }) => `<tr><td>${moment(atMs)}</td><td>${text(kind)}</td><td>${text(says)}</td></tr>`,
   );
-  return `<table class="events"><thead><tr><th>time (UTC)</th><th>what</th><th>why</th></tr></thead><tbody>${cells.join("")}</tbody></table>`;
+  return (
+    `<table class="events"><thead><tr><th>time ` +
+    `(UTC)</th><th>event</th><th>details</th></tr></thead><tbody>${cells.join("")}</tbody></table>`
+  );
 }

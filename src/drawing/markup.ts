@@ -1,19 +1,19 @@
-/** What all drawings are made of: escaped text, places on a line of time, and the style. */
+/** Helpers shared by all drawings: escaping, time axis, formatting and CSS. */
 
 import { formatDuration, formatSeconds } from "../platform/format.js";
 
-/** Escapes text: reasons, names and labels come from other machines. */
+/** Escapes text for HTML and SVG. Reasons, names and labels come from other hosts and are untrusted. */
 export function text(value: string): string {
   return value.replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
 }
 
-/** In ms since 1970. */
+/** A time range in Unix milliseconds. */
 export interface Span {
   readonly fromMs: number;
   readonly toMs: number;
 }
 
-/** A place on the line as a part of its width: a drawing fits every screen, and its letters keep their size. */
+/** Position on the time axis as a fraction of its width. Relative positions fit any screen without scaling the text. */
 export function placeOf(ms: number, { fromMs, toMs }: Span): number {
   return toMs <= fromMs ? 0 : Math.min(1, Math.max(0, (ms - fromMs) / (toMs - fromMs)));
 }
@@ -24,10 +24,10 @@ export function percent(part: number): string {
 
 const MINUTE_MS = 60_000;
 const STEPS_MS = [0.25, 0.5, 1, 2, 5, 10, 20, 60, 120, 240, 480, 1440].map((minutes) => minutes * MINUTE_MS);
-/** More would run into each other on a phone. */
+/** More labels would overlap on a phone. */
 const TICKS_MAX = 6;
 
-/** Lines at round times, with their time in UTC below. */
+/** Grid lines at round times, labeled in UTC. */
 export function ticks(span: Span, top: number, bottom: number): string {
   const length = span.toMs - span.fromMs;
   const step = STEPS_MS.find((ms) => length / ms <= TICKS_MAX) ?? Math.ceil(length / TICKS_MAX);
@@ -44,7 +44,7 @@ export function ticks(span: Span, top: number, bottom: number): string {
   return lines.join("");
 }
 
-/** Hours and minutes in UTC, as all times of Quorate. */
+/** Formats the time of day in UTC, which Quorate uses for all times. */
 export function clock(ms: number, withSeconds = false): string {
   return new Date(ms).toISOString().slice(11, withSeconds ? 19 : 16);
 }
@@ -64,19 +64,20 @@ export function size(bytes: number): string {
   return `${value < 10 && power > 0 ? Number(value.toFixed(1)) : Math.round(value)} ${units[power]}`;
 }
 
-/** Lines of text that end before so many pixels from the right edge, whatever is written in them. */
+/** Clips the text lines `right` pixels before the right edge. */
 export function cut(x: number, y: number, height: number, right: number, lines: string): string {
   return `<svg x="${x}" y="${y}" height="${height}" width="50%" style="width:calc(100% - ${x + right}px)">${lines}</svg>`;
 }
 
-/** An element that screen readers read as one sentence. */
+/** The root SVG element. Screen readers announce it as one image with the given description. */
 export function picture(height: number, says: string, body: string): string {
   return `<svg class="drawing" width="100%" height="${height}" role="img" aria-label="${text(says)}">${body}</svg>`;
 }
 
 /**
- * Blue and orange, which all people tell apart; each meaning also has a shape or a hatching of its own. Strong enough on both
- * backgrounds: https://www.w3.org/WAI/WCAG22/Understanding/non-text-contrast.html
+ * Blue and orange are distinguishable with color vision deficiency, and each meaning also has its own shape or
+ * hatching. The contrast is sufficient on light and dark backgrounds:
+ * https://www.w3.org/WAI/WCAG22/Understanding/non-text-contrast.html
  */
 const DRAWING_STYLE = `
 .drawing { --leads: #0068a8; --out: #c44f00; --lag: #0068a8; --line: #8886; --track: #8882; display: block; overflow: visible; }
@@ -92,13 +93,13 @@ const DRAWING_STYLE = `
 .drawing .lost { stroke: var(--out); stroke-width: 3; stroke-linecap: round; } .drawing .stays { fill: var(--leads); }
 `;
 
-/** The hatchings, once for each page. */
+/** Hatch pattern definitions. Include them once per page. */
 export const HATCHINGS = `<svg width="0" height="0" aria-hidden="true" style="position:absolute"><defs class="drawing">
 <pattern id="out" width="7" height="7" patternUnits="userSpaceOnUse" patternTransform="rotate(45)"><line class="hatch" x1="2" x2="2" y1="0" y2="7"/></pattern>
 <pattern id="unheard" width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(-45)"><line class="grey" x1="1" x2="1" y1="0" y2="6"/></pattern>
 </defs></svg>`;
 
-/** The look of the page `/ui` and of a report: one style, so that a person who knows one reads the other. */
+/** The style sheet shared by `/ui` and the HTML report. */
 export const PAGE_STYLE = `
 :root { color-scheme: light dark; font: 15px/1.5 system-ui, sans-serif; }
 body { margin: 2rem auto; max-width: 72rem; padding: 0 1rem; }

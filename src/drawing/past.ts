@@ -1,9 +1,11 @@
-/** Puts together who led when, and when writes were out: from the log of the database, and from what a sidecar saw lately. */
+/**
+ * Reconstructs leaders and write outages over time from the leadership history and a sidecar's recent status samples.
+ */
 import { operatorReason } from "../core/messages/operators.js";
 import type { Sight } from "../core/status/lately.js";
 import type { Span } from "./markup.js";
 
-/** A part of what `quorate history -o json` prints of a term. */
+/** The subset of a term in `quorate history -o json` that the timeline needs. */
 export interface TermTold {
   readonly term: number;
   readonly leader: string;
@@ -11,7 +13,7 @@ export interface TermTold {
   readonly established: boolean;
   readonly cause: string;
   readonly founding: boolean | null;
-  /** When the election began; null, like the parts of `phases`, where its coordinator did not tell. */
+  /** Start of the election. Null, like the fields of `phases`, if the coordinator did not report it. */
   readonly started_unix_ms: number | null;
   readonly phases: {
     readonly detect_ms: number | null;
@@ -32,14 +34,14 @@ export interface Outage extends Span {
 
 export interface PastEvent {
   readonly atMs: number;
-  /** `order`: a person wanted it. */
+  /** `order` is a leader change requested by an operator. */
   readonly kind: "founded" | "failover" | "order" | "rules";
   readonly says: string;
 }
 
 export interface Past {
   readonly span: Span;
-  /** Oldest first, like the others. */
+  /** All three lists are sorted oldest first. */
   readonly reigns: readonly Reign[];
   readonly outages: readonly Outage[];
   readonly events: readonly PastEvent[];
@@ -49,14 +51,16 @@ export interface Sources {
   readonly span: Span;
   /** Oldest first. */
   readonly terms: readonly TermTold[];
-  /** Oldest first; empty if no sidecar tells. */
+  /** Oldest first. Empty if no sidecar provided samples. */
   readonly sights: readonly Sight[];
 }
 
-/** A young cluster would be a dot at the edge of a day. */
+/**
+ * Minimum length of the time axis. The axis shrinks to the cluster's age, so that a new cluster is not drawn as a dot.
+ */
 const SHORTEST_MS = 60_000;
 
-/** The last so many ms, or the time since `firstMs` if that is shorter. */
+/** The last `longestMs`, or the time since `firstMs` if that is shorter. */
 export function lastPart(toMs: number, longestMs: number, firstMs: number | undefined): Span {
   return { fromMs: Math.max(toMs - longestMs, Math.min(firstMs ?? toMs, toMs - SHORTEST_MS)), toMs };
 }
@@ -66,7 +70,7 @@ export function earliestMs([term]: readonly TermTold[], [sight]: readonly Sight[
   return term === undefined ? sight?.at_ms : Math.min(Date.parse(term.at), sight?.at_ms ?? Number.POSITIVE_INFINITY);
 }
 
-/** A sight tells of the time until the next one, and of no longer time: the sidecar may have ended in between. */
+/** A sample is valid until the next one, but at most this long, because the sidecar may have been down in between. */
 export const SIGHT_LASTS_MS = 25_000;
 
 export function pastOf({ span, terms, sights }: Sources): Past {
@@ -92,7 +96,10 @@ export function pastOf({ span, terms, sights }: Sources): Past {
   };
 }
 
-/** From the suspicion until a quorum had the first record of the new leader. */
+/**
+ * The leader change that began a term: from the first suspicion until a quorum had flushed the new leader's first
+ * record.
+ */
 function changeTo({ at, started_unix_ms: startedMs, phases }: TermTold): Span {
   const begun = Date.parse(at);
   if (startedMs === null || phases === null) return { fromMs: begun, toMs: begun };
@@ -111,7 +118,10 @@ function reignsOf(terms: readonly TermTold[], nowMs: number): Reign[] {
   });
 }
 
-/** The log does not tell when its last leader ended, nor of a newer one whose log is not read yet: the sights do. */
+/**
+ * Extends the history with samples. The history does not record when the last leader stopped leading, and lacks any
+ * newer leader whose record has not been read yet.
+ */
 function withSights(reigns: readonly Reign[], sights: readonly Sight[], nowMs: number): readonly Reign[] {
   const last = reigns.at(-1);
   const newer = sights.filter(({ at_ms: atMs }) => last === undefined || atMs > last.fromMs);
@@ -126,7 +136,7 @@ function withSights(reigns: readonly Reign[], sights: readonly Sight[], nowMs: n
   return [...ended, ...joined(seen)];
 }
 
-/** One stretch for all sights of the same leader that follow each other. */
+/** Merges adjacent periods with the same leader. */
 function joined(reigns: readonly Reign[]): readonly Reign[] {
   const whole: Reign[] = [];
   for (const reign of reigns) {
@@ -153,9 +163,9 @@ function waits(sights: readonly Sight[], { toMs: nowMs }: Span): readonly Outage
 function eventsOf({ at, term, leader, cause, founding, changes }: TermTold): readonly PastEvent[] {
   const reason = operatorReason(cause);
   const kind = founding === true ? "founded" : reason === null ? "failover" : "order";
-  // Only an adoption founds a cluster by an order. To the core that is a failover.
+  // A bootstrap with an operator's reason is an adoption, which the core treats as a failover.
   const why = founding === true && reason !== null ? `adopted: ${reason}` : cause;
-  const begun: PastEvent = { atMs: Date.parse(at), kind, says: `${leader} leads, term ${term}: ${why}` };
+  const begun: PastEvent = { atMs: Date.parse(at), kind, says: `${leader} became leader in term ${term}: ${why}` };
   const decided = changes.filter(({ state }) => state === "decided");
   return [
     begun,

@@ -1,8 +1,11 @@
-/** The drawing of who may fail now: a line for each member, and a column for each loss after which writes go on. */
+/**
+ * Draws the current fault tolerance: one row per member, and one column per set of nodes that can fail without blocking
+ * writes.
+ */
 import { hasPostgres } from "../core/status/cluster_state.js";
 import { cut, picture, text } from "./markup.js";
 
-/** A part of what `quorate status -o json` prints. */
+/** The subset of `quorate status -o json` that the drawing needs. */
 export interface RulesSeen {
   readonly leader: string | null;
   readonly ruleset: { readonly cohort: readonly string[] } | null;
@@ -21,10 +24,10 @@ export interface RulesSeen {
 const ROW = 38;
 const HEAD = 18;
 const COLUMN = 24;
-/** More leave no room for the names on a phone. */
+/** More columns would leave no space for node names on a phone. */
 const COLUMNS_MAX = 6;
 
-/** Empty while no rules are known. */
+/** Returns an empty string if no ruleset is known. */
 export function drawPolicy(status: RulesSeen): string {
   const { leader, ruleset, survives, nodes } = status;
   if (ruleset === null) return "";
@@ -51,7 +54,7 @@ export function drawPolicy(status: RulesSeen): string {
   const columns =
     losses.length === 0
       ? ""
-      : '<text class="small" x="100%" y="11" text-anchor="end">crossed in one column: may fail together</text>';
+      : '<text class="small" x="100%" y="11" text-anchor="end">nodes crossed out in one column can fail together</text>';
   return picture(HEAD + rows.length * ROW, mayFail(status), `${columns}${rows.join("")}`);
 }
 
@@ -67,18 +70,19 @@ const SIGNS = {
 function stateOf(id: string, leader: string | null, node: RulesSeen["nodes"][number] | undefined) {
   const places = Object.entries(node?.labels ?? {}).map(([key, value]) => `${key} ${value}`);
   const state = (sign: keyof typeof SIGNS, says: string) => ({ sign, says: [says, ...places].join(", ") });
-  if (node?.reachable !== true) return state("away", "not heard");
-  if (id === leader) return state("leads", "leads");
-  if (!node.voter) return state("away", "has no vote now");
-  if (node.streaming === false) return state("away", "gets no writes now");
-  return state("copies", hasPostgres(node) ? "has a copy" : "witness, keeps recent WAL only");
+  if (node?.reachable !== true) return state("away", "unreachable");
+  if (id === leader) return state("leads", "leader");
+  if (!node.voter) return state("away", "non-voter");
+  if (node.streaming === false) return state("away", "not streaming");
+  return state("copies", hasPostgres(node) ? "streaming standby" : "witness, stores recent WAL only");
 }
 
-/** In words what the columns say: the crossed nodes are lost together. */
+/** Text equivalent of the columns. */
 export function mayFail({ leader, survives }: Pick<RulesSeen, "leader" | "survives">): string {
-  if (survives.length === 0 && leader === null) return "Writes are out already: no node may fail.";
-  if (survives.length === 0) return "No node may fail now: writes would stop.";
+  if (survives.length === 0 && leader === null)
+    return "Writes are already unavailable: no node failure can be tolerated.";
+  if (survives.length === 0) return "No node failure can be tolerated: writes would block.";
   const sets = survives.map((lost) => lost.join(" and "));
   const more = survives.length > COLUMNS_MAX ? `, or one of ${survives.length - COLUMNS_MAX} other sets` : "";
-  return `May fail now, and writes go on: ${sets.slice(0, COLUMNS_MAX).join(", or ")}${more}.`;
+  return `Tolerated node failures: ${sets.slice(0, COLUMNS_MAX).join(", or ")}${more}.`;
 }

@@ -10,12 +10,12 @@ import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { setImmediate as nextIteration } from "node:timers/promises";
 
-/** What passes between the HTTP server and the routes. */
+/** A request as the server passes it to the routes. */
 export interface Request {
   readonly method: string;
   /** Path and query, as in the request line. */
   readonly url: string;
-  /** The header `Accept`; absent if there is none. */
+  /** The `Accept` header, if any. */
   readonly accept?: string;
 }
 
@@ -27,9 +27,9 @@ export interface Answer {
 }
 
 export interface ConnectionLimits {
-  /** The next whole request must arrive within this time; all times in ms. */
+  /** Time allowed for the next complete request to arrive. */
   readonly requestMs: number;
-  /** A client must take a whole answer within this time. */
+  /** Time allowed for the client to read a complete response. */
   readonly answerMs: number;
   readonly requestsPerConnection: number;
 }
@@ -39,21 +39,21 @@ export interface ConnectionOptions {
   readonly limits: ConnectionLimits;
   /** Never rejects. */
   readonly answer: (request: Request) => Promise<Answer>;
-  /** Called after each answer that the client took. */
+  /** Called after each response has been sent. */
   readonly answered: () => void;
 }
 
-/** Request line and headers together; a health check has some 200 bytes. */
+/** Limit for the request line and headers together. A health check needs about 200 bytes. */
 const HEAD_BYTES_MAX = 8192;
-/** What is read of a client that was refused. */
+/** How much further input is read and discarded after a request was rejected. */
 const REFUSED_BYTES_MAX = 65_536;
 /** Parsed per connection and event loop iteration: one typical request, or 15 of the shortest. */
 const SLICE_BYTES = 256;
 const ALLOWED_METHODS = "GET, HEAD, OPTIONS";
 const REFUSALS = {
-  400: "this is no request of HTTP/1\n",
+  400: "invalid HTTP/1.x request\n",
   405: "CONNECT is not supported: this endpoint is read-only\n",
-  431: `the request line and the headers have more than ${HEAD_BYTES_MAX} bytes\n`,
+  431: `request line and headers exceed ${HEAD_BYTES_MAX} bytes\n`,
 } as const;
 
 /** A node:http server that does not listen. It serves each `Connection` that is passed to its `connection` event. */
@@ -99,7 +99,7 @@ export class Connection extends Duplex {
     if (!this.refused) this.enqueue(() => this.answerTo(request, response));
   }
 
-  /** The server cannot tell where the next request begins, so the connection ends with this answer. */
+  /** Rejects the request and closes the connection, because the start of the next request cannot be determined. */
   refuse(status: keyof typeof REFUSALS): void {
     if (this.refused) return;
     this.refused = true;
@@ -115,7 +115,7 @@ export class Connection extends Duplex {
     this.enqueue(() => void this.options.socket.end(`${head.join("\r\n")}\r\n\r\n${body}`));
   }
 
-  /** `forwardInput` sets the pace, not the reader. */
+  /** `forwardInput` controls the rate, so there is nothing to do on demand. */
   override _read(): void {}
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: () => void): void {
@@ -133,7 +133,7 @@ export class Connection extends Duplex {
     done();
   }
 
-  /** Replaces the deadline before. What a client sends or takes meanwhile does not move it. */
+  /** Replaces the previous deadline. Client activity does not extend it. */
   private closeAfter(ms: number): void {
     clearTimeout(this.late);
     if (!this.destroyed) this.late = setTimeout(() => this.destroy(), ms);
@@ -145,7 +145,7 @@ export class Connection extends Duplex {
 
   /** Rejects if the socket is reset or destroyed. */
   private async forwardInput(): Promise<void> {
-    // The kernel resets a connection that is closed with something unread, and the client may lose the answer.
+    // Closing a socket with unread input makes the kernel reset the connection, and the client may lose the response.
     let discarded = 0;
     for await (const chunk of this.options.socket.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
       let offset = 0;

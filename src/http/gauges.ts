@@ -1,4 +1,4 @@
-/** The gauges for Prometheus, computed at each scrape from the same view as the health endpoints. */
+/** Prometheus gauges, computed on each scrape from the same view as the health checks. */
 import { Counter, Gauge, Registry } from "prom-client";
 import { satisfiedAll } from "../core/quorum/policy.js";
 import { lossesLeft } from "../core/quorum/survival.js";
@@ -15,7 +15,7 @@ export interface GaugeOptions {
   readonly nodeVersion: string;
 }
 
-/** Figures of the sidecar's process, read at each scrape: they cost nothing in between. */
+/** Resource usage of the sidecar process, read on each scrape. */
 export interface ProcessFigures {
   readonly cpuSeconds: number;
   readonly residentBytes: number;
@@ -25,27 +25,36 @@ export interface ProcessFigures {
 type Labels = Readonly<Record<string, string>>;
 type Sample = readonly [name: string, help: string, value: number | null, labels?: Labels];
 
-/** Leaves out a gauge whose value is unknown now: a zero would be a claim. */
+/** Omits gauges whose value is unknown, because 0 would be misleading. */
 export async function gaugesText(look: Look, figures: ProcessFigures, options: GaugeOptions): Promise<string> {
   const { cluster, node, version, nodeVersion } = options;
   const registry = new Registry();
   registry.setDefaultLabels({ cluster, node });
   const fresh = look.kind === "seen";
   const samples: readonly Sample[] = [
-    ["quorate_build_info", "Versions of this sidecar", 1, { version, node_version: nodeVersion }],
+    [
+      "quorate_build_info",
+      "Quorate and Node.js versions of this sidecar, as labels; always 1",
+      1,
+      { version, node_version: nodeVersion },
+    ],
     [
       "quorate_loop_fresh",
-      "1 if the sidecar's loop runs; if it hangs, the gauges of the cluster are missing",
+      "1 if the sidecar's main loop is responsive; when 0, the node and cluster gauges are omitted",
       flag(fresh),
     ],
-    ["process_resident_memory_bytes", "Resident memory of the sidecar", figures.residentBytes],
-    ["process_start_time_seconds", "When the sidecar started, in seconds since 1970", figures.startedUnixSeconds],
+    ["process_resident_memory_bytes", "Resident memory size of the sidecar in bytes", figures.residentBytes],
+    [
+      "process_start_time_seconds",
+      "Start time of the sidecar in seconds since the Unix epoch",
+      figures.startedUnixSeconds,
+    ],
     ...(look.kind === "seen"
       ? [...ownSamples(look.view), ...rejoinSamples(look.view), ...clusterSamples(look.view)]
       : []),
   ];
   const name = "process_cpu_seconds_total";
-  const help = "Processor time of the sidecar, user and system";
+  const help = "Total user and system CPU time of the sidecar in seconds";
   new Counter({ name, help, registers: [registry] }).inc(figures.cpuSeconds);
   const gauges = new Map<string, Gauge<string>>();
   for (const [gaugeName, text, value, labels = {}] of samples) {
@@ -65,79 +74,98 @@ function ownSamples({ own }: View): readonly Sample[] {
   return [
     [
       "quorate_postgres_up",
-      "1 if the local Postgres runs and has answered lately; a witness has none",
+      "1 if the local PostgreSQL server is running and responsive; absent on a witness",
       status.witness === undefined ? flag(own.alive) : null,
     ],
-    ["quorate_primary", "1 if /primary answers 200: this node takes writes", flag(servesWrites(own))],
-    ["quorate_replica", "1 if /replica answers 200: this node takes reads", flag(servesReads(own))],
+    ["quorate_primary", "1 if this node accepts writes (/primary returns 200)", flag(servesWrites(own))],
+    [
+      "quorate_replica",
+      "1 if this node is a standby that accepts read-only queries (/replica returns 200)",
+      flag(servesReads(own)),
+    ],
     [
       "quorate_postgres_pending_restart",
-      "Number of settings that need a restart of the local Postgres; quorate status names them",
+      "Number of settings that require a restart of the local PostgreSQL server; listed by quorate status",
       status.settings?.pending.length ?? 0,
     ],
     [
       "quorate_troubles",
-      "Number of things that the next failover, start or backup of this node will prove wrong; quorate status names them",
+      "Number of detected problems that would affect the next failover, restart or backup of this node; listed " +
+        "by quorate status",
       (status.troubles ?? []).filter((trouble) => !isOnlyWarning(trouble)).length,
     ],
     [
       "quorate_free_bytes",
-      "Room left on that disk of this node that has the least, of data, WAL, tablespaces and state file",
+      "Lowest free disk space in bytes among the file systems of this node's data, WAL, tablespaces and state file",
       status.room?.freeBytes ?? null,
     ],
-    ["quorate_streaming", "1 if this node receives WAL from the leader of its term", flag(status.streaming)],
-    [
-      "quorate_voter",
-      "0 if this node does not vote, because it may lack data that it once acknowledged",
-      flag(status.voter),
-    ],
-    ["quorate_term", "Term in which this node leads or follows, 0 for neither", Number(status.term)],
+    ["quorate_streaming", "1 if this node is streaming WAL from the leader of its term", flag(status.streaming)],
+    ["quorate_voter", "1 if this node is a voter; 0 if it may be missing WAL that it acknowledged", flag(status.voter)],
+    ["quorate_term", "Term in which this node is leader or follower; 0 if it is neither", Number(status.term)],
     [
       "quorate_promised_term",
-      "Highest term that this node has promised; it refuses lower ones",
+      "Highest term that this node has promised; lower terms are rejected",
       Number(status.promise),
     ],
-    ["quorate_timeline", "Timeline of this node's last record", Number(status.position.timeline)],
-    ["quorate_flush_lsn_bytes", "End of the flushed WAL", lsn(status.flushLsn)],
-    ["quorate_replay_lsn_bytes", "End of the replayed WAL of a standby", lsn(status.replayLsn)],
-    ["quorate_quorum_lsn_bytes", "Leader only: end of the WAL that a quorum has", lsn(status.quorumLsn)],
+    ["quorate_timeline", "Timeline of this node's last WAL record", Number(status.position.timeline)],
+    ["quorate_flush_lsn_bytes", "WAL flush LSN in bytes", lsn(status.flushLsn)],
+    ["quorate_replay_lsn_bytes", "WAL replay LSN of a standby in bytes", lsn(status.replayLsn)],
+    ["quorate_quorum_lsn_bytes", "Highest LSN flushed by a quorum, in bytes (leader only)", lsn(status.quorumLsn)],
     [
       "quorate_quorum_lag_bytes",
-      "Leader only: WAL that no quorum has yet",
+      "Bytes of WAL flushed by the leader but not yet by a quorum (leader only)",
       status.quorumLsn === null || status.flushLsn === null
         ? null
         : Math.max(0, Number(status.flushLsn - status.quorumLsn)),
     ],
     [
       "quorate_lease_seconds",
-      "Leader only: time left of its lease",
+      "Remaining lease time in seconds (leader only)",
       own.leaseLeftMs === null ? null : own.leaseLeftMs / 1000,
     ],
   ];
 }
 
-/** Progress of a clone or a rewind of this node's data; absent while there is none. */
+/** Progress of this node's clone or rewind. Empty if none is running. */
 function rejoinSamples({ own: { status } }: View): readonly Sample[] {
   const { rejoin } = status.facts;
   if (rejoin?.work == null || rejoin.percent === null) return [];
   const { method, work, percent } = rejoin;
   const labels = { method, source: work.source, phase: work.phase };
   return [
-    ["quorate_rejoin_ratio", "How much of a clone or a rewind is done, 0 to 1", percent / 100, labels],
-    ["quorate_rejoin_bytes", "Copied by the clone or the rewind under way", work.bytes, labels],
-    ["quorate_rejoin_total_bytes", "Size of the whole copy, as Postgres estimates it", work.totalBytes, labels],
-    ["quorate_rejoin_bytes_per_second", "Rate of the copy now", work.bytesPerS, labels],
-    ["quorate_rejoin_left_seconds", "Time left of the copy, at that rate", seconds(work.leftMs), labels],
+    ["quorate_rejoin_ratio", "Completed fraction of the running clone or rewind, from 0 to 1", percent / 100, labels],
+    ["quorate_rejoin_bytes", "Bytes copied so far by the running clone or rewind", work.bytes, labels],
+    [
+      "quorate_rejoin_total_bytes",
+      "Total bytes to copy in the running clone or rewind, as estimated by PostgreSQL",
+      work.totalBytes,
+      labels,
+    ],
+    [
+      "quorate_rejoin_bytes_per_second",
+      "Current transfer rate of the running clone or rewind in bytes per second",
+      work.bytesPerS,
+      labels,
+    ],
+    [
+      "quorate_rejoin_left_seconds",
+      "Estimated remaining time of the running clone or rewind in seconds",
+      seconds(work.leftMs),
+      labels,
+    ],
     [
       "quorate_rejoin_attempt",
-      "Number of this attempt; attempts that failed within the last hour count",
+      "Attempt number of the running clone or rewind, counting failed attempts of the last hour",
       work.attempt,
       labels,
     ],
   ];
 }
 
-/** A whole zone may fail where two nodes of two zones may not: the set that the status names is larger than any set. */
+/**
+ * The number of arbitrary node failures that the cluster tolerates. This can be smaller than the largest set in
+ * `survives`: a cluster may survive the loss of a whole zone but not of two nodes in different zones.
+ */
 function mayFail(seen: ReturnType<View["cluster"]>): number {
   const rules = rulesShown(seen);
   const there = seen.nodes.filter(({ reachable, voter, role, streaming, lacks_room }) => {
@@ -159,39 +187,57 @@ function clusterSamples(view: View): readonly Sample[] {
   const leads = view.own.leads;
   const own = seen.nodes.find(({ id }) => id === view.own.id);
   return [
-    ["quorate_replay_lag_bytes", "WAL that this standby has flushed and not replayed", own?.replay_lag_bytes ?? null],
-    ["quorate_replay_lag_seconds", "Estimated time to replay that WAL", seconds(own?.replay_lag_ms ?? null)],
+    [
+      "quorate_replay_lag_bytes",
+      "Bytes of WAL that this standby has flushed but not replayed",
+      own?.replay_lag_bytes ?? null,
+    ],
+    [
+      "quorate_replay_lag_seconds",
+      "Estimated time in seconds for this standby to replay its flushed WAL",
+      seconds(own?.replay_lag_ms ?? null),
+    ],
     [
       "quorate_replay_bytes_per_second",
-      "Replay rate of this node, measured when it last had a backlog",
+      "WAL replay rate of this node in bytes per second, measured when it last had a backlog",
       own?.replay_bytes_per_s ?? null,
     ],
     [
       "quorate_expected_failover_seconds",
-      "Leader only: failure detection timeout plus the replay time of the node that would be elected",
+      "Estimated failover time in seconds: failure detection timeout plus the likely candidate's replay time " +
+        "(leader only)",
       leads ? seconds(seen.failover_estimate?.total_ms ?? null) : null,
     ],
     [
       "quorate_leader_known",
-      "1 if this node sees an established leader",
+      "1 if this node knows of an established leader",
       flag(seen.leader !== null && seen.established),
     ],
-    ["quorate_ruleset_term", "First part of the number of the newest ruleset", ruleset?.number[0] ?? null],
-    ["quorate_ruleset_subterm", "Second part of the number of the newest ruleset", ruleset?.number[1] ?? null],
-    ["quorate_ruleset_decided", "1 if the newest ruleset is decided", ruleset === null ? null : flag(ruleset.decided)],
+    [
+      "quorate_ruleset_term",
+      "Term of the latest ruleset, which is numbered (term, subterm)",
+      ruleset?.number[0] ?? null,
+    ],
+    [
+      "quorate_ruleset_subterm",
+      "Subterm of the latest ruleset, which is numbered (term, subterm)",
+      ruleset?.number[1] ?? null,
+    ],
+    ["quorate_ruleset_decided", "1 if the latest ruleset is decided", ruleset === null ? null : flag(ruleset.decided)],
     [
       "quorate_policy_satisfied",
-      "Leader only: 1 if it and the followers that stream now are a quorum",
+      "1 if the leader and its streaming followers satisfy the durability policy (leader only)",
       leads ? quorumStreams(view) : null,
     ],
     [
       "quorate_failures_tolerated",
-      "Leader only: number of nodes that may fail now, whichever they are, and the cluster goes on by itself",
+      "Number of arbitrary node failures that the cluster can currently tolerate without intervention (leader " +
+        "only)",
       leads ? mayFail(seen) : null,
     ],
     [
       "quorate_blocked",
-      "1 if something is blocked, such as writes or an election; quorate explain says why",
+      "1 if writes, an election or another operation is blocked; quorate explain shows the reason",
       flag(blocked !== null),
     ],
     ...seen.nodes
@@ -199,24 +245,29 @@ function clusterSamples(view: View): readonly Sample[] {
       .flatMap((node): Sample[] => {
         const labels = { member: node.id };
         return [
-          ["quorate_member_reachable", "1 if the member's sidecar is heard", flag(node.reachable), labels],
-          ["quorate_member_voter", "1 if the member's vote counts", flag(node.voter), labels],
+          ["quorate_member_reachable", "1 if the member's sidecar is reachable", flag(node.reachable), labels],
+          ["quorate_member_voter", "1 if the member is a voter", flag(node.voter), labels],
           [
             "quorate_member_seen_age_seconds",
-            "Time since the member was last heard",
+            "Seconds since the last heartbeat from the member",
             seconds(node.seen_age_ms),
             labels,
           ],
-          ["quorate_member_lag_bytes", "WAL of the leader that the member has not flushed", node.lag_bytes, labels],
+          [
+            "quorate_member_lag_bytes",
+            "Bytes of the leader's WAL that the member has not flushed",
+            node.lag_bytes,
+            labels,
+          ],
           [
             "quorate_member_replay_lag_bytes",
-            "WAL that the member has flushed and not replayed",
+            "Bytes of WAL that the member has flushed but not replayed",
             node.replay_lag_bytes,
             labels,
           ],
           [
             "quorate_member_ack_age_seconds",
-            "Leader only: time since the member last acknowledged more WAL",
+            "Seconds since the member last acknowledged new WAL (leader only)",
             seconds(node.ack_age_ms),
             labels,
           ],
@@ -225,7 +276,7 @@ function clusterSamples(view: View): readonly Sample[] {
   ];
 }
 
-/** Whether the leader and the followers that stream from it are a quorum, under all rules in force. */
+/** 1 if the leader and its streaming followers form a quorum under every ruleset in effect. */
 function quorumStreams({ own, cluster }: View): number {
   const rules = inForce(own.status.rulesets);
   if (rules === undefined) return 0;

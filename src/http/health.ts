@@ -1,6 +1,6 @@
 /**
- * Health checks under the paths and with the codes of Patroni's REST API, so that an existing HAProxy configuration works:
- * 200 or 503, never 404. https://patroni.readthedocs.io/en/latest/rest_api.html
+ * Health checks with the paths and status codes of Patroni's REST API (200 or 503, never 404), so that existing HAProxy
+ * configurations work. https://patroni.readthedocs.io/en/latest/rest_api.html
  */
 
 import { parseLsn } from "../core/log/lsn.js";
@@ -8,20 +8,20 @@ import { lookUp } from "../core/look_up.js";
 import { keepsReadersAway } from "../core/ruleset/ruleset.js";
 import type { Own, View } from "./view.js";
 
-/** Patroni's `maximum_lag_on_failover`, its default for `/readiness`, in bytes. */
+/** Default lag limit of `/readiness`: the default of Patroni's `maximum_lag_on_failover`. */
 const READINESS_LAG_BYTES = 1_048_576;
 
-/** Whether clients that write may be sent here now. */
+/** Whether read-write clients may be routed to this node. */
 export function servesWrites(own: Own): boolean {
   return own.leads && own.alive && own.doorOpen;
 }
 
-/** Whether clients that only read may be sent here now, however far this node is behind. */
+/** Whether read-only clients may be routed to this node, regardless of its lag. */
 export function servesReads(own: Own): boolean {
   return own.standby && own.alive && own.doorOpen;
 }
 
-/** Whether this node's acknowledgements count under the policy in force. */
+/** Whether this node's acknowledgements count toward the quorum. */
 export function isListed({ own, cluster }: View): boolean {
   const { ruleset, nodes } = cluster();
   const node = nodes.find(({ id }) => id === own.id);
@@ -29,8 +29,8 @@ export function isListed({ own, cluster }: View): boolean {
 }
 
 /**
- * Whether a health check is answered with 200. It looks for words in the path, as Patroni does: `/replica/` works, and so
- * does a prefix that a proxy adds.
+ * Whether a health check returns 200. Like Patroni, it matches substrings of the path, so `/replica/` and a prefix
+ * added by a proxy both work.
  */
 export function isHealthy(path: string, query: URLSearchParams, view: View): boolean {
   const { own } = view;
@@ -60,16 +60,16 @@ function isReady(query: URLSearchParams, view: View): boolean {
   return isWithin(limit, query.get("mode") === "write" ? "write" : "apply", view) === true;
 }
 
-/** `?lag=` and `?replication_state=`, as Patroni's `/replica` has them. */
+/** Applies the `?lag=` and `?replication_state=` filters of Patroni's `/replica`. */
 function isCloseEnough(query: URLSearchParams, view: View): boolean {
   const wanted = query.get("replication_state");
   if (wanted !== null && (wanted !== "streaming" || !view.own.status.streaming)) return false;
-  // Patroni ignores a value that it cannot read. Without a leader readers keep the replicas that they have.
+  // Patroni ignores an invalid value. Without a leader the lag is unknown, and replicas stay available to readers.
   const limit = bytesOf(query.get("lag") ?? "");
   return limit === null || isWithin(limit, "apply", view) !== false;
 }
 
-/** Null without a leader that is heard: then it is unknown how far this node is behind. */
+/** Null if the lag is unknown because no leader is reachable. */
 function isWithin(limitBytes: number, mode: "write" | "apply", view: View): boolean | null {
   const { leader, nodes } = view.cluster();
   const self = nodes.find(({ id }) => id === view.own.id);
@@ -82,7 +82,7 @@ function isWithin(limitBytes: number, mode: "write" | "apply", view: View): bool
 
 const UNITS: Readonly<Record<string, number>> = { "": 1, B: 1, kB: 2 ** 10, MB: 2 ** 20, GB: 2 ** 30, TB: 2 ** 40 };
 
-/** A size as Postgres writes it: a number of bytes, or with a unit; null if it is none. */
+/** Parses a size in PostgreSQL syntax: bytes, or a number with a unit. Null if invalid. */
 export function bytesOf(text: string): number | null {
   const [, digits, unit = ""] = /^\s*(\d{1,15})\s*([a-zA-Z]{0,2})\s*$/.exec(text) ?? [];
   const factor = lookUp(UNITS, unit);
@@ -91,7 +91,7 @@ export function bytesOf(text: string): number | null {
     : Math.min(Number(digits) * factor, Number.MAX_SAFE_INTEGER);
 }
 
-/** For `?tag_zone=a`: whether this node has the label `zone: a`. */
+/** `?tag_zone=a` matches a node with the label `zone: a`. */
 function hasTags(query: URLSearchParams, { status }: Own): boolean {
   const tags = [...query].filter(([name]) => name.startsWith("tag_"));
   return tags.every(([name, value]) => lookUp(status.facts.labels, name.slice("tag_".length)) === value);

@@ -1,4 +1,4 @@
-/** The page `/ui`: the cluster as this node sees it, refreshed every second. It only shows, it takes no orders. */
+/** The read-only status page `/ui`. It shows this node's view of the cluster and refreshes every second. */
 import { createHash } from "node:crypto";
 import { HATCHINGS, PAGE_STYLE, text } from "../drawing/markup.js";
 import { bodyOf, type Lately } from "./page_body.js";
@@ -12,49 +12,49 @@ export interface Page {
 }
 
 /**
- * Refreshes the page in place, each part only if it has changed: what is selected, unfolded, scrolled or in focus elsewhere stays
- * so. Without scripts the browser reloads it every two seconds, and it shows the same.
+ * Refreshes the page in place and replaces only the sections that changed, which preserves selection, expanded details,
+ * scroll position and focus. Without JavaScript, the browser reloads the page every two seconds.
  */
 const SCRIPT = `
 const main = document.querySelector("main");
 const aside = document.querySelector("aside");
 const partsOf = (page) => [...page.querySelectorAll("section")];
 const shown = new Map(partsOf(main).map((part) => [part.id, part.innerHTML]));
-let answered = Date.now();
-function take(next) {
+let lastResponseMs = Date.now();
+function update(next) {
   const parts = partsOf(next);
-  const isOther = parts.map(({ id }) => id).join() !== partsOf(main).map(({ id }) => id).join();
+  const layoutChanged = parts.map(({ id }) => id).join() !== partsOf(main).map(({ id }) => id).join();
   const changed = parts.filter((part) => shown.get(part.id) !== part.innerHTML);
   for (const part of parts) shown.set(part.id, part.innerHTML);
-  if (isOther) return main.replaceChildren(...next.childNodes);
+  if (layoutChanged) return main.replaceChildren(...next.childNodes);
   for (const part of changed) {
     const old = document.getElementById(part.id);
-    const unfolded = [...old.querySelectorAll("details[open]")].map(({ id }) => id);
+    const expanded = [...old.querySelectorAll("details[open]")].map(({ id }) => id);
     const scrolled = [...old.querySelectorAll(".wide")].map((wide) => wide.scrollLeft);
     const focus = old.contains(document.activeElement) ? document.activeElement.id : "";
     old.replaceChildren(...part.childNodes);
-    for (const id of unfolded) document.getElementById(id)?.setAttribute("open", "");
+    for (const id of expanded) document.getElementById(id)?.setAttribute("open", "");
     old.querySelectorAll(".wide").forEach((wide, i) => { wide.scrollLeft = scrolled[i] ?? 0; });
     if (focus !== "") document.getElementById(focus)?.focus({ preventScroll: true });
   }
 }
-async function look() {
+async function refresh() {
   try {
-    const answer = await fetch("/ui", { signal: AbortSignal.timeout(3000) });
-    const next = new DOMParser().parseFromString(await answer.text(), "text/html").querySelector("main");
-    if (!answer.ok || next === null) throw new Error("no page");
-    take(next);
-    answered = Date.now();
+    const response = await fetch("/ui", { signal: AbortSignal.timeout(3000) });
+    const next = new DOMParser().parseFromString(await response.text(), "text/html").querySelector("main");
+    if (!response.ok || next === null) throw new Error("invalid response");
+    update(next);
+    lastResponseMs = Date.now();
     aside.textContent = "";
   } catch {
-    aside.textContent = "This node has not answered for " + Math.round((Date.now() - answered) / 1000) + " s: this page is out of date.";
+    aside.textContent = "No response from this node for " + Math.round((Date.now() - lastResponseMs) / 1000) + " s. This page is out of date.";
   }
-  setTimeout(look, 1000);
+  setTimeout(refresh, 1000);
 }
-setTimeout(look, 1000);
+setTimeout(refresh, 1000);
 `;
 
-/** Forbids content of other origins, every script but the one above, and frames. https://www.w3.org/TR/CSP3/ */
+/** Blocks content from other origins, all scripts except the one above, and framing. https://www.w3.org/TR/CSP3/ */
 export const PAGE_HEADERS: Readonly<Record<string, string>> = {
   "content-security-policy": [
     "default-src 'none'",
@@ -81,7 +81,7 @@ export function pageOf(look: Look, page: Page): string {
 </head>
 <body>
 ${HATCHINGS}
-<h1>${text(page.cluster)} <small>as ${text(page.self)} sees it</small></h1>
+<h1>${text(page.cluster)} <small>as reported by ${text(page.self)}</small></h1>
 <aside role="status"></aside>
 <main>${bodyOf(look, page.lately())}</main>
 <footer>Quorate ${text(page.version)} · <a href="/cluster">cluster</a> · <a href="/history">history</a> · <a href="/metrics">metrics</a></footer>

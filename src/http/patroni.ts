@@ -1,6 +1,6 @@
 /**
- * The bodies of `/patroni`, `/cluster`, `/config` and `/history`, in the form of Patroni's REST API: tools that read Patroni's can
- * read ours. Facts that Patroni does not have are under the key `quorate`.
+ * Response bodies of `/patroni`, `/cluster`, `/config` and `/history`, in the format of Patroni's REST API so that
+ * existing tools can read them. Additional fields are under the key `quorate`.
  * https://patroni.readthedocs.io/en/latest/rest_api.html
  */
 
@@ -17,8 +17,8 @@ import { isListed, servesReads, servesWrites } from "./health.js";
 import type { Own, View } from "./view.js";
 
 /**
- * The version of Patroni whose REST API this is. Monitoring reads `patroni.version` to know what the other answers mean: before
- * 3.0.4 a healthy replica is `running`, since then it is `streaming`.
+ * The Patroni version whose REST API is emulated. Monitoring tools use `patroni.version` to interpret other fields: a
+ * healthy replica is `running` before 3.0.4 and `streaming` since.
  */
 export const PATRONI_VERSION = "4.1.4";
 
@@ -27,15 +27,15 @@ export interface PatroniOptions {
   readonly cluster: string;
   /** The version of Quorate. */
   readonly version: string;
-  /** When this node's Postgres was started; null: not known. Waits for nothing, since health checks ask. */
+  /** Start time of the local server, or null if unknown. Must not block, because health checks call it. */
   readonly startedUnixSeconds: () => number | null;
-  /** The URL of a node's own HTTP endpoint; null if it serves none. */
+  /** The URL of a node's HTTP endpoint, or null if it has none. */
   readonly apiUrlOf: (id: NodeId) => string | null;
-  /** `postgres.settings` of this node, as far as a stranger may read them. */
+  /** The part of this node's `postgres.settings` that unauthenticated clients may read. */
   readonly shownSettings: () => Readonly<Record<string, string>>;
 }
 
-/** The beginning of a term, from the table `quorate.leadership_history`. */
+/** The start of a term, from the table `quorate.leadership_history`. */
 export type TermBegun = Pick<Leadership, "term" | "leader" | "cause" | "at">;
 
 type Row = Snapshot["nodes"][number];
@@ -49,7 +49,7 @@ const STATES = {
   failed: "start failed",
 } as const satisfies Record<NodeStatus["postgres"], string>;
 
-/** The body of `/patroni`, and of every health check by GET. */
+/** The body of `/patroni` and of every GET health check. */
 export function memberBody(view: View, { cluster, version, startedUnixSeconds }: PatroniOptions): object {
   const { own } = view;
   const { status } = own;
@@ -64,7 +64,7 @@ export function memberBody(view: View, { cluster, version, startedUnixSeconds }:
     xlog: xlogOf(own),
     timeline: Number(status.position.timeline),
     ...(status.streaming ? { replication_state: "streaming" } : {}),
-    // Patroni leaves these two keys out where they do not hold, and its readers look for the key alone.
+    // Patroni omits these two keys when false, and clients test only for their presence.
     ...(own.standby && isListed(view) ? { quorum_standby: true } : {}),
     ...(seen.paused ? { pause: true } : {}),
     replication: servesWrites(own) ? replicationOf(seen) : [],
@@ -89,14 +89,14 @@ export function memberBody(view: View, { cluster, version, startedUnixSeconds }:
   };
 }
 
-/** As Patroni writes a time: `2024-01-01 10:00:00.000000+00:00`. */
+/** Patroni's timestamp format: `2024-01-01 10:00:00.000000+00:00`. */
 function timeText(unixSeconds: number): string {
   const micros = Math.round(unixSeconds * 1e6);
   const seconds = new Date(Math.floor(micros / 1e6) * 1000).toISOString().slice(0, 19).replace("T", " ");
   return `${seconds}.${String(micros % 1e6).padStart(6, "0")}+00:00`;
 }
 
-/** Patroni leaves these keys out too if no setting needs a restart. */
+/** Like Patroni, omits these keys if no restart is pending. */
 function pendingRestart(pending: readonly PendingSetting[]): object {
   if (pending.length === 0) return {};
   const reasons = pending.map(({ name, from, to }) => [name, { old_value: from, new_value: to }] as const);
@@ -105,7 +105,7 @@ function pendingRestart(pending: readonly PendingSetting[]): object {
 
 function xlogOf({ status, leads }: Own): object {
   if (leads) return { location: bytes(status.flushLsn) };
-  // Only a recruitment pauses replay, for some milliseconds.
+  // Replay is paused only during recruitment, for a few milliseconds.
   return {
     received_location: bytes(status.flushLsn),
     replayed_location: bytes(status.replayLsn),
@@ -125,7 +125,10 @@ function replicationOf({ nodes }: Snapshot): object[] {
     }));
 }
 
-/** `/cluster`: every node with a Postgres, the unreachable ones too. Tools connect to each of them. */
+/**
+ * `/cluster` lists all data nodes, including unreachable ones. Witnesses are omitted because tools connect to every
+ * entry.
+ */
 export function clusterBody(view: View, { cluster, apiUrlOf }: PatroniOptions): object {
   const seen = view.cluster();
   const end = seen.nodes.find(({ id }) => id === seen.leader)?.flush_lsn ?? null;
@@ -139,7 +142,7 @@ export function clusterBody(view: View, { cluster, apiUrlOf }: PatroniOptions): 
         ...(url === null ? {} : { api_url: url }),
         host: node.host,
         port: node.port,
-        // check_patroni fails on a replica without this key. No timeline has the number 0.
+        // check_patroni fails on a replica without this key. 0 is not a valid timeline.
         timeline: node.timeline ?? 0,
         ...(Object.keys(node.labels).length === 0 ? {} : { tags: node.labels }),
         ...pendingRestart(node.pending_restart ?? []),
@@ -177,8 +180,8 @@ function lagOf(node: Row, end: string | null): object {
 }
 
 /**
- * `/config`; null while no rules are known. Monitoring compares a hash of this text, so it has nothing that an election
- * changes, and the order of the file does not show.
+ * `/config`, or null if no ruleset is known. Monitoring tools compare a hash of the body, so it contains nothing that
+ * an election changes, and keys are sorted.
  */
 export function configBody(view: View, { shownSettings }: PatroniOptions): object | null {
   const { ruleset, paused } = view.cluster();
@@ -197,7 +200,10 @@ function byName(values: Readonly<Record<string, string>>): Record<string, string
   return Object.fromEntries(Object.entries(values).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** `/history`: for each change of leader the timeline that ended, its end in bytes, the reason, the time and the new leader. */
+/**
+ * `/history` has one entry per leader change: the timeline that ended, its end LSN in bytes, the reason, the time and
+ * the new leader.
+ */
 export function historyBody(history: History | null, begun: readonly TermBegun[]): readonly (readonly unknown[])[] {
   if (history === null) return [];
   const next = (index: number) => history.ancestors[index + 1]?.timeline ?? history.timeline;
@@ -210,12 +216,12 @@ export function historyBody(history: History | null, begun: readonly TermBegun[]
   });
 }
 
-/** Exact up to 2^53 bytes of WAL: more does not fit a JSON number. */
+/** Exact up to 2^53 bytes of WAL, the limit of a JSON number. */
 function bytes(lsn: Lsn | null): number | null {
   return lsn === null ? null : Number(lsn);
 }
 
-/** `15.18` as Postgres' own `server_version_num`; null if it is not known. */
+/** Converts a version such as `15.18` to the format of `server_version_num`. Null if unknown. */
 export function versionNumber(text: string | null): number | null {
   const [, major, minor] = /^(\d+)(?:\.(\d+))?/.exec(text ?? "") ?? [];
   return major === undefined ? null : Number(major) * 10_000 + Number(minor ?? 0);

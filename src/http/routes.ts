@@ -1,4 +1,4 @@
-/** Maps one request to one answer. server.ts owns the socket. */
+/** Maps a request to its response. Sockets are handled in server.ts. */
 
 import type { Answer, Request } from "./connection.js";
 import { isHealthy } from "./health.js";
@@ -18,9 +18,9 @@ import type { Look, StatusSource } from "./view.js";
 export interface RouteOptions extends PatroniOptions, Page {
   readonly source: StatusSource;
   readonly kept: KeptAnswers;
-  /** The beginning of each term, from the database; empty while Postgres cannot be asked. */
+  /** The start of each term, from the database. Empty while PostgreSQL cannot be queried. */
   readonly termsBegun: () => Promise<readonly TermBegun[]>;
-  /** Text for Prometheus, with the names of another system if asked for. */
+  /** Renders the Prometheus metrics, optionally under Patroni's names. */
   readonly metrics: (look: Look, compat: "patroni" | null) => Promise<{ readonly type: string; readonly body: string }>;
 }
 
@@ -29,8 +29,8 @@ const UNAVAILABLE = 503;
 const METHODS = ["GET", "HEAD", "OPTIONS"];
 
 /**
- * HEAD and OPTIONS get the same answer as GET; connection.ts leaves out the body. Health checks and `/patroni` tell what holds
- * now. All other answers may be a moment old.
+ * HEAD and OPTIONS are handled like GET; connection.ts omits the body. Health checks and `/patroni` always reflect the
+ * current state. Other responses may be cached briefly.
  */
 export async function answer({ method, url, accept }: Request, options: RouteOptions): Promise<Answer> {
   if (!METHODS.includes(method)) return json(405, { error: `${method} is not supported: this endpoint is read-only` });
@@ -41,7 +41,8 @@ export async function answer({ method, url, accept }: Request, options: RouteOpt
     options.kept.get(name, async () => render(name, await options.source.look(), options));
   if (first === "metrics") return kept(query.get("compat") === "patroni" ? "metrics_patroni" : "metrics");
   if (first === "ui" || first === "cluster" || first === "config" || first === "history") return kept(first);
-  // A browser at `/` gets the page, but with the code of the health check: a probe may send a browser's `Accept`.
+  // A browser gets the status page at `/`, but with the status code of the health check, because a probe may send a
+  // browser's `Accept` header.
   const page = path === "/" && wantsPage(accept) ? await kept("ui") : null;
   const look = await options.source.look();
   if (look.kind === "stuck")
@@ -63,7 +64,7 @@ async function render(name: KeptName, look: Look, options: RouteOptions): Promis
   if (name === "cluster") return json(OK, clusterBody(look.view, options));
   if (name === "config") {
     const body = configBody(look.view, options);
-    return body === null ? json(UNAVAILABLE, { error: "this node knows no rules yet" }) : json(OK, body);
+    return body === null ? json(UNAVAILABLE, { error: "no ruleset is known on this node yet" }) : json(OK, body);
   }
   return json(OK, historyBody(look.view.own.history, await options.termsBegun()));
 }
@@ -73,7 +74,7 @@ function stuck(first: string, error: string, { version, cluster, self }: RouteOp
   return json(first === "patroni" ? OK : UNAVAILABLE, { state: "unknown", error, patroni, quorate: { version } });
 }
 
-/** A browser names HTML first; a program names what it can read, or takes anything. */
+/** Browsers list HTML first in `Accept`. Other clients list a different type or accept anything. */
 function wantsPage(accept = ""): boolean {
   return accept.trimStart().toLowerCase().startsWith("text/html");
 }

@@ -2,13 +2,16 @@
 import type { Answer } from "./connection.js";
 
 /**
- * Work for HTTP clients takes one place in each turn of the sidecar's event loop. Between two places the loop serves the
- * protocol: a thousand requests at once delay a lease or a promise by the cost of one.
+ * Runs at most one HTTP task per event loop iteration. Protocol work runs between tasks, so a burst of a thousand
+ * requests delays a lease or promise only by the cost of one request.
  */
 export class Turns {
   private readonly waiting: (() => void)[] = [];
 
-  /** Resolves in a later turn of the event loop, alone: code after the `await` runs before the next place is given. */
+  /**
+   * Resolves in a later iteration, one caller at a time. The code after the `await` runs before the next caller is
+   * resumed.
+   */
   next(): Promise<void> {
     return new Promise((resolve) => {
       this.waiting.push(resolve);
@@ -22,7 +25,7 @@ export class Turns {
   }
 }
 
-/** Sidecars tell each other their status about as often. */
+/** Roughly the interval at which sidecars exchange their status. */
 const FRESH_MS = 250;
 
 export interface KeptAnswersOptions {
@@ -36,7 +39,7 @@ interface Kept {
   done: boolean;
 }
 
-/** Keeps answers for a moment: their cost does not grow with the number of clients that ask. */
+/** Caches responses briefly, so that the rendering cost does not grow with the number of clients. */
 export class KeptAnswers {
   private readonly options: KeptAnswersOptions;
   private readonly kept = new Map<string, Kept>();
@@ -46,15 +49,15 @@ export class KeptAnswers {
   }
 
   /**
-   * At most one rendering of a name is under way, and a new one begins `FRESH_MS` after the last one began, or later.
-   * @param name from a fixed set: no text of a client.
+   * At most one rendering per name runs at a time, and renderings start at least `FRESH_MS` apart.
+   * @param name a key from a fixed set, never client input.
    */
   async get(name: string, render: () => Promise<Answer>): Promise<Answer> {
     const { turns, nowMs } = this.options;
     const known = this.kept.get(name);
     if (known !== undefined && (!known.done || nowMs() - known.askedMs < FRESH_MS)) {
       const answer = await known.answer;
-      // All who waited for one rendering go on at the same moment.
+      // All callers that waited for this rendering resume at once, so spread them out again.
       await turns.next();
       return answer;
     }

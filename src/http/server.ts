@@ -1,7 +1,6 @@
 /**
- * The HTTP server limits what clients may cost; routes.ts makes the answers. It disconnects a client that is slow, silent or
- * idle for too long. A new client always gets in: when all connections are taken, the one that was answered the longest ago
- * is closed.
+ * The HTTP server, which limits the resources that clients can use. Responses come from routes.ts. Slow and idle
+ * clients are disconnected. At the connection limit, a new client replaces the least recently served one.
  */
 import { createServer, type Server, type Socket } from "node:net";
 import type { Answer, Request } from "./connection.js";
@@ -11,7 +10,7 @@ import type { Turns } from "./scheduling.js";
 export interface HttpServerOptions {
   readonly host: string;
   readonly port: number;
-  /** A server that listens there already, and hands its socket over: root may have opened it. */
+  /** An already listening server whose socket is taken over, for example one opened as root. */
   readonly open?: Server | null;
   readonly turns: Turns;
   readonly answer: (request: Request) => Promise<Answer>;
@@ -21,11 +20,11 @@ export interface HttpServerOptions {
 
 export interface HttpLimits extends ConnectionLimits {
   readonly connectionsMax: number;
-  /** Pause before another try if the port is taken, in ms. */
+  /** Delay before retrying if the port is in use. */
   readonly listenAgainMs: number;
 }
 
-/** Probes of some ten proxies and two Prometheus servers need a few dozen connections. */
+/** About ten proxies and two Prometheus servers need a few dozen connections. */
 export const HTTP_LIMITS: HttpLimits = {
   connectionsMax: 128,
   requestMs: 5000,
@@ -39,9 +38,9 @@ export class HttpServer {
   private readonly limits: HttpLimits;
   private readonly server: Server;
   private readonly protocol = createProtocolServer();
-  /** In the order of their last answers; a new client counts as answered. */
+  /** Least recently served first. A new client counts as just served. */
   private readonly clients = new Set<Socket>();
-  /** Requests that are not answered yet, those of closed clients included. */
+  /** Requests in progress, including those of disconnected clients. */
   private underWay = 0;
   private again: NodeJS.Timeout | null = null;
   private closed = false;
@@ -49,36 +48,37 @@ export class HttpServer {
   constructor(options: HttpServerOptions) {
     this.options = options;
     this.limits = { ...HTTP_LIMITS, ...options.limits };
-    // A client may end its side right after the request, and still wait for the answer.
+    // A client may half-close the connection after its request and still wait for the response.
     this.server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => this.accept(socket));
-    // Such as no free file descriptors. Without this listener the error would end the sidecar, and with it Postgres.
+    // For example, out of file descriptors. An unhandled error would terminate the sidecar, and PostgreSQL with it.
     this.server.on("error", (error) => {
-      if (this.server.listening) options.log.warn(`HTTP: a connection could not be taken: ${error.message}`);
+      if (this.server.listening) options.log.warn(`could not accept HTTP connection: ${error.message}`);
     });
   }
 
-  /** Null while it does not listen. */
+  /** Null while not listening. */
   get port(): number | null {
     const address = this.server.address();
     return typeof address === "object" ? (address?.port ?? null) : null;
   }
 
   /**
-   * Resolves after the first try, even if the port is taken: that is no reason to stop a database. It is logged, and tried
-   * again.
+   * Resolves after the first attempt even if the port is in use, which is no reason to stop a database. The failure is
+   * logged and retried.
    */
   async start(): Promise<void> {
     if (this.closed) return;
     const { host, port, log } = this.options;
     const fault = await this.listen();
     if (fault === null) {
-      if (this.again !== null) log.info(`HTTP is served on ${host} port ${this.port} now`);
+      if (this.again !== null) log.info(`listening for HTTP on ${host} port ${this.port}`);
       this.again = null;
       return;
     }
     if (this.again === null)
       log.warn(
-        `no HTTP on ${host} port ${port}: ${fault}; free the port or set http.port; the sidecar tries again every ${this.limits.listenAgainMs / 1000} s`,
+        `could not listen for HTTP on ${host} port ${port}: ${fault}; retrying every ` +
+          `${this.limits.listenAgainMs / 1000} s. Hint: free the port or set http.port.`,
       );
     this.again = setTimeout(() => void this.start(), this.limits.listenAgainMs).unref();
   }
@@ -95,7 +95,7 @@ export class HttpServer {
   private listen(): Promise<string | null> {
     return new Promise((resolve) => {
       const refused = (error: Error) => {
-        // `listen` leaves it behind, and each later try adds another one.
+        // A failed `listen` does not remove this listener, so retries would accumulate them.
         this.server.off("listening", listening);
         resolve(error.message);
       };
@@ -105,7 +105,7 @@ export class HttpServer {
         resolve(null);
       };
       const { host, port, open } = this.options;
-      // Without a host Node takes all IPv4 addresses where the kernel has no IPv6.
+      // Without a host, Node.js falls back to all IPv4 addresses if the kernel has no IPv6.
       if (open == null) this.server.listen(host === "::" ? { port } : { host, port }, listening);
       else this.server.listen(open, listening);
     });
@@ -125,7 +125,7 @@ export class HttpServer {
     clients.add(socket);
     socket.once("close", () => clients.delete(socket));
     const answered = () => {
-      // Moves it to the end, unless it was closed meanwhile.
+      // Move the socket to the end of the set, unless it has been closed.
       if (clients.delete(socket)) clients.add(socket);
     };
     const connection = new Connection({ socket, limits, answered, answer: (request) => this.answer(request) });
@@ -138,8 +138,8 @@ export class HttpServer {
       await this.options.turns.next();
       return await this.options.answer(request);
     } catch (error) {
-      this.options.log.warn(`${request.method} ${request.url} could not be answered: ${String(error)}`);
-      const body = "an error in Quorate; see the log of the sidecar\n";
+      this.options.log.warn(`could not process HTTP request ${request.method} ${request.url}: ${String(error)}`);
+      const body = "internal error; see the sidecar log\n";
       return { status: 500, type: "text/plain; charset=utf-8", body };
     } finally {
       this.underWay -= 1;

@@ -1,6 +1,6 @@
 /**
- * The view from which the HTTP endpoints answer: a plain value, made from the core's state through the loop. Nothing in the
- * protocol depends on it.
+ * The snapshot of the core's state from which HTTP responses are built. It is read through the main loop. The protocol
+ * does not depend on it.
  */
 
 import type { Snapshot } from "../api/status_snapshot.js";
@@ -14,22 +14,22 @@ import { refusesConnections } from "../core/view/health.js";
 import { knownLeader } from "../core/view/leaders.js";
 import { isHandingOver } from "../core/view/office.js";
 
-/** This node, with facts that its status to the others does not contain. */
+/** The local node, including details that are not part of its status message. */
 export interface Own {
   readonly id: NodeId;
-  /** This node is the established leader of the highest term that it knows, holds its lease, and is not being stopped. */
+  /** This node is the established leader of its highest known term, holds its lease and is not stopping. */
   readonly leads: boolean;
-  /** Postgres runs, has answered lately, and passes its health probes. */
+  /** PostgreSQL is running, has responded recently and passes its health probes. */
   readonly alive: boolean;
-  /** Postgres lets clients in. */
+  /** PostgreSQL accepts client connections. */
   readonly doorOpen: boolean;
-  /** Postgres is certainly in recovery: it follows a leader, or its final position was read. */
+  /** PostgreSQL is known to be in recovery: it follows a leader, or its final position has been read. */
   readonly standby: boolean;
-  /** The status that this node sends to the others. */
+  /** The status that this node sends to its peers. */
   readonly status: NodeStatus;
-  /** How long an established leader may serve without another grant, in ms; null without leases. */
+  /** How long an established leader may serve without another lease grant. Null if no lease applies. */
   readonly leaseLeftMs: number | null;
-  /** The history of the timeline that it leads or follows; null while it knows none. */
+  /** The history of the timeline that this node leads or follows. Null if unknown. */
   readonly history: History | null;
 }
 
@@ -39,29 +39,32 @@ export interface View {
   readonly cluster: () => Snapshot;
 }
 
-/** `stuck`: the loop hangs, so its last state may be outdated. */
+/** `stuck` means that the main loop is unresponsive, so its last state may be stale. */
 export type Look = { readonly kind: "seen"; readonly view: View } | { readonly kind: "stuck"; readonly reason: string };
 
 export interface StatusSource {
   look(): Promise<Look>;
 }
 
-/** Postgres counts as alive for so long after its last answer, in ms. */
+/** How long PostgreSQL counts as alive after its last response. */
 export function observedMaxMs(state: State): number {
   const { observeIdleMs, detectMs } = state.config.timings;
   return observeIdleMs + 2 * detectMs;
 }
 
 export interface Moment {
-  /** By the clock of `state`, which may have last turned some time ago: a lease ends without an event. */
+  /**
+   * The current time on the clock of `state`. The state's own time may be older, because a lease expires without an
+   * event.
+   */
   readonly nowMs: number;
-  /** The time since Postgres last answered. */
+  /** Time since PostgreSQL last responded. */
   readonly observedAgoMs: number;
 }
 
 export function viewOf(state: State, { nowMs, observedAgoMs }: Moment, cluster: () => Snapshot): View {
   const { leading, following, postgres, stopping, notInCohort } = state.volatile;
-  // A removed node gets no more WAL: it must not serve old data for ever.
+  // A removed node receives no more WAL and must not serve stale data indefinitely.
   const leftOut = notInCohort && !postgres.streaming;
   const hasPostgres = state.config.witness !== true;
   const leaseMs = mustFenceWithinMs(state, nowMs);
@@ -77,7 +80,7 @@ export function viewOf(state: State, { nowMs, observedAgoMs }: Moment, cluster: 
         known?.leader === self &&
         (leaseLeftMs === null || leaseLeftMs > 0),
       alive: postgres.process === "running" && observedAgoMs <= observedMaxMs(state) && !refusesConnections(state),
-      // In a handover the door is being shut before Postgres reports it.
+      // During a switchover, report client access as closed before PostgreSQL confirms it.
       doorOpen: postgres.door === "open" && !isHandingOver(state),
       standby:
         hasPostgres && leading === null && !leftOut && (postgres.receiver !== null || postgres.finalPosition !== null),

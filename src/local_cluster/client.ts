@@ -1,12 +1,12 @@
 import pg from "pg";
 import type { Outcome } from "./ledger.js";
 
-/** Whom a client logs in as, and where. */
+/** The role and database of a connection. */
 export interface Login {
-  /** The superuser if absent. */
+  /** Defaults to the superuser. */
   readonly user?: string;
   readonly password?: string;
-  /** `postgres` if absent. */
+  /** Defaults to `postgres`. */
   readonly database?: string;
 }
 
@@ -15,17 +15,20 @@ export interface Place extends Login {
   readonly port: number;
 }
 
-/** For a client that looks for the leader. It does not wait for a dead machine, but tries the next node. */
+/**
+ * Connection timeout while searching for the leader. It is short, so that a dead host does not delay trying the next
+ * node.
+ */
 const CONNECT_MS = 500;
-/** For a client that needs this very node. A busy machine may take long, which is no failure. */
+/** Connection timeout when a specific node is required. A busy host can be slow without having failed. */
 export const CONNECT_PATIENTLY_MS = 15_000;
-/** A commit waits as long as its quorum does; this client gives up earlier, without an outcome. */
+/** A commit waits indefinitely for its quorum. The client times out instead and treats the outcome as unknown. */
 const ANSWER_MS = 10_000;
 
 export const USER = "postgres";
 export const DATABASE = "postgres";
 
-/** One connection of a demo's client. The end of the connection throws nothing by itself. */
+/** Opens a client connection. Losing the connection does not throw by itself. */
 export async function connect(place: Place, withinMs: number = CONNECT_MS): Promise<pg.Client> {
   const { host, port, user = USER, password, database = DATABASE } = place;
   const client = new pg.Client({
@@ -38,7 +41,7 @@ export async function connect(place: Place, withinMs: number = CONNECT_MS): Prom
     query_timeout: ANSWER_MS,
     application_name: "quorate_demo",
   });
-  // The next query reports that the connection has ended.
+  // The next query reports the lost connection.
   client.on("error", () => undefined);
   try {
     await client.connect();
@@ -53,7 +56,7 @@ export function hangUp(client: pg.Client): void {
   client.end().catch(() => undefined);
 }
 
-/** A node that does not answer in this time gets a new connection. */
+/** If the read-only check takes longer, the caller reconnects. */
 const QUESTION_MS = 500;
 
 /** The same test as libpq's target_session_attrs=read-write. */
@@ -68,8 +71,8 @@ interface ServerError {
 }
 
 /**
- * An ERROR ends the statement before the commit: refused. A FATAL, a PANIC or the end of the connection may come after the
- * commit: unknown.
+ * An ERROR aborts the statement before the commit, so the write was refused. A FATAL, a PANIC or a lost connection can
+ * follow the commit, so the outcome is unknown.
  */
 export function outcomeOfError(error: unknown): Outcome {
   const severity = typeof error === "object" && error !== null ? (error as ServerError).severity : undefined;
@@ -81,7 +84,10 @@ interface Notice {
   readonly code?: string | undefined;
 }
 
-/** The wait for the quorum was cancelled: COMMIT returns, but no quorum may have it (docs/development/postgres.md#trap-14). */
+/**
+ * The wait for synchronous replication was canceled: COMMIT returns, but a quorum may not have flushed it
+ * (docs/development/postgres.md#trap-14).
+ */
 export function voidsAcknowledgement({ severity, code }: Notice): boolean {
   return severity === "WARNING" && (code === "01000" || code === "57P01");
 }

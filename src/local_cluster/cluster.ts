@@ -8,7 +8,7 @@ import { type ClusterPlan, configText, PASSWORD_FILE } from "./plan.js";
 import { logTail, type Sidecar, startSidecar } from "./sidecars.js";
 import { DemoFailed, until } from "./waiting.js";
 
-/** The configuration was refused: exit code 78. */
+/** The configuration is invalid (exit code 78). */
 export class ConfigRefused extends Error {
   override readonly name = "ConfigRefused";
 }
@@ -16,7 +16,7 @@ export class ConfigRefused extends Error {
 const LOG_LINES = 8;
 const STATUS_EVERY_MS = 50;
 
-/** A cluster of real sidecars on loopback. `endDemo` ends them, also after this process is gone. */
+/** A cluster of real sidecars on loopback. `endDemo` stops them, and also works from another process. */
 export class LocalCluster {
   readonly home: DemoHome;
   readonly plan: ClusterPlan;
@@ -25,7 +25,7 @@ export class LocalCluster {
   #last: DemoStatus | null = null;
   readonly #sidecars = new Map<string, Sidecar>();
 
-  /** @param program the built `main.js` of another version; this one if absent. */
+  /** @param program the built `main.js` of another Quorate version. Defaults to this version. */
   constructor(home: DemoHome, plan: ClusterPlan, signal: AbortSignal, program?: string) {
     this.home = home;
     this.plan = plan;
@@ -50,7 +50,7 @@ export class LocalCluster {
     for (const { id } of this.plan.nodes) this.start(id);
   }
 
-  /** The demo is about to kill this sidecar: its end is no failure. */
+  /** Call before killing a sidecar, so that its exit is not reported as a failure. */
   expectDeath(id: string): void {
     this.#sidecars.delete(id);
   }
@@ -59,12 +59,12 @@ export class LocalCluster {
     return this.#sidecars.get(id)?.pid ?? null;
   }
 
-  /** What the cluster lacked at the last look. */
+  /** Why the cluster was unhealthy at the last poll. */
   get trouble(): string {
     return trouble(this.#last);
   }
 
-  /** Polls until the status is as wanted. Rejects at once if a sidecar has ended by itself. */
+  /** Polls until the status satisfies the predicate. Rejects immediately if a sidecar exits unexpectedly. */
   async untilStatus(what: string, deadlineMs: number, wanted: (status: DemoStatus) => boolean): Promise<DemoStatus> {
     this.#last = null;
     return until(
@@ -81,7 +81,7 @@ export class LocalCluster {
     return this.untilStatus(what, deadlineMs, isHealthy);
   }
 
-  /** The last lines of every log: after a failure the directory is removed. */
+  /** The last lines of each log, for error messages. The directory is removed after a failure. */
   async logTails(): Promise<string> {
     const tails = await Promise.all(
       this.plan.nodes.map(async ({ id }) => `${id}:\n${await logTail(this.home, id, LOG_LINES)}`),
@@ -92,7 +92,7 @@ export class LocalCluster {
   #requireSidecars(): void {
     for (const sidecar of this.#sidecars.values()) {
       const exit = sidecar.exit();
-      if (exit !== null) throw new DemoFailed(`the sidecar of ${sidecar.id} ended by itself (${exit})`);
+      if (exit !== null) throw new DemoFailed(`sidecar of ${sidecar.id} exited unexpectedly (${exit})`);
     }
   }
 }

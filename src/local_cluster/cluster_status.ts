@@ -19,7 +19,7 @@ const rejoin = z.looseObject({
   percent: z.number().nullable(),
 });
 
-/** The published status, and the fields that the demo reads beyond it. */
+/** The published status schema, extended with the fields that local clusters need. */
 const demoStatusShape = statusShape.extend({
   nodes: z.array(
     statusShape.shape.nodes.element.extend({
@@ -38,7 +38,7 @@ const DEADLINE_MS = 1000;
 
 interface SidecarAddress {
   readonly id: string;
-  /** Loopback if absent. */
+  /** Defaults to loopback. */
   readonly host?: string;
   readonly port: number;
 }
@@ -48,11 +48,11 @@ interface Asked {
   readonly nodes: readonly SidecarAddress[];
 }
 
-/** The status of the best-informed sidecar; null if none answers. */
+/** Returns the most up-to-date status among all sidecars, or null if none responds. */
 export async function askCluster(plan: Asked): Promise<DemoStatus | null> {
   const answers = await Promise.all(plan.nodes.map((node) => askNode(plan.cluster, node)));
   const given = answers.flatMap((answer) => answer ?? []);
-  // The highest term first; among equals the leader, which knows most.
+  // Prefer the highest term, then the leader, whose status is the most complete.
   given.sort((a, b) => rank(b) - rank(a));
   return given[0]?.status ?? null;
 }
@@ -80,33 +80,33 @@ async function askNode(cluster: string, node: SidecarAddress): Promise<Answer | 
   return parsed.success ? { id: node.id, status: parsed.data } : null;
 }
 
-/** The same judgement as that of `quorate status`. */
+/** Uses the same criteria as `quorate status`. */
 export function isHealthy(status: DemoStatus): boolean {
   return (
     status.leader !== null && status.established && cohort(status).every((node) => nodeTrouble(status, node) === null)
   );
 }
 
-/** What the cluster still lacks, in one line, for the message of a deadline. */
+/** One line that describes why the cluster is not healthy, for timeout messages. */
 export function trouble(status: DemoStatus | null): string {
-  if (status === null) return "no sidecar answers";
-  if (status.blocked !== null) return `blocked: ${status.blocked.reason}; next: ${status.blocked.next_step}`;
+  if (status === null) return "no sidecar is responding";
+  if (status.blocked !== null) return `blocked: ${status.blocked.reason}. Hint: ${status.blocked.next_step}`;
   if (status.leader === null) return "no leader";
-  if (!status.established) return `${status.leader} leads term ${status.term}, but is not established`;
+  if (!status.established) return `${status.leader} is leader of term ${status.term} but not yet established`;
   const found = cohort(status).flatMap((node) => nodeTrouble(status, node) ?? []);
-  return found.length === 0 ? "nothing is wrong" : found.join("; ");
+  return found.length === 0 ? "no problems found" : found.join("; ");
 }
 
-/** The members. Other nodes may be missing in a healthy cluster. */
+/** Only members matter: a cluster is healthy even if other nodes are down. */
 function cohort({ ruleset, nodes }: DemoStatus): readonly DemoStatusNode[] {
   return nodes.filter(({ id }) => ruleset === null || ruleset.cohort.includes(id));
 }
 
 function nodeTrouble(status: DemoStatus, node: DemoStatusNode): string | null {
-  if (!node.reachable) return `${node.id} is not reachable`;
-  if (node.why_not !== null || !node.voter) return `${node.id}: ${node.why_not ?? "it does not vote"}`;
-  if (node.postgres !== "running") return `Postgres of ${node.id} is ${node.postgres ?? "unknown"}`;
+  if (!node.reachable) return `${node.id} is unreachable`;
+  if (node.why_not !== null || !node.voter) return `${node.id}: ${node.why_not ?? "not a voter"}`;
+  if (node.postgres !== "running") return `PostgreSQL state on ${node.id} is ${node.postgres ?? "unknown"}`;
   if (node.id === status.leader) return null;
-  if (!follows(node) || node.term !== status.term) return `${node.id} does not follow term ${status.term}`;
-  return node.streaming ? null : `${node.id} does not stream`;
+  if (!follows(node) || node.term !== status.term) return `${node.id} is not following term ${status.term}`;
+  return node.streaming ? null : `${node.id} is not streaming`;
 }

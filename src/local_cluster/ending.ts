@@ -7,17 +7,20 @@ import { type DemoProcess, listDemoProcesses } from "./processes.js";
 import { freeSegments, listSegments, readMarks } from "./shared_memory.js";
 import { DemoFailed, until } from "./waiting.js";
 
-/** A sidecar fences its Postgres before it ends. During initdb or a clone, or on a busy machine, that takes long. */
+/** A sidecar fences PostgreSQL before it exits, which can be slow during initdb or a clone, or on a busy host. */
 const TERM_MS = 20_000;
 const KILL_MS = 5_000;
 const EVERY_MS = 100;
 
-/** Ctrl-C leads here, so it cannot interrupt this as well. Every wait has a deadline instead. */
+/** Cleanup runs in response to Ctrl-C, so it must not be abortable. Every wait has a deadline instead. */
 const NEVER = new AbortController().signal;
 
-/** Ends all processes of a demo and removes its directory. Returns a list of things that are left. Idempotent. */
+/**
+ * Stops all processes of a local cluster and removes its directory. Returns whatever could not be cleaned up.
+ * Idempotent.
+ */
 export async function endDemo(home: DemoHome): Promise<readonly string[]> {
-  // Processes that a person or a test has frozen would not hear the signals below.
+  // Stopped processes would not handle the SIGINT below.
   for (const process of listDemoProcesses(home)) sendSignal(process, "SIGCONT");
   await stopSidecars(home);
   await killRest(home);
@@ -38,7 +41,7 @@ async function stopSidecars(home: DemoHome): Promise<void> {
   await gone(TERM_MS, () => {
     const running = sidecars();
     for (const sidecar of running) {
-      // One signal for each sidecar. Later rounds find sidecars that a person starts meanwhile.
+      // Signal each sidecar once. Later rounds catch sidecars that were started manually in the meantime.
       if (!asked.has(sidecar.pid)) sendSignal(sidecar, "SIGINT");
       asked.add(sidecar.pid);
     }
@@ -46,7 +49,7 @@ async function stopSidecars(home: DemoHome): Promise<void> {
   });
 }
 
-/** Kills processes that survived the SIGINT, or had lost their sidecar before. */
+/** Kills processes that survived the SIGINT or had already been orphaned. */
 async function killRest(home: DemoHome): Promise<void> {
   await gone(KILL_MS, () => {
     const running = listDemoProcesses(home);
@@ -55,15 +58,17 @@ async function killRest(home: DemoHome): Promise<void> {
   });
 }
 
-/** Waits until no process is left, or for the deadline. The caller reports the rest. */
+/** Waits until all processes have exited or the deadline passes. The caller reports any that remain. */
 async function gone(deadlineMs: number, running: () => readonly DemoProcess[]): Promise<void> {
   const none = () => (running().some(stillRuns) ? null : true);
-  await until(none, { what: "the processes to end", deadlineMs, everyMs: EVERY_MS, signal: NEVER }).catch((error) => {
+  await until(none, { what: "the processes to exit", deadlineMs, everyMs: EVERY_MS, signal: NEVER }).catch((error) => {
     if (!(error instanceof DemoFailed)) throw error;
   });
 }
 
-/** If the demo's path is too long for a socket, the sockets are in another directory, which Postgres wrote down. */
+/**
+ * If the cluster's path is too long for a socket, the sockets are in a separate directory, recorded in postmaster.opts.
+ */
 async function foreignSocketDirs(home: DemoHome): Promise<readonly string[]> {
   const found = new Set<string>();
   for (const node of await readdir(home.dir).catch(() => [])) {

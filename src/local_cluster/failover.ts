@@ -6,7 +6,7 @@ import type { Writer } from "./writer.js";
 
 export interface Failover {
   readonly fault: AnyFault;
-  /** The nodes that were killed, the leader among them. */
+  /** The killed nodes, including the leader. */
   readonly struck: readonly string[];
   readonly old_leader: string;
   readonly new_leader: string;
@@ -33,11 +33,11 @@ export interface FailoverOptions {
   readonly writer: Writer;
   readonly fault: AnyFault;
   readonly signal: AbortSignal;
-  /** Called right after the kill. */
+  /** Called immediately after the kill. */
   readonly onStruck?: (nodes: readonly DemoStatusNode[], killed: readonly number[]) => void;
 }
 
-/** Kills the leader under load and waits for the first acknowledgement of the next one. */
+/** Kills the leader under load and waits until the new leader acknowledges a write. */
 export async function failOver(options: FailoverOptions): Promise<Failover> {
   const { cluster, fault, signal } = options;
   const before = await cluster.untilHealthy("a healthy cluster before the fault", HEAL_MAX_MS);
@@ -53,13 +53,13 @@ export async function failOver(options: FailoverOptions): Promise<Failover> {
   );
   const outage_ms = rounded((await firstAck(options, atMs)) - atMs);
   const term = before.term ?? 0;
-  const after = await cluster.untilStatus("the new leader in the status", PHASES_MAX_MS, (status) => {
+  const after = await cluster.untilStatus("the status to show the new leader", PHASES_MAX_MS, (status) => {
     return (status.term ?? 0) > term && status.established && mergePhases(status, status.term ?? 0) !== null;
   });
   const leader = leaderOf(after);
   const phases = mergePhases(after, after.term ?? 0);
   if (phases === null || after.term === null || leader.timeline === null)
-    throw new DemoFailed(`the status has no phases of term ${after.term}`);
+    throw new DemoFailed(`cluster status contains no election timings for term ${after.term}`);
   return {
     fault,
     struck: victims.map(({ id }) => id),
@@ -78,18 +78,18 @@ async function firstAck({ cluster, writer, signal }: FailoverOptions, atMs: numb
     return await writer.firstAckSince(atMs, AbortSignal.any([signal, deadline]));
   } catch (error) {
     signal.throwIfAborted();
-    // This throws with the reason that the status gives, unless the cluster is healthy.
+    // Unless the cluster is healthy, this throws a more specific error with the reason from the status.
     await cluster.untilHealthy(`a write within ${OUTAGE_MAX_MS} ms of the fault`, 0);
     throw error;
   }
 }
 
-/** Starts the killed sidecars again, and waits until the cluster is healthy, with the old leader back in it. */
+/** Restarts the killed sidecars and waits until the old leader has rejoined and the cluster is healthy. */
 export async function healAfter(cluster: LocalCluster, failover: Failover): Promise<Rejoin> {
   const node = failover.old_leader;
   const startedAt = performance.now();
   if (failover.fault !== "postmaster") for (const id of failover.struck) cluster.start(id);
-  const status = await cluster.untilStatus(`${node} to come back`, HEAL_MAX_MS, (now) => {
+  const status = await cluster.untilStatus(`${node} to rejoin`, HEAL_MAX_MS, (now) => {
     return isHealthy(now) && (now.leader === node || rejoinOf(now, failover) !== null);
   });
   const rejoin = rejoinOf(status, failover);
@@ -104,11 +104,11 @@ function rejoinOf(status: DemoStatus, { old_leader, term }: Failover): DemoStatu
 
 export function leaderOf(status: DemoStatus): DemoStatusNode {
   const leader = status.nodes.find(({ id }) => id === status.leader);
-  if (leader === undefined) throw new DemoFailed("the status names no leader; read the sidecars' logs");
+  if (leader === undefined) throw new DemoFailed("cluster status shows no leader. Hint: check the sidecar logs.");
   return leader;
 }
 
-/** Consecutive parts of the outage that a client saw. */
+/** Consecutive phases of the outage that a client observed. */
 export interface OutagePhases {
   readonly detect_ms: number;
   readonly recruit_ms: number;
@@ -116,7 +116,10 @@ export interface OutagePhases {
   readonly establish_ms: number;
 }
 
-/** The phases of one term: the coordinator and the new leader measure a part each. Null until both have reported. */
+/**
+ * Combines the timings of one term, which the coordinator and the new leader each measure in part. Null until both have
+ * reported.
+ */
 export function mergePhases(status: DemoStatus, term: number): NodePhases | null {
   const told = status.nodes.flatMap(({ phases }) => (phases?.term === term ? [phases] : []));
   const coordinator = told.find((phases) => phases.started_unix_ms > 0 && phases.recruit_ms > 0);
@@ -127,9 +130,9 @@ export function mergePhases(status: DemoStatus, term: number): NodePhases | null
 }
 
 /**
- * Divides the outage that a client measured into the phases that the sidecars measured. The last part also contains the
- * opening of the door and the client's next try. The clocks of several processes may differ by a millisecond: still no part
- * is negative, and the sum is the outage.
+ * Splits the outage measured by a client into the phases measured by the sidecars. The last phase also includes opening
+ * client access and the client's next attempt. Clocks of different processes can differ by a millisecond, so phases are
+ * clamped: none is negative, and they add up to the outage.
  */
 export function cutOutage(
   struckAtMs: number,

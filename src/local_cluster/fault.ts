@@ -4,16 +4,16 @@ import { type ProcEntry, readEntry, sendSignal, stillRuns } from "./proc_files.j
 import { isSidecar, listPostgres } from "./processes.js";
 import { DemoFailed, until, wallMs } from "./waiting.js";
 
-/** `postmaster`: Postgres dies and its sidecar lives. `node`: both die at once, like the whole machine. */
+/** `postmaster` kills PostgreSQL but not its sidecar. `node` kills both at once, like a host crash. */
 export type Fault = "postmaster" | "node";
 
-/** `zone`: all nodes of the leader's zone die at once. It needs a policy that asks for copies in two zones. */
+/** `zone` kills all nodes in the leader's zone at once. It needs a policy that requires two zones. */
 export type AnyFault = Fault | "zone";
 
 export const FAULTS: readonly Fault[] = ["postmaster", "node"];
 
 export interface Strike {
-  /** Wall clock just before the first kill. */
+  /** Wall-clock time just before the first kill. */
   readonly atMs: number;
   readonly killed: readonly number[];
 }
@@ -21,7 +21,7 @@ export interface Strike {
 const GONE_MS = 5_000;
 const EVERY_MS = 5;
 
-/** Sends SIGKILL, after it has checked that the process ids of the status are processes of this demo. */
+/** Kills a node's processes after verifying that the PIDs in its status belong to this cluster. */
 export async function strike(
   fault: AnyFault,
   home: DemoHome,
@@ -35,21 +35,21 @@ export async function strike(
 
 /** The processes of one node. */
 export interface Victim {
-  /** The sidecar, or what a cluster without Quorate has in its place. */
+  /** The sidecar, or its equivalent in a cluster that Quorate does not manage. */
   readonly manager: ProcEntry;
   readonly postmaster: ProcEntry;
-  /** All Postgres processes work below it. */
+  /** Contains the working directory of every PostgreSQL process. */
   readonly dir: string;
 }
 
-/** Sends SIGKILL, and resolves when none of the processes is left. */
+/** Sends SIGKILL and resolves when all the processes have exited. */
 export async function kill(
   fault: AnyFault,
   { manager, postmaster, dir }: Victim,
   signal: AbortSignal,
 ): Promise<Strike> {
-  // The manager dies first, so that it cannot report the death of its Postgres. The postmaster may fork more children
-  // after this list: the loop below finds them.
+  // Kill the manager first, so that it cannot report the crash of PostgreSQL. The loop below catches children that the
+  // postmaster forks after this list was made.
   const victims = fault === "postmaster" ? [postmaster] : [manager, postmaster, ...listPostgres(dir)];
   const atMs = wallMs();
   for (const victim of victims) sendSignal(victim, "SIGKILL");
@@ -60,7 +60,7 @@ export async function kill(
       for (const victim of running) sendSignal(victim, "SIGKILL");
       return running.length === 0 ? true : null;
     },
-    { what: `the killed processes in ${dir} to be gone`, deadlineMs: GONE_MS, everyMs: EVERY_MS, signal },
+    { what: `the killed processes in ${dir} to exit`, deadlineMs: GONE_MS, everyMs: EVERY_MS, signal },
   );
   return { atMs, killed: [...new Set(victims.map(({ pid }) => pid))] };
 }
@@ -70,7 +70,8 @@ function requirePostmaster(node: DemoStatusNode): ProcEntry {
   const [postmaster] = postmasters;
   if (postmaster !== undefined) return postmaster;
   throw new DemoFailed(
-    `the status says that the postmaster of ${node.id} is process ${node.postmaster_pid ?? "unknown"}, but that process is no Postgres in ${node.data_dir}; nothing was killed`,
+    `could not kill the postmaster of ${node.id}: reported PID ${node.postmaster_pid ?? "unknown"} is not a ` +
+      `PostgreSQL process in ${node.data_dir}; no process was killed`,
   );
 }
 
@@ -78,6 +79,7 @@ function requireSidecar(home: DemoHome, node: DemoStatusNode): ProcEntry {
   const entry = node.sidecar_pid === null ? null : readEntry(node.sidecar_pid);
   if (entry !== null && isSidecar(entry, home)) return entry;
   throw new DemoFailed(
-    `the status says that the sidecar of ${node.id} is process ${node.sidecar_pid ?? "unknown"}, but that process does not run with ${home.config}; nothing was killed`,
+    `could not kill the sidecar of ${node.id}: reported PID ${node.sidecar_pid ?? "unknown"} is not a sidecar ` +
+      `that uses ${home.config}; no process was killed`,
   );
 }

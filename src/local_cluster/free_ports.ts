@@ -10,23 +10,26 @@ const TRIES_PER_PORT = 100;
 const RESERVATIONS_MAX = 256;
 
 /**
- * The UDP ports with the numbers that this process has handed out, oldest first. A TCP port is free while its node is down, and
- * the reservation keeps another local cluster, in any process, from taking it.
+ * UDP sockets bound to the port numbers that this process has allocated, oldest first. A TCP port is free while its
+ * node is down; the UDP reservation keeps other local clusters, in any process, from taking it.
  */
 const reservations: Socket[] = [];
 
 /**
- * Free ports of loopback, below the range that the system uses for outgoing connections. In that range, a client that keeps
- * dialling a dead Postgres connects to itself once in some ten thousand tries, and holds the port that Postgres needs.
+ * Finds free loopback ports below the ephemeral range. Within that range, a client that keeps reconnecting to a stopped
+ * server connects to itself about once in ten thousand attempts, and then occupies the server's port.
  */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const highest = await lowestEphemeral();
   const ports: number[] = [];
   for (let tries = 0; ports.length < count; tries++) {
     if (tries > count * TRIES_PER_PORT)
-      throw new Error(`no ${count} free ports of ${HOST} between ${LOWEST} and ${highest}; see what listens there`);
+      throw new Error(
+        `could not find ${count} free ports on ${HOST} between ${LOWEST} and ${highest}. Hint: check which ` +
+          "processes listen in that range.",
+      );
     const port = randomInt(LOWEST, highest);
-    // The reservation comes first: the test of the TCP port could make another cluster's node fail to bind it.
+    // Reserve first: probing the TCP port could otherwise make another cluster's node fail to bind it.
     if ((await reserve(port)) && (await isFree(port))) ports.push(port);
   }
   return ports;

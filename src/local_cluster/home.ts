@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { DemoFailed } from "./waiting.js";
 
-/** The files of one demo. All paths are real ones, without links, because /proc shows those. */
+/** The files of a local cluster. Paths have symbolic links resolved, so that they match those in /proc. */
 export interface DemoHome {
   readonly dir: string;
   readonly config: string;
@@ -26,15 +26,15 @@ export function homeAt(dir: string): DemoHome {
   };
 }
 
-/** Makes a new temporary directory, or `wanted`, which must be empty or new. */
+/** Creates the cluster directory: `wanted`, which must be empty or not exist, or else a temporary one. */
 export async function makeHome(wanted: string | undefined): Promise<DemoHome> {
   const dir = await realpath(wanted === undefined ? await temporary() : await asWanted(wanted));
   const home = homeAt(dir);
   try {
-    // If root runs the demo, Postgres runs as another user, who must be able to enter the directory.
+    // Under root, PostgreSQL runs as another user, who needs search permission on the directory.
     await chmod(dir, 0o711);
     await requirePassable(dir);
-    // The marker comes first: `demo stop` deletes only a directory that has one.
+    // Write the marker first, because `demo stop` deletes only directories that have one.
     await writeFile(home.marker, `${JSON.stringify({ schema: MARKER_SCHEMA, made_at: new Date().toISOString() })}\n`);
     await mkdir(home.logs);
     return home;
@@ -53,38 +53,42 @@ async function asWanted(wanted: string): Promise<string> {
   await mkdir(dir, { recursive: true });
   if ((await readdir(dir)).length > 0)
     throw new DemoFailed(
-      `${dir} is not empty; name another directory with --dir, or, if it is a kept demo, end that with \`quorate demo stop --dir ${dir}\``,
+      `directory ${dir} is not empty. Hint: choose another directory with --dir, or, if it holds a demo started ` +
+        `with --keep, run \`quorate demo stop --dir ${dir}\`.`,
       "directory_not_empty",
     );
   return dir;
 }
 
-/** If root runs the demo, Postgres runs as another user, who may not be allowed into root's folders. */
+/** Under root, PostgreSQL runs as another user, who may not have access to root's directories. */
 async function requirePassable(dir: string): Promise<void> {
   if (process.geteuid?.() !== 0) return;
   for (let path = dir; ; path = dirname(path)) {
     if (((await stat(path)).mode & ENTER_FOR_ALL) === 0)
       throw new DemoFailed(
-        `Postgres refuses to run as root, and the user that it would run as may not enter ${path}; name another directory with --dir, or set TMPDIR`,
+        `directory ${path} is not accessible to the unprivileged user that PostgreSQL must run as. Hint: choose ` +
+          "another directory with --dir, or set TMPDIR.",
         "directory_not_accessible",
       );
     if (path === dirname(path)) return;
   }
 }
 
-/** Finds a kept demo. Refuses a directory that no demo made. */
+/** Opens the directory of a demo started with --keep. Rejects any other directory. */
 export async function findHome(dir: string): Promise<DemoHome> {
   const path = await realpath(resolve(dir)).catch(() => null);
   if (path === null)
     throw new DemoFailed(
-      `${resolve(dir)} does not exist, so no demo is kept there; name the directory that \`quorate demo --keep\` printed (without --keep none stays)`,
+      `demo directory ${resolve(dir)} does not exist. Hint: specify the directory that \`quorate demo --keep\` ` +
+        "printed; without --keep, the directory is removed.",
       "directory_not_found",
     );
   const home = homeAt(path);
   const text = await readFile(home.marker, "utf8").catch(() => "");
   if (!text.includes(MARKER_SCHEMA))
     throw new DemoFailed(
-      `${path} is not the directory of a demo (it has no ${MARKER}); nothing was touched. Name the directory that \`quorate demo --keep\` printed`,
+      `${path} is not a demo directory: ${MARKER} is missing; nothing was changed. Hint: specify the directory ` +
+        `that \`quorate demo --keep\` printed.`,
       "not_a_demo_directory",
     );
   return home;

@@ -3,7 +3,10 @@ import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
 import { connect, hangUp, type Place, takesWrites } from "./client.js";
 
-/** @property healthPort where the sidecar says whether the node leads. Absent: its Postgres is asked, which costs a process each time. */
+/**
+ * @property healthPort the sidecar's HTTP port. Without it PostgreSQL is queried directly, which forks a backend for
+ * each attempt.
+ */
 export interface KnownPlace extends Place {
   readonly healthPort?: number;
 }
@@ -14,9 +17,9 @@ export interface FinderOptions {
 }
 
 /**
- * Finds the node that takes writes, once for all clients of the writer, as a connection pool does. Without a leader it asks
- * each node every `retryMs`, over connections that stay open. One search for each client would load the machine more than
- * the failover that the demo measures.
+ * Finds the primary once on behalf of all writer clients, like a connection pool. While there is no leader, it polls
+ * each node every `retryMs` over persistent connections. A separate search per client would load the host more than the
+ * failover being measured.
  */
 export class LeaderFinder {
   readonly #options: FinderOptions;
@@ -24,14 +27,14 @@ export class LeaderFinder {
   readonly #searched = new Set<KnownPlace>();
   #closed = false;
   readonly #waiting = new Set<() => void>();
-  /** The session that found the leader, for the first client that asks. */
+  /** The connection that found the leader. The next caller receives it. */
   #found: pg.Client | null = null;
 
   constructor(options: FinderOptions) {
     this.#options = options;
   }
 
-  /** One attempt: a connection that takes writes, or null if there was none within `retryMs`. */
+  /** Returns a connection that accepts writes, or null if none was found within `retryMs`. */
   async attempt(): Promise<pg.Client | null> {
     if (this.#leader === null) {
       this.#search();
@@ -47,13 +50,13 @@ export class LeaderFinder {
       if (await takesWrites(client)) return client;
       hangUp(client);
     } catch {
-      // The leader went away after it was found.
+      // The leader became unavailable after it was found.
     }
     this.missed(place);
     return null;
   }
 
-  /** Called by a client whose connection to the leader has ended, or whose leader takes no more writes. */
+  /** Called when a client's connection to the leader is lost or no longer accepts writes. */
   missed(place: Place | null = this.#leader): void {
     if (place !== this.#leader) return;
     this.#leader = null;
@@ -67,7 +70,10 @@ export class LeaderFinder {
     this.#wake();
   }
 
-  /** Starts a scout for each node without one. A scout of the last search may still wait for a silent node. */
+  /**
+   * Starts polling each node that is not being polled. A poll from the previous search may still be waiting for an
+   * unresponsive node.
+   */
   #search(): void {
     for (const place of this.#options.places) {
       if (this.#searched.has(place) || this.#closed) continue;
@@ -82,7 +88,7 @@ export class LeaderFinder {
     while (this.#leader === null && !this.#closed) {
       const asked = performance.now();
       try {
-        if (health !== null && !(await health.leads())) throw new Error("it does not lead");
+        if (health !== null && !(await health.leads())) throw new Error("node is not the leader");
         client ??= await connect(place);
         if ((await takesWrites(client)) && this.#leader === null && !this.#closed) {
           this.#leader = place;
@@ -118,10 +124,10 @@ export class LeaderFinder {
   }
 }
 
-/** A node that does not answer in this time is asked again. */
+/** Timeout of one health check, after which it is retried. */
 const ANSWER_MS = 500;
 
-/** Asks the sidecar of one node whether that node leads, as a proxy does, over a connection that stays open. */
+/** Checks `/primary` on one sidecar over a persistent connection, as a proxy does. */
 export class HealthQuestion {
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
   readonly #host: string;
@@ -135,7 +141,7 @@ export class HealthQuestion {
   leads(): Promise<boolean> {
     return new Promise((resolve) => {
       const where = { host: this.#host, port: this.#port, path: "/primary", agent: this.#agent, timeout: ANSWER_MS };
-      // Proxies need no body.
+      // Like a proxy, request no body.
       const request = ask({ ...where, method: "HEAD" }, (response) => {
         response.resume();
         response.once("end", () => resolve(response.statusCode === 200));

@@ -1,17 +1,19 @@
 import { createWriteStream, type WriteStream } from "node:fs";
 import { finished } from "node:stream/promises";
 
-/** Acked: the server acknowledged the row. Refused: the row cannot exist. Unknown: it may exist or not, and both are right. */
+/**
+ * `acked`: the server acknowledged the row. `refused`: the row must not exist. `unknown`: the row may or may not exist.
+ */
 export type Outcome = "acked" | "refused" | "unknown";
 
 export interface LedgerLine {
   readonly n: number;
   readonly outcome: Outcome;
-  /** Wall clock, in ms since 1970. */
+  /** Unix time. */
   readonly at_ms: number;
 }
 
-/** The answers that the clients got, as a file of JSON lines, to be compared with the table. */
+/** Records the outcome of every write in a JSON Lines file, for comparison with the table. */
 export class Ledger {
   readonly #file: WriteStream;
   #broken: Error | null = null;
@@ -41,19 +43,19 @@ export class Ledger {
     return { acked: acked.length, refused: refused.length, unknown: unknown.length };
   }
 
-  /** The highest number that has an outcome; 0 before the first. */
+  /** The highest number with a recorded outcome, or 0. */
   highest(): number {
     return this.#highest;
   }
 
-  /** Resolves when every line is in the file. */
+  /** Resolves when all lines have been written. */
   async close(): Promise<void> {
     this.#file.end();
     await finished(this.#file).catch((error: Error) => {
       this.#broken ??= error;
     });
     if (this.#broken !== null)
-      throw new Error(`the ledger could not be written (${this.#broken.message}); is the disk full?`);
+      throw new Error(`could not write the ledger: ${this.#broken.message}. Hint: check free disk space.`);
   }
 }
 

@@ -1,4 +1,4 @@
-/** A PgBouncer on this machine, before a local cluster, and the agent that holds its clients. */
+/** Runs PgBouncer and its Quorate agent in front of a local cluster. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { constants, existsSync } from "node:fs";
@@ -9,23 +9,23 @@ import { quorateCommand } from "./sidecars.js";
 
 export interface BouncerPlace {
   readonly program: string;
-  /** For its files and its socket; it is made. */
+  /** Directory for PgBouncer's files and socket. Created if missing. */
   readonly folder: string;
   readonly port: number;
   /** PgBouncer refuses to run as root. */
   readonly user: { readonly drop: boolean; readonly uid: number; readonly gid: number };
 }
 
-/** The file that tells it where its databases are. */
+/** The included file that lists the database hosts. */
 export const hostsFile = ({ folder }: Pick<BouncerPlace, "folder">): string => join(folder, "quorate.ini");
 
-/** A program of the distribution, also where only root has its folder in the PATH; null if it is not installed. */
+/** Finds a binary in PATH or the sbin directories, which are often only in root's PATH. Null if it is not installed. */
 export function programNamed(name: string): string | null {
   const folders = [...(process.env.PATH ?? "").split(delimiter), "/usr/sbin", "/usr/local/sbin"];
   return folders.map((folder) => join(folder, name)).find((path) => existsSync(path)) ?? null;
 }
 
-/** As `quorate pooler --check` asks for. It lets in the roles of `users` alone. */
+/** A configuration that passes `quorate pooler --check`. Only roles in the `users` file can connect. */
 export function bouncerConfig(
   { folder, port }: Pick<BouncerPlace, "folder" | "port">,
   authentication: "trust" | "scram-sha-256",
@@ -50,8 +50,8 @@ server_tls_sslmode = disable
 }
 
 /**
- * Writes its files. The user `postgres` needs no password here, as on the nodes themselves.
- * @param settings further lines, which override the usual ones.
+ * Writes PgBouncer's files. As on the nodes, the user `postgres` needs no password.
+ * @param settings additional lines that override the defaults.
  */
 export async function prepareBouncer(place: BouncerPlace, settings = ""): Promise<void> {
   const { folder, user } = place;
@@ -82,7 +82,7 @@ export function runPooler(place: BouncerPlace, config: string, more: readonly st
 
 function runAs({ drop, uid, gid }: BouncerPlace["user"], program: string, args: readonly string[]): ChildProcess {
   const child = spawn(program, args, { ...(drop ? { uid, gid } : {}), cwd: "/", stdio: ["ignore", "ignore", "pipe"] });
-  // A program whose messages are not read would stand still once the pipe is full.
+  // Drain stderr, or the process would block when the pipe fills.
   child.stderr?.resume();
   return child;
 }

@@ -4,7 +4,7 @@ import { copiesAlone, type Policy, policyText } from "../core/ruleset/policy.js"
 import { readPolicy } from "../core/ruleset/read_policy.js";
 import type { DemoHome } from "./home.js";
 
-/** With this policy the nodes are spread over three zones, and the demo loses one of these. */
+/** With such a policy the nodes are spread over three zones, and the demo kills one zone. */
 export function hasZones(policy: Policy): boolean {
   return typeof policy === "object" && "spread" in policy;
 }
@@ -16,16 +16,16 @@ export interface NodePlan {
   readonly httpPort: number;
   readonly dataDir: string;
   readonly zone?: string;
-  /** It has no Postgres. */
+  /** A witness runs no PostgreSQL server. */
   readonly witness?: true;
 }
 
-/** The nodes that have a Postgres. */
+/** The nodes that run PostgreSQL. */
 export function withData(nodes: readonly NodePlan[]): readonly NodePlan[] {
   return nodes.filter(({ witness }) => witness !== true);
 }
 
-/** The same nodes, with the last one as a witness. */
+/** Turns the last node into a witness. */
 export function lastIsWitness(nodes: readonly NodePlan[]): readonly NodePlan[] {
   return nodes.map((node, index) => (index === nodes.length - 1 ? { ...node, witness: true } : node));
 }
@@ -34,38 +34,44 @@ export function startingText(nodes: readonly NodePlan[]): string {
   const ids = withData(nodes).map(({ id, pgPort }) => `${id} on port ${pgPort}`);
   const witness = nodes.find((node) => node.witness === true);
   if (witness === undefined)
-    return `starting ${nodes.length} sidecars, each with a Postgres of its own: ${ids.join(", ")}`;
-  return `starting ${nodes.length} sidecars: ${ids.join(" and ")}, each with a Postgres of its own, and ${witness.id}, a witness, which keeps WAL and no data`;
+    return `starting ${nodes.length} sidecars, each with its own PostgreSQL server: ${ids.join(", ")}`;
+  return (
+    `starting ${nodes.length} sidecars: ${ids.join(" and ")}, each with its own PostgreSQL server, and the witness ` +
+    `${witness.id}, which stores only WAL`
+  );
 }
 
-/** A local cluster: everything that its quorate.yaml says. */
+/** Everything needed to write the quorate.yaml of a local cluster. */
 export interface ClusterPlan {
   readonly cluster: string;
-  /** Whatever lies in folders beside it: `founded: false`. */
+  /** Writes `founded: false`, so that the cluster bootstraps regardless of data in neighboring directories. */
   readonly declaredNew?: boolean;
   readonly nodes: readonly NodePlan[];
   readonly policy: Policy;
-  /** Postgres settings, the same on every node. */
+  /** PostgreSQL settings for all nodes. */
   readonly settings: Readonly<Record<string, string | number>>;
-  /** `timings.detect`; the default if absent. */
+  /** `timings.detect`, if not the default. */
   readonly detect?: string;
-  /** `postgres.wal_segment_size`; the default if absent. */
+  /** `postgres.wal_segment_size`, if not the default. */
   readonly walSegment?: string;
-  /** `rejoin.max_rate`; the default if absent. */
+  /** `rejoin.max_rate`, if not the default. */
   readonly maxRate?: string;
-  /** Null: the first Postgres that Quorate finds. */
+  /** Null selects the first PostgreSQL installation found. */
   readonly binDir: string | null;
-  /** The superuser's. Null: every client of this machine gets in without one. */
+  /** The superuser password. Null selects trust authentication for all local clients. */
   readonly password: string | null;
 }
 
-/** Beside the quorate.yaml. */
+/** In the same directory as quorate.yaml. */
 export const PASSWORD_FILE = "superuser.password";
 
 export const HOST = "127.0.0.1";
 const PORTS_PER_NODE = 3;
 
-/** Saves memory, and makes nothing less durable. Shared memory is in files, which are removed with the directory. */
+/**
+ * Reduces memory use without affecting durability. Dynamic shared memory uses files, which are removed with the
+ * directory.
+ */
 export const SMALL: Readonly<Record<string, string | number>> = {
   shared_buffers: "32MB",
   max_wal_size: "256MB",
@@ -87,14 +93,14 @@ export function planNodes(
   return Array.from({ length: count }, (_, index) => {
     const [pgPort, port, httpPort] = ports.slice(index * PORTS_PER_NODE, (index + 1) * PORTS_PER_NODE);
     if (pgPort === undefined || port === undefined || httpPort === undefined)
-      throw new Error(`${ports.length} ports are too few for ${count} nodes; ask for ${portsNeeded(count)}`);
+      throw new Error(`not enough ports for ${count} nodes: got ${ports.length}, need ${portsNeeded(count)}`);
     const id = `n${index + 1}`;
     const zone = hasZones(policy) ? { zone: "abc".charAt(index % 3) } : {};
     return { id, pgPort, port, httpPort, dataDir: join(home.dir, id), ...zone };
   });
 }
 
-/** Writes the quorate.yaml. Data directories are relative to the file. */
+/** Renders quorate.yaml. Data directories are relative to the file. */
 export function configText(plan: ClusterPlan): string {
   const nodes = plan.nodes.map(({ id, pgPort, port, httpPort, zone, witness }) => [
     id,
@@ -125,13 +131,13 @@ export function configText(plan: ClusterPlan): string {
     },
   });
   document.commentBefore =
-    " Written by `quorate demo`: all nodes run on this machine. Never do that with data of your own.";
+    " Generated by `quorate demo`. All nodes run on one host: do not use this configuration in production.";
   return document.toString();
 }
 
 const ZONES = policyText({ spread: "zone", at_least: 2 });
 
-/** Reads the policies that a local cluster can show, such as `at_least:2` or `zones:2`; null for all others. */
+/** Parses the policies that a local cluster supports, such as `at_least:2` or `zones:2`. Null for any other. */
 export function parsePolicy(text: string): Policy | null {
   const read = readPolicy(text);
   if (!read.ok) return null;

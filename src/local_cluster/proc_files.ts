@@ -3,25 +3,28 @@ import { basename } from "node:path";
 import type { Owner } from "../platform/look_as.js";
 import { type Inside, seenAs } from "./seen_as.js";
 
-/** One running process as /proc shows it. Without /proc, as on macOS, none is found. */
+/** A running process, read from /proc. Systems without /proc, such as macOS, yield none. */
 export interface ProcEntry {
   readonly pid: number;
   readonly parent: number;
-  /** Start time in clock ticks since boot. Together with the process id it is unique: ids are used again. */
+  /** Start time in clock ticks since boot. PIDs are reused, but the PID and start time together are unique. */
   readonly startTicks: string;
-  /** Name of the program. Linux cuts it to 15 characters if this user may not look at the file. */
+  /** Name of the executable. Truncated to 15 characters if this user cannot read the `exe` link. */
   readonly program: string;
-  /** Working directory; empty if this user may not look at it. */
+  /** Working directory. Empty if this user cannot read it. */
   readonly cwd: string;
   readonly args: readonly string[];
-  /** Its variables `QUORATE_*`, if only its own user can read them. Null: /proc is read when they are needed. */
+  /**
+   * The `QUORATE_*` environment variables, if they had to be read as the process owner. If null, they are read from
+   * /proc on demand.
+   */
   readonly variables: readonly string[] | null;
 }
 
-/** PF_KTHREAD, in the flags of a process. */
+/** PF_KTHREAD in the process flags. */
 const KERNEL_THREAD = 0x200000;
 
-/** All running processes, without zombies and kernel threads. Synchronous, so that as few as possible start or end meanwhile. */
+/** Lists running processes, except zombies and kernel threads. Synchronous, to minimize changes during the scan. */
 export function listProc(): readonly ProcEntry[] {
   let names: readonly string[];
   try {
@@ -32,7 +35,7 @@ export function listProc(): readonly ProcEntry[] {
   return withHidden(names.flatMap((name) => (/^\d+$/.test(name) ? (readEntry(Number(name)) ?? []) : [])));
 }
 
-/** Fills in what root may not see of other users' processes, in a container without CAP_SYS_PTRACE. */
+/** Fills in the details of other users' processes that root cannot read in a container without CAP_SYS_PTRACE. */
 function withHidden(entries: readonly ProcEntry[]): readonly ProcEntry[] {
   if (process.geteuid?.() !== 0) return entries;
   const owners = new Map<string, Owner & { readonly pids: number[] }>();
@@ -50,7 +53,7 @@ function withHidden(entries: readonly ProcEntry[]): readonly ProcEntry[] {
 
 export function readEntry(pid: number): ProcEntry | null {
   const stat = readText(pid, "stat");
-  // The second field is the command in parentheses and may hold blanks and parentheses of its own.
+  // The second field is the command name in parentheses, which can itself contain spaces and parentheses.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   const [state, parent] = fields;
   const name = stat.slice(stat.indexOf("(") + 1, stat.lastIndexOf(")"));
@@ -77,7 +80,7 @@ export function stillRuns({ pid, startTicks }: Pick<ProcEntry, "pid" | "startTic
   return readEntry(pid)?.startTicks === startTicks;
 }
 
-/** Signals exactly this process, never a later one with the same id. */
+/** Signals the process only if its PID has not been reused. */
 export function sendSignal(process_: Pick<ProcEntry, "pid" | "startTicks">, name: NodeJS.Signals): void {
   if (!stillRuns(process_)) return;
   try {

@@ -8,14 +8,14 @@ export interface DemoProcess extends ProcEntry {
   readonly kind: DemoProcessKind;
 }
 
-/** Set for every sidecar of a demo; its children inherit it. */
+/** Set for every sidecar of a local cluster and inherited by its children. */
 export const HOME_VARIABLE = "QUORATE_DEMO_HOME";
 
 const POSTGRES_PROGRAMS = new Set(["postgres", "initdb", "pg_rewind"]);
 
 /**
- * All processes of this demo, those included that a person started by hand. A sidecar is found by its configuration file,
- * Postgres by its working directory, any other process by HOME_VARIABLE or its parent.
+ * Lists all processes of a local cluster, including manually started ones. A sidecar is identified by its configuration
+ * file, PostgreSQL by its working directory, and any other process by `HOME_VARIABLE` or its parent.
  */
 export function listDemoProcesses(home: DemoHome): readonly DemoProcess[] {
   const all = listProc().filter(({ pid }) => pid !== process.pid && pid !== process.ppid);
@@ -24,7 +24,7 @@ export function listDemoProcesses(home: DemoHome): readonly DemoProcess[] {
     const kind = kindOf(entry, home);
     if (kind !== null) found.set(entry.pid, { ...entry, kind });
   }
-  // Two rounds find the children of the sidecars, and their children.
+  // Two passes find the sidecars' children and grandchildren.
   for (let depth = 0; depth < 2; depth++) {
     for (const entry of all) {
       if (!found.has(entry.pid) && found.has(entry.parent)) found.set(entry.pid, { ...entry, kind: "helper" });
@@ -33,16 +33,16 @@ export function listDemoProcesses(home: DemoHome): readonly DemoProcess[] {
   return [...found.values()];
 }
 
-/** All processes of one node's Postgres. */
+/** All PostgreSQL processes of one node. */
 export function listPostgres(dataDir: string): readonly ProcEntry[] {
   return listProc().filter(({ program, cwd }) => program === "postgres" && isUnder(cwd, dataDir));
 }
 
-/** Whether this is `quorate run` with the demo's configuration. */
+/** Whether the process is `quorate run` with this cluster's configuration. */
 export function isSidecar(entry: ProcEntry, home: DemoHome): boolean {
   if (!entry.args.includes("run")) return false;
   const named = entry.args.some((arg) => resolve(entry.cwd, arg.replace(/^(--config=|-c)/, "")) === home.config);
-  // Without -c a sidecar reads the quorate.yaml of its working directory.
+  // Without -c, a sidecar reads quorate.yaml from its working directory.
   return named || (entry.cwd === home.dir && entry.args.some((arg) => /quorate|main\.js$/.test(arg)));
 }
 

@@ -1,13 +1,13 @@
 import { type Owner, runScriptAs } from "../platform/look_as.js";
 
-/** Facts of a process that /proc shows to its own user, and to root only with CAP_SYS_PTRACE. */
+/** Process details that /proc exposes to the process owner, but to root only with CAP_SYS_PTRACE. */
 export interface Inside {
   readonly cwd: string;
-  /** Of its environment only the variables `QUORATE_*`, without passwords. */
+  /** Only the `QUORATE_*` environment variables, excluding passwords. */
   readonly variables: readonly string[];
 }
 
-/** Prints id, working directory and variables of each process, separated by bytes that no path contains. */
+/** Prints the PID, working directory and variables of each process, separated by control characters. */
 const LOOK = `
 for pid; do
   mapfile -d '' -t variables 2>/dev/null < "/proc/$pid/environ" || continue
@@ -24,8 +24,9 @@ exit 0
 `;
 
 /**
- * Looks at processes through a child that runs as their user. In most containers root has no CAP_SYS_PTRACE: it may end other
- * users' processes, and may not look at them (ptrace(2)). A process that is missing in the result is gone or cannot be seen.
+ * Inspects processes through a child that runs as their owner. In most containers root lacks CAP_SYS_PTRACE, so it can
+ * kill other users' processes but not inspect them (ptrace(2)). Processes that have exited or cannot be inspected are
+ * missing from the result.
  */
 export function seenAs(owner: Owner, pids: readonly number[]): ReadonlyMap<number, Inside> {
   const entries = runScriptAs(owner, LOOK, pids.map(String)).stdout.split("\x02").slice(0, -1);

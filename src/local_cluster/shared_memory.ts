@@ -6,7 +6,10 @@ import type { DemoHome } from "./home.js";
 
 const run = promisify(execFile);
 
-/** A SysV segment. Each Postgres has one of 56 bytes. If it is killed, the segment stays until its next start. */
+/**
+ * A System V shared memory segment. Each PostgreSQL server has one of 56 bytes, which remains after a kill until the
+ * next start.
+ */
 export interface Segment {
   readonly id: number;
   readonly key: number;
@@ -15,13 +18,13 @@ export interface Segment {
   readonly uid: number;
 }
 
-/** Distinguishes the demo's segments from those of other Postgres servers of this machine. */
+/** Distinguishes this cluster's segments from those of other PostgreSQL servers on the host. */
 export interface SegmentMarks {
-  /** Process ids of all postmasters of the demo, dead ones included. */
+  /** PIDs of all postmasters of the cluster, including dead ones. */
   readonly creators: ReadonlySet<number>;
-  /** Postgres takes the inode of its data directory as the key. */
+  /** PostgreSQL uses the inode of its data directory as the key. */
   readonly keys: ReadonlySet<number>;
-  /** Owners of the data directories: a process id may belong to another user's process by now. */
+  /** Owners of the data directories. A PID may since have been reused by another user. */
   readonly uids: ReadonlySet<number>;
 }
 
@@ -45,19 +48,19 @@ export async function readMarks(home: DemoHome): Promise<SegmentMarks> {
   return { creators, keys, uids };
 }
 
-/** The demo's segments that still exist. Empty on systems that do not list them, such as macOS. */
+/** The cluster's remaining segments. Empty on systems without /proc/sysvipc, such as macOS. */
 export async function listSegments(marks: SegmentMarks): Promise<readonly Segment[]> {
   return parseSegments(await readFile("/proc/sysvipc/shm", "latin1").catch(() => "")).filter(
     ({ key, creator, uid }) => marks.uids.has(uid) && (marks.creators.has(creator) || marks.keys.has(key)),
   );
 }
 
-/** Frees those that no process uses any more. */
+/** Removes the segments that no process is attached to. */
 export async function freeSegments(marks: SegmentMarks): Promise<void> {
-  // In a container root may not free a segment of another user: the owner does it.
+  // In a container, root may not be allowed to remove another user's segment, so run as the owner.
   const asOwner = (uid: number) => (process.geteuid?.() === 0 ? { uid } : {});
   for (const { id, attached, uid } of await listSegments(marks)) {
-    // If this fails, the caller finds the segment again with listSegments, and reports it.
+    // On failure the caller still finds the segment with `listSegments` and reports it.
     if (attached === 0) await run("ipcrm", ["-m", String(id)], asOwner(uid)).catch(() => undefined);
   }
 }

@@ -6,21 +6,21 @@ import { fileURLToPath } from "node:url";
 import type { DemoHome } from "./home.js";
 import { HOME_VARIABLE } from "./processes.js";
 
-/** One `quorate run` that the demo started. */
+/** A `quorate run` process of a local cluster. */
 export interface Sidecar {
   readonly id: string;
   readonly pid: number;
-  /** Null while it runs. */
+  /** The exit status, or null while the process is running. */
   exit(): string | null;
 }
 
-/** The command that people type. It runs what is in dist, also for a caller from the sources. */
+/** The path of the `quorate` command. It always runs the build in dist, even if the caller runs from source. */
 export function quorateCommand(): string {
-  // Built, this module lies in dist itself; its source lies a folder deeper.
+  // The built module is directly in dist; the source file is one directory deeper.
   const above = ["..", "../.."].map((path) => fileURLToPath(new URL(path, import.meta.url)));
   const root = above.find((folder) => existsSync(join(folder, "package.json"))) ?? "";
   const built = join(root, "dist/main.js");
-  if (!existsSync(built)) throw new Error(`${built} does not exist; build it with \`npm run build\``);
+  if (!existsSync(built)) throw new Error(`${built} does not exist. Hint: run \`npm run build\`.`);
   return join(root, "bin/quorate.js");
 }
 
@@ -29,9 +29,9 @@ export function logFile(home: DemoHome, id: string): string {
 }
 
 /**
- * Runs the command that a person would type, in a session of its own. So Ctrl-C reaches the demo alone, which ends the
- * sidecars in order, and the sidecars of a kept demo outlive it.
- * @param program the command; a test of upgrades starts another version.
+ * Starts `quorate run` in a new session. Ctrl-C then reaches only the parent, which stops the sidecars cleanly, and
+ * with --keep the sidecars outlive it.
+ * @param program the command to run. Upgrade tests pass another version.
  */
 export function startSidecar(
   home: DemoHome,
@@ -55,20 +55,20 @@ export function startSidecar(
       exit = signal ?? `exit code ${code}`;
     });
     child.unref();
-    if (child.pid === undefined) throw new Error(`${process.execPath} could not be started`);
+    if (child.pid === undefined) throw new Error(`could not start ${process.execPath}`);
     return { id, pid: child.pid, exit: () => exit };
   } finally {
     closeSync(log);
   }
 }
 
-/** The last lines of a sidecar's log, short enough for a terminal. */
+/** The last lines of a sidecar's log, condensed for a terminal. */
 export async function logTail(home: DemoHome, id: string, lines: number): Promise<string> {
   const text = await readFile(logFile(home, id), "utf8").catch(() => "");
   return text.trimEnd().split("\n").slice(-lines).map(shorten).join("\n");
 }
 
-/** The Postgres that a sidecar has found, from its log. */
+/** The PostgreSQL installation that a sidecar selected, according to its log. */
 export async function postgresFound(home: DemoHome, id: string): Promise<PostgresFound | null> {
   const text = await readFile(logFile(home, id), "utf8").catch(() => "");
   for (const line of text.split("\n")) {

@@ -6,7 +6,7 @@ import type { Ledger } from "./ledger.js";
 import { HOST, type NodePlan } from "./plan.js";
 import { DemoFailed, until } from "./waiting.js";
 
-/** All rows of one node's table, in the order of the heap. */
+/** All rows of one node's table, in heap order. */
 export interface NodeRows {
   readonly id: string;
   readonly rows: readonly number[];
@@ -14,14 +14,14 @@ export interface NodeRows {
 
 const REPLAY_MS = 30_000;
 const EVERY_MS = 20;
-/** SQLSTATE of a connection that the hba file rejects. */
+/** SQLSTATE of a connection rejected by pg_hba.conf. */
 const DOOR_SHUT = "28000";
 
 export async function createTable(leader: NodePlan): Promise<void> {
   await withClient(leader, (client) => client.query("create table public.demo_ledger (n bigint primary key)"));
 }
 
-/** Reads the table of every node, after it has replayed the leader's WAL. */
+/** Reads the table on each node once that node has replayed the leader's WAL. */
 export async function readAllNodes(
   nodes: readonly NodePlan[],
   leaderId: string,
@@ -29,7 +29,7 @@ export async function readAllNodes(
   login: Login = {},
 ): Promise<readonly NodeRows[]> {
   const leader = nodes.find(({ id }) => id === leaderId);
-  if (leader === undefined) throw new DemoFailed(`${leaderId} leads, which is no node of this demo`);
+  if (leader === undefined) throw new DemoFailed(`leader ${leaderId} is not a node of this cluster`);
   const end = await withClient({ ...login, ...leader }, async (client) => {
     const { rows } = await client.query<{ lsn: string }>("select pg_current_wal_flush_lsn()::text as lsn");
     return rows[0]?.lsn ?? "0/0";
@@ -46,13 +46,13 @@ async function readNode(client: pg.Client, { id }: NodePlan, end: string, signal
   await until(
     async () => ((await client.query<{ reached: boolean }>(behind, [end])).rows[0]?.reached === true ? true : null),
     {
-      what: `${id} to stream and to replay up to the leader's end at ${end}`,
+      what: `${id} to stream and replay up to the leader's LSN ${end}`,
       deadlineMs: REPLAY_MS,
       everyMs: EVERY_MS,
       signal,
     },
   );
-  // Read the heap and no index: a broken index could hide a lost or a duplicated row.
+  // Force a sequential scan: a corrupt index could hide a lost or duplicated row.
   await client.query("set enable_indexonlyscan = off; set enable_indexscan = off; set enable_bitmapscan = off");
   const { rows } = await client.query<{ n: string }>("select n from public.demo_ledger");
   return { id, rows: rows.map(({ n }) => Number(n)) };
@@ -67,7 +67,7 @@ async function withClient<T>(node: NodePlan & Login, work: (client: pg.Client) =
   }
 }
 
-/** A leader opens its door a moment after its status says that it is established. */
+/** Retries, because a leader opens client access shortly after it reports being established. */
 async function enter(node: NodePlan & Login): Promise<pg.Client> {
   const deadline = deadlineAfter(CONNECT_PATIENTLY_MS);
   for (;;) {
@@ -76,23 +76,23 @@ async function enter(node: NodePlan & Login): Promise<pg.Client> {
     } catch (error) {
       const { code, message } = error as Error & { readonly code?: string };
       if (code !== DOOR_SHUT || deadline.hasPassed())
-        throw new DemoFailed(`${node.id} on port ${node.pgPort} takes no connection: ${message}`);
+        throw new DemoFailed(`could not connect to ${node.id} on port ${node.pgPort}: ${message}`);
       await delay(EVERY_MS);
     }
   }
 }
 
 export interface Verdict {
-  /** Acknowledged, and missing on at least one node. */
+  /** Rows that were acknowledged but are missing on at least one node. */
   readonly lost: number;
-  /** Present twice on at least one node. */
+  /** Rows that exist twice on at least one node. */
   readonly duplicated: number;
-  /** Refused, but present on at least one node. */
+  /** Rows that were refused but exist on at least one node. */
   readonly phantom: number;
   readonly nodes: readonly { readonly id: string; readonly rows: number }[];
 }
 
-/** Acknowledged numbers that at least one node does not have. */
+/** The acknowledged numbers that are missing on at least one node. */
 export function missing(acked: readonly number[], nodes: readonly NodeRows[]): ReadonlySet<number> {
   const lost = new Set<number>();
   for (const { rows } of nodes) {
@@ -102,7 +102,7 @@ export function missing(acked: readonly number[], nodes: readonly NodeRows[]): R
   return lost;
 }
 
-/** Compares the ledger with every node. A row whose outcome is unknown may exist or not. */
+/** Compares the ledger with every node. A row with an unknown outcome may or may not exist. */
 export function judge(ledger: Pick<Ledger, "get">, nodes: readonly NodeRows[]): Verdict {
   const duplicated = new Set<number>();
   const phantom = new Set<number>();

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { deadlineAfter } from "../platform/polling.js";
 
-/** The demo cannot go on. The message gives the cause. */
+/** An operation on a local cluster failed. */
 export class DemoFailed extends Error {
   override readonly name = "DemoFailed";
 
@@ -14,7 +14,9 @@ export class DemoFailed extends Error {
 }
 
 export interface Wait {
-  /** Completes the message "waited 5 s in vain for …". A function if the reason changes during the wait. */
+  /**
+   * Completes the message "timed out after 5 s waiting for …". Use a function if the reason changes during the wait.
+   */
   readonly what: string | (() => string);
   readonly deadlineMs: number;
   readonly everyMs?: number;
@@ -23,7 +25,10 @@ export interface Wait {
 
 const EVERY_MS = 50;
 
-/** Calls the probe until it returns something, as neither null nor undefined is. Rejects at the deadline, or when the signal aborts. */
+/**
+ * Polls until the probe returns a value other than null or undefined. Rejects at the deadline or when the signal
+ * aborts.
+ */
 export async function until<T>(
   probe: () => T | null | undefined | Promise<T | null | undefined>,
   wait: Wait,
@@ -35,18 +40,18 @@ export async function until<T>(
     if (answer !== null && answer !== undefined) return answer;
     if (deadline.hasPassed()) {
       const what = typeof wait.what === "string" ? wait.what : wait.what();
-      throw new DemoFailed(`waited ${Math.round(wait.deadlineMs / 1000)} s in vain for ${what}`);
+      throw new DemoFailed(`timed out after ${Math.round(wait.deadlineMs / 1000)} s waiting for ${what}`);
     }
     await delay(wait.everyMs ?? EVERY_MS, undefined, { signal: wait.signal });
   }
 }
 
-/** Waits; rejects when the signal aborts. */
+/** Rejects when the signal aborts. */
 export async function pause(ms: number, signal: AbortSignal): Promise<void> {
   await delay(ms, undefined, { signal });
 }
 
-/** The wall clock with a fraction, to compare with times from other processes of this machine. */
+/** Unix time with fractional milliseconds, comparable with times from other processes on this host. */
 export function wallMs(): number {
   return performance.timeOrigin + performance.now();
 }

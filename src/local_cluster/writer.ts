@@ -12,16 +12,16 @@ export interface WriterOptions {
   readonly places: readonly KnownPlace[];
   readonly ledger: Ledger;
   readonly clients: number;
-  /** How long each client rests between two writes; not at all if absent. */
+  /** Delay between two writes of a client. Defaults to none. */
   readonly pauseMs?: number;
-  /** How long they wait without a leader; 10 ms if absent. Each attempt costs a Postgres that does not lead a process. */
+  /** Retry interval while there is no leader; defaults to 10 ms. Each attempt makes a standby fork a backend. */
   readonly retryMs?: number;
 }
 
 interface Connection {
   readonly client: pg.Client;
   readonly openedAt: number;
-  /** Set by a notice that says: no quorum may have the commit of the running statement. */
+  /** Set when a notice warns that the current statement's commit may not have reached a quorum. */
   voided: boolean;
   broken: boolean;
 }
@@ -31,15 +31,15 @@ interface Watch {
   readonly resolve: (gap: Gap) => void;
 }
 
-/** Unix ms, as `wallMs` gives them. */
+/** An interval without acknowledged writes, in `wallMs` time. */
 export interface Gap {
-  /** The last acknowledgement of the old leader. */
+  /** The last acknowledgement by the old leader. */
   readonly lastMs: number;
-  /** The first acknowledgement of a write that began on a newer connection. */
+  /** The first acknowledgement of a write on a newer connection. */
   readonly firstMs: number;
 }
 
-/** Several clients that insert rows, one after the other, and without a leader try again every 10 ms. */
+/** Runs several clients that insert rows continuously and retry while there is no leader. */
 export class Writer {
   readonly #options: WriterOptions;
   readonly #finder: LeaderFinder;
@@ -60,7 +60,7 @@ export class Writer {
     this.#loops = Array.from({ length: this.#options.clients }, () => this.#client());
   }
 
-  /** The clients write nothing until `goOn`. */
+  /** Pauses all clients until `goOn` is called. */
   rest(): void {
     if (this.#resting !== null) return;
     let wake = () => {};
@@ -75,7 +75,7 @@ export class Writer {
     this.#resting = null;
   }
 
-  /** Waits for the outcome of every write under way; each has a deadline. */
+  /** Waits for the outcome of all writes in progress. Each has a timeout. */
   async stop(): Promise<void> {
     this.#stopping = true;
     this.goOn();
@@ -83,7 +83,7 @@ export class Writer {
     this.#finder.close();
   }
 
-  /** Ends all connections at once. The outcome of writes under way is unknown. */
+  /** Closes all connections immediately. Writes in progress get an unknown outcome. */
   async abort(): Promise<void> {
     this.#stopping = true;
     for (const { client } of this.#open) hangUp(client);
@@ -91,15 +91,15 @@ export class Writer {
   }
 
   /**
-   * Resolves with the time of the first acknowledgement of a write that began after `since`, on a connection that was opened
-   * after `since`. The children of a killed postmaster may still acknowledge for some milliseconds on older connections, and
-   * that does not end the outage.
+   * Resolves with the time of the first acknowledgement for which both the write and its connection started after
+   * `since`. Backends of a killed postmaster can still acknowledge writes on older connections for a few milliseconds,
+   * which does not end the outage.
    */
   async firstAckSince(since: number, signal: AbortSignal): Promise<number> {
     return (await this.gapSince(since, signal)).firstMs;
   }
 
-  /** The same, with the last acknowledgement before it: between the two no write was acknowledged. */
+  /** Like `firstAckSince`, but also returns the time of the preceding acknowledgement. */
   gapSince(since: number, signal: AbortSignal): Promise<Gap> {
     return new Promise((resolve, reject) => {
       const watch = { since, resolve };
@@ -119,7 +119,7 @@ export class Writer {
       const beganAt = wallMs();
       connection ??= await this.#connect();
       if (connection === null) {
-        // There was no leader for 10 ms. Nothing was sent, so the row cannot exist.
+        // No leader was found within the retry interval. Nothing was sent, so the row cannot exist.
         this.#options.ledger.record(n, "refused", wallMs());
         continue;
       }
@@ -159,7 +159,7 @@ export class Writer {
       await connection.client.query("insert into public.demo_ledger (n) values ($1)", [n]);
       return connection.voided ? "unknown" : "acked";
     } catch (error) {
-      // A leader that has become a follower answers with an ERROR, and keeps the connection.
+      // A former leader that is now a standby returns an ERROR but keeps the connection open.
       connection.broken = true;
       return outcomeOfError(error);
     }

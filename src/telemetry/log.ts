@@ -5,28 +5,28 @@ export type { Logger };
 
 export interface LogOptions {
   readonly level: "trace" | "debug" | "info" | "warn" | "error" | "silent";
-  /** On every line: the cluster and the node. */
+  /** Fields added to every line, such as the cluster and node. */
   readonly base: Readonly<Record<string, string | number>>;
-  /** 2 (stderr) unless told: stdout belongs to the JSON of commands. */
+  /** Defaults to 2 (stderr), because stdout is reserved for command output. */
   readonly fd?: number;
-  /** Each line begins with its priority, which systemd's journal removes and filters by (sd-daemon(3)). */
+  /** Prefixes each line with its priority, which the systemd journal strips and uses for filtering (sd-daemon(3)). */
   readonly prefixed?: boolean;
-  /** Hears each line that is written. */
+  /** Called with each line that is written. */
   readonly heard?: (line: string) => void;
 }
 
 export interface Log {
   readonly logger: Logger;
-  /** Writes the lines that still wait. Call it before the process ends; a closed pipe is ignored. */
+  /** Writes buffered lines. Call it before the process exits. A closed pipe is ignored. */
   flush(): void;
 }
 
 const STDERR = 2;
 
-/** Logs one JSON line for each decision, without the passwords that a caller may pass in. */
+/** Creates a JSON Lines logger that redacts passwords. */
 export function createLog(options: LogOptions): Log {
   const destination = pino.destination({ dest: options.fd ?? STDERR, sync: false });
-  // A closed pipe must not end the sidecar.
+  // A closed pipe must not terminate the sidecar.
   destination.on("error", () => undefined);
   const written = options.heard === undefined ? destination : heardBy(destination, options.heard);
   const logger = pino(
@@ -41,7 +41,7 @@ export function createLog(options: LogOptions): Log {
       },
       // The fields of a child logger bypass the formatters.
       redact: { paths: ["password", "*.password", "superuserPassword", "replicationPassword"], censor: HIDDEN },
-      // `redact` has already cleaned the errors; pino's own serializer would put their text back.
+      // `redact` has already processed errors. pino's default serializer would restore their original text.
       serializers: { err: (value: unknown) => redact(value) },
       hooks: {
         logMethod(args, method) {
@@ -57,13 +57,13 @@ export function createLog(options: LogOptions): Log {
       try {
         destination.flushSync();
       } catch {
-        // The destination is not open yet, or its reader is gone: there is no place to report that.
+        // The destination is not open yet or its reader has exited, so there is nowhere to report the error.
       }
     },
   };
 }
 
-/** syslog(3)'s numbers for pino's levels. */
+/** Maps pino levels to syslog(3) priorities. */
 function priorityOf(level: number): number {
   if (level >= 60) return 2;
   if (level >= 50) return 3;
@@ -82,7 +82,7 @@ function heardBy(destination: { write(line: string): unknown }, heard: (line: st
 
 function prefixing(destination: { write(line: string): unknown }) {
   return {
-    // With this symbol set, pino tells the level of each line before it writes it.
+    // This symbol makes pino set `lastLevel` before each write.
     [Symbol.for("pino.metadata")]: true,
     lastLevel: 30,
     write(line: string) {
@@ -91,7 +91,7 @@ function prefixing(destination: { write(line: string): unknown }) {
   };
 }
 
-/** For an error without a text, pino would log the error's own message as it is: pass a cleaned one instead. */
+/** If an error is logged without a message, pino uses the error's unredacted message. Pass a redacted one instead. */
 function cleanArguments(args: readonly unknown[]): readonly unknown[] {
   const [first, ...rest] = args.map((arg) => (typeof arg === "string" ? redactText(arg) : arg));
   const error = first instanceof Error ? first : errOf(first);

@@ -1,22 +1,22 @@
-/** The figures of this machine that tell whether it is the reason of a trouble. */
+/** Host statistics that help to diagnose whether a problem is caused by the host. */
 import { statfs } from "node:fs/promises";
 import { availableParallelism, cpus, freemem, loadavg, release, totalmem, type, uptime } from "node:os";
 
 export interface Machine {
   readonly system: string;
   readonly processors: { readonly count: number; readonly model: string | null };
-  /** Of the last 1, 5 and 15 minutes. */
+  /** Load averages over 1, 5 and 15 minutes. */
   readonly load: readonly number[];
   readonly memory: { readonly total_bytes: number; readonly available_bytes: number };
   readonly up_s: number;
   readonly disks: readonly Disk[];
-  /** ISO 8601, by its own clock. */
+  /** The host's current time in ISO 8601. */
   readonly clock: string;
 }
 
 interface Disk {
   readonly folder: string;
-  /** Null: it cannot be looked at. */
+  /** Null if the file system could not be inspected. */
   readonly total_bytes: number | null;
   readonly free_bytes: number | null;
 }

@@ -1,6 +1,5 @@
 /**
- * Counters and histograms of what happened: one note of the core is one log line and one count. They cost nothing while
- * nothing happens. Gauges of the present state are computed on request, in `http/gauges.ts`.
+ * Counters and histograms derived from the core's log events. Gauges are computed on each scrape in `http/gauges.ts`.
  */
 
 import { Counter, Histogram, Registry } from "prom-client";
@@ -12,12 +11,12 @@ export interface EventMetricsOptions {
   readonly node: string;
 }
 
-/** In seconds: from an idle SSD's fsync to a disk that makes a leader fence itself. */
+/** In seconds, from an fsync on an idle SSD to one slow enough to make a leader fence itself. */
 const FSYNC_BUCKETS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5];
-/** In seconds: a part of a failover. */
+/** In seconds, for one phase of a failover. */
 const PHASE_BUCKETS = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
 
-/** What a note says of an election that this node coordinated, or of a term that it led. */
+/** Maps log events to the result of an election. */
 const RESULTS: Readonly<Record<string, string>> = { elected: "won", election_ended: "given_up" };
 const REJOINS: Readonly<Record<string, readonly [method: string, outcome: string]>> = {
   cloning: ["clone", "begun"],
@@ -35,7 +34,7 @@ export class EventMetrics {
   private readonly phases: Histogram<"phase">;
   private readonly rejoins: Counter<"method" | "outcome">;
   private readonly fsync: Histogram;
-  /** Of the election under way. */
+  /** Cause of the current election. */
   private cause = "unknown";
 
   constructor({ cluster, node }: EventMetricsOptions) {
@@ -43,36 +42,40 @@ export class EventMetrics {
     this.registry.setDefaultLabels({ cluster, node });
     this.notes = new Counter({
       name: "quorate_notes_total",
-      help: "Decisions and findings of the core, by the mark of their log line",
+      help: "Number of log events of the consensus core, by event name (mark) and level",
       labelNames: ["mark", "level"],
       registers,
     });
     this.elections = new Counter({
       name: "quorate_elections_total",
-      help: "Elections that this node coordinated: begun, won, given_up; cause: first_hand (the leader said so) or silence",
+      help:
+        "Number of elections coordinated by this node, by result (begun, won, given_up) and cause (first_hand: " +
+        "reported by the leader; silence: leader unreachable)",
       labelNames: ["result", "cause"],
       registers,
     });
     this.phases = new Histogram({
       name: "quorate_election_phase_seconds",
-      help: "Parts of a change of leadership: recruit is measured by the coordinator, promote and establish by the leader",
+      help:
+        "Duration of leader change phases in seconds; the coordinator measures recruit, the new leader promote and " +
+        "establish",
       labelNames: ["phase"],
       buckets: PHASE_BUCKETS,
       registers,
     });
     this.rejoins = new Counter({
       name: "quorate_rejoins_total",
-      help: "Rejoins of this node to the cluster, by method and outcome",
+      help: "Number of times this node rejoined the cluster, by method and outcome",
       labelNames: ["method", "outcome"],
       registers,
     });
     this.fsync = new Histogram({
       name: "quorate_promise_fsync_seconds",
-      help: "How long the state file took to be on disk, its directory entry included",
+      help: "Time in seconds to write the state file durably, including the fsync of its directory",
       buckets: FSYNC_BUCKETS,
       registers,
     });
-    // Prometheus sees the first event as an increase only if the counter existed before, at 0.
+    // Initialize to 0. Prometheus counts the first event as an increase only if the series already existed.
     for (const result of ["begun", "won", "given_up"])
       for (const cause of ["first_hand", "silence"]) this.elections.inc({ result, cause }, 0);
     for (const [method, outcome] of Object.values(REJOINS)) this.rejoins.inc({ method, outcome }, 0);
@@ -95,7 +98,7 @@ export class EventMetrics {
     }
   }
 
-  /** `ms`: from the request to the callback. */
+  /** Records a state file write. `ms` is the time from request to completion. */
   persisted(ms: number): void {
     this.fsync.observe(ms / 1000);
   }

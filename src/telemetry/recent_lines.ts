@@ -1,14 +1,14 @@
-/** The last lines of this sidecar's log, kept in memory for `quorate report`: a helper gets them without a login on the host. */
+/** Recent log lines are kept in memory, so that `quorate report` can collect them without a login on the host. */
 
 const KEPT_MS = 3_600_000;
 const KEPT_LETTERS = 400_000;
-/** A stack trace or a list of settings would push out all others. */
+/** Longer lines are truncated, or a stack trace or list of settings would evict all others. */
 const LINE_LETTERS = 4000;
 /** The prefix for the systemd journal. */
 const PRIORITY = /^<\d>/;
 
 export interface LogLine {
-  /** ISO 8601; null: the line has no time. */
+  /** ISO 8601, or null if the line has no timestamp. */
   readonly at: string | null;
   readonly level: string | null;
   readonly mark: string | null;
@@ -29,7 +29,7 @@ export class RecentLines {
     while (this.letters > KEPT_LETTERS) this.drop();
   };
 
-  /** Oldest first. `whole`: none of the last hour, or since the sidecar started, was dropped for want of room. */
+  /** Oldest first. `whole` is true if the size limit evicted no line of the last hour. */
   read(): { readonly whole: boolean; readonly lines: readonly LogLine[] } {
     const fromMs = this.nowMs() - KEPT_MS;
     const lines = this.lines.filter(({ atMs }) => atMs >= fromMs);
@@ -42,7 +42,7 @@ export class RecentLines {
   }
 }
 
-/** The line stays JSON, since its text alone is cut. */
+/** Truncates only the message, so that the line remains valid JSON. */
 function shortened(line: string): string {
   const { at, level, mark, text } = readLine(line);
   const { event, role } = parsed(line.replace(PRIORITY, "")) ?? {};
@@ -50,8 +50,8 @@ function shortened(line: string): string {
 }
 
 /**
- * What people need of a line: when, how bad, which decision, and the sentence with the reason of an error. All other fields are
- * left out: an error of Postgres may carry a row in them, and a callback's output may carry anything.
+ * Extracts the time, level, event name, and the message with its error reason. Other fields are dropped, because a
+ * PostgreSQL error can contain row data and a callback's output can contain anything.
  */
 export function readLine(line: string): LogLine {
   const text = line.replace(PRIORITY, "").trimEnd();
@@ -84,5 +84,5 @@ const LEGACY_CALLBACK_FAILURE = /^callbacks\.(?<event>\w+) failed for (?<role>\w
 function callbackFailure(line: Readonly<Record<string, unknown>>): string | null {
   const failed = line.mark === "callback_failed" ? line : LEGACY_CALLBACK_FAILURE.exec(word(line.msg) ?? "")?.groups;
   if (failed === undefined) return null;
-  return `callbacks.${word(failed.event)} failed for ${word(failed.role)}; the log of the sidecar says how`;
+  return `callbacks.${word(failed.event)} failed for ${word(failed.role)}; see the sidecar log for details`;
 }

@@ -1,8 +1,8 @@
-/** Keys whose values never reach a log. A name that only mentions a secret (`password_file`) is no secret. */
+/** Keys whose values are never logged. Keys that only refer to a secret, such as `password_file`, do not match. */
 const SECRET_KEY = /^(.*[_-])?(password|passwd|secret|passphrase|pgpassword)$|password$/i;
-/** A connection URI up to its user, and the password behind it. */
+/** Matches a connection URI up to the user name, followed by the password. */
 const URI_PASSWORD = /([a-z0-9+.-]:\/\/[^:/]*:).+/i;
-/** The password inside a libpq connection string, and inside a command of SQL. */
+/** Match the password in a libpq connection string and in an SQL statement. */
 const CONNINFO_PASSWORD = /(\b(?:ssl)?password\s*=\s*)('(?:[^'\\]|\\.)*'|\S+)/gi;
 const SQL_PASSWORD = /(\bpassword\s+)('(?:[^']|'')*')/gi;
 
@@ -10,8 +10,8 @@ export const HIDDEN = "[hidden]";
 const DEPTH_MAX = 8;
 
 /**
- * Takes one pass. An expression that looks for the `@` from every `://` takes minutes for a long text without one, and other
- * machines may send such a text.
+ * Runs in linear time. A pattern that searched for `@` from every `://` would take minutes on a long text without one,
+ * and other hosts can send such a text.
  */
 export function redactText(text: string): string {
   return text
@@ -22,7 +22,7 @@ export function redactText(text: string): string {
     .replace(SQL_PASSWORD, `$1${HIDDEN}`);
 }
 
-/** A copy that can be printed as JSON: no secrets, bigints as text, errors as what they say. */
+/** Returns a JSON-serializable copy with secrets removed, bigints as strings and errors as plain objects. */
 export function redact(value: unknown, depth = 0): unknown {
   if (typeof value === "string") return redactText(value);
   if (typeof value === "bigint") return value.toString();
@@ -44,24 +44,24 @@ export function redact(value: unknown, depth = 0): unknown {
 
 export interface Secrets {
   readonly passwords: readonly string[];
-  /** Values that are not shown, such as commands. */
+  /** Values that must not be shown, such as commands. */
   readonly withheld: readonly string[];
-  /** Words that are no secret. A password that is one of them stays: a blot in its place would tell it. */
+  /** Public words. A password equal to one of them is left in place, because masking a known word would reveal it. */
   readonly open: readonly string[];
 }
 
-/** Shorter words are in every text. */
+/** Shorter words are too common to mask. */
 const WORD_MIN = 6;
 const BETWEEN_WORDS = /[\s'"`=,;|&<>(){}[\]]+|%[a-z]/;
 
 /**
- * Blots known secrets out of text that repeats them. A log names the command that failed, and Postgres' messages do so with the
- * names of files filled in: so each word of a withheld value goes by itself.
+ * Returns a function that masks known secrets in text. Each word of a withheld value is masked separately, because logs
+ * quote failed commands and PostgreSQL does so with file names substituted.
  */
 export function blotter({ passwords, withheld, open }: Secrets): (text: string) => string {
   const known = new Set(open.flatMap((value) => [value, ...value.split(BETWEEN_WORDS)]));
   const words = withheld.flatMap((value) => value.split(BETWEEN_WORDS)).filter((word) => word.length >= WORD_MIN);
-  // The folder that a command cannot find is no secret, and its name is what a helper looks for.
+  // Absolute paths are not secret, and are needed to diagnose a command that cannot find a directory.
   const parts = words.filter((word) => !/^\/[\w./-]*$/.test(word));
   const secrets = [...new Set([...passwords, ...parts])].filter((word) => word !== "" && !known.has(word));
   if (secrets.length === 0) return redactText;
@@ -70,13 +70,13 @@ export function blotter({ passwords, withheld, open }: Secrets): (text: string) 
   return (text) => redactText(text.replace(all, HIDDEN));
 }
 
-/** A short one is a secret only where it stands alone. */
+/** A short secret is masked only as a whole word. */
 function asPattern(secret: string): string {
   const plain = secret.replace(/[.*+?^${}()|[\]\\/-]/g, "\\$&");
   return secret.length >= WORD_MIN ? plain : `(?<!\\w)${plain}(?!\\w)`;
 }
 
-/** The same value with each text in it blotted, the names of fields as well. */
+/** Applies the mask to every string in a value, including keys. */
 export function blotted(value: unknown, blot: (text: string) => string): unknown {
   if (typeof value === "string") return blot(value);
   if (typeof value !== "object" || value === null) return value;

@@ -1,40 +1,46 @@
-/** What `quorate/testing` offers. The package ships the types of this file and of index.ts alone. */
+/** The public types of `quorate/testing`. The package ships type declarations only for this file and index.ts. */
 
 export interface ClusterOptions {
-  /** How many nodes, 3 to 7; 3 if absent. */
+  /** Number of nodes, from 3 to 7. Default: 3. */
   readonly nodes?: number;
-  /** How many copies a commit needs: `majority` (if absent), `at_least:N`, or `zones:2` for copies in two of three zones. */
+  /** The durability policy: `majority` (default), `at_least:N`, or `zones:2` to require two of three zones. */
   readonly policy?: string;
-  /** Settings of Postgres, as in `postgres.settings` of quorate.yaml. */
+  /** PostgreSQL settings, as in `postgres.settings` of quorate.yaml. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /**
-   * Which Postgres: a major version such as `16`, `system`, `npm`, or the directory of its programs. If absent, the first one that
-   * is found: on the PATH, in the distribution's folders, from npm.
+   * The PostgreSQL installation to use: a major version such as `16`, `system`, `npm`, or the absolute path of a
+   * directory with the binaries. Default: the first one found in PATH, in the distribution's directories, or among npm
+   * packages.
    */
   readonly postgres?: number | string;
-  /** After this silence the followers elect another leader, as `timings.detect` of quorate.yaml. */
+  /** The failure detection timeout, such as `500ms`, as in `timings.detect` of quorate.yaml. */
   readonly detect?: string;
   /**
-   * Starts PgBouncer before the cluster, whose clients see no switchover: `poolerUri` leads to it. It has to be installed: the package
-   * `pgbouncer`.
+   * Starts PgBouncer in front of the cluster, so that a switchover causes no client errors. Connect through
+   * `poolerUri`. Requires the `pgbouncer` package.
    */
   readonly pooler?: boolean;
-  /** Ends the start when it aborts, and leaves nothing behind. */
+  /** Aborts the startup and cleans up. */
   readonly signal?: AbortSignal;
-  /** Called with a sentence if the start takes longer than two seconds, and again as long as it goes on; if absent, stderr gets it. */
+  /**
+   * Receives progress messages, periodically, if the startup takes longer than two seconds. Default: write to stderr.
+   */
   readonly tell?: (sentence: string) => void;
 }
 
-/** One node, whether it leads or not. */
+/** A node of the cluster, in any role. */
 export interface ClusterNode {
   readonly id: string;
   readonly host: string;
   readonly port: number;
-  /** This very node. A follower refuses writes, and a node may refuse all clients until it follows or leads. */
+  /**
+   * Connection URI of this specific node. A follower rejects writes, and a node may reject all connections until it is
+   * a follower or the leader.
+   */
   readonly uri: string;
 }
 
-/** Who led before, and who leads now. */
+/** The names of the old and the new leader. */
 export interface Failover {
   readonly from: string;
   readonly to: string;
@@ -42,34 +48,37 @@ export interface Failover {
 
 export interface TestCluster extends AsyncDisposable {
   /**
-   * One address that always leads to the node that takes writes, as a load balancer does in production. For every driver. The user
-   * is the superuser, and the password is in it.
+   * Connection URI that always routes to the primary, like a load balancer in production. It works with any driver and
+   * includes the superuser's name and password.
    */
   readonly uri: string;
-  /** All nodes in one address, for drivers that look for the leader themselves: libpq, JDBC, pgx, postgres.js. */
+  /** Multi-host connection URI, for drivers that find the primary themselves: libpq, JDBC, pgx, postgres.js. */
   readonly nodesUri: string;
-  /** PgBouncer, with `pooler: true`. Its clients wait while the leader changes. Without that option it throws. */
+  /** Connection URI of PgBouncer, whose clients wait during a leader change. Throws unless `pooler: true` was set. */
   readonly poolerUri: string;
   readonly nodes: readonly ClusterNode[];
-  /** The cluster's quorate.yaml, for `quorate status -c`. */
+  /** Path of the cluster's quorate.yaml, for example for `quorate status -c`. */
   readonly config: string;
   /**
-   * Kills the leader's whole node with SIGKILL, as if its machine lost power. Resolves when another node has acknowledged a write
-   * that came through `uri`. The killed node stays away until `heal`.
+   * Kills all processes of the leader's node with SIGKILL, simulating a host crash. Resolves when another node has
+   * acknowledged a write through `uri`. The killed node stays down until `heal` is called.
    */
   killLeader(): Promise<Failover>;
   /**
-   * Stops every process of the leader's node with SIGSTOP, as if its machine hung. Its connections stay open and silent. Resolves as
-   * `killLeader` does. The node stays frozen until `heal`.
+   * Suspends all processes of the leader's node with SIGSTOP, simulating a hung host. Its connections stay open but
+   * unresponsive. Resolves like `killLeader`. The node stays frozen until `heal` is called.
    */
   freezeLeader(): Promise<Failover>;
   /**
-   * The leader hands over in order, to the named node or to the best-placed one. Resolves when that node has acknowledged a write
-   * that came through `uri`.
+   * Performs a switchover to the given node, or to the best candidate. Resolves when the new leader has acknowledged a
+   * write through `uri`.
    */
   switchover(to?: string): Promise<Failover>;
-  /** Brings killed and frozen nodes back. Resolves when all nodes stream. The three functions above begin with it. */
+  /**
+   * Restarts killed nodes and resumes frozen ones. Resolves when all followers are streaming. `killLeader`,
+   * `freezeLeader` and `switchover` do this first.
+   */
   heal(): Promise<void>;
-  /** Ends all processes and removes all files. Rejects if something is left, and names it. */
+  /** Stops all processes and removes all files. Rejects with a list of anything that could not be cleaned up. */
   stop(): Promise<void>;
 }

@@ -1,8 +1,8 @@
 const LONG_MS = 60_000;
 
 /**
- * Keeps this process alive until the work is done. The gRPC library's timer between two dials does not, and Node ends a script without
- * a word if nothing else is awaited.
+ * Keeps the event loop alive until the work is done. The reconnect timer of grpc-js does not, so Node.js would exit
+ * silently if nothing else were pending.
  */
 export async function awake<T>(work: () => Promise<T>): Promise<T> {
   const timer = setInterval(() => undefined, LONG_MS);

@@ -11,27 +11,30 @@ import { findBouncer } from "./front_door.js";
 const NODES_MIN = 3;
 const NODES_MAX = 7;
 
-/** The options, checked before anything is started. */
+/** The options after validation, which happens before anything is started. */
 export interface CheckedOptions {
   readonly nodes: number;
   readonly policy: Policy;
   readonly settings: ClusterPlan["settings"];
-  /** Null: the first Postgres that Quorate finds. */
+  /** Null selects the first PostgreSQL installation found. */
   readonly binDir: string | null;
   readonly detect: string | undefined;
-  /** The program of PgBouncer; null: none is wanted. */
+  /** Path of the PgBouncer binary, or null if no pooler was requested. */
   readonly bouncer: string | null;
 }
 
-/** @throws Error that says what to write instead. */
+/** @throws Error with the accepted values if an option is invalid. */
 export async function checkOptions(options: ClusterOptions): Promise<CheckedOptions> {
   const { nodes = NODES_MIN, policy: written = "majority", detect } = options;
   if (!Number.isInteger(nodes) || nodes < NODES_MIN || nodes > NODES_MAX)
-    throw new Error(`nodes: ${nodes}: choose ${NODES_MIN} to ${NODES_MAX}, so that one of them may fail`);
+    throw new Error(
+      `invalid value for nodes: ${nodes}. Hint: use ${NODES_MIN} to ${NODES_MAX} nodes, so that one can fail.`,
+    );
   const policy = parsePolicy(written);
-  if (policy === null) throw new Error(`policy: ${written}: write majority, at_least:2 or zones:2`);
+  if (policy === null)
+    throw new Error(`invalid value for policy: ${written}. Hint: use majority, at_least:2 or zones:2.`);
   if (detect !== undefined && parseDuration(detect) === undefined)
-    throw new Error(`detect: ${detect}: write a duration such as 500ms or 2s`);
+    throw new Error(`invalid value for detect: ${detect}. Hint: use a duration such as 500ms or 2s.`);
   const settings = Object.entries(options.settings ?? {}).map(([name, value]) => [name, inConfiguration(value)]);
   return {
     nodes,
@@ -51,7 +54,7 @@ async function binDirOf(postgres: ClusterOptions["postgres"]): Promise<string | 
   if (postgres === undefined) return null;
   const { binDir } = await findBinaries({ ...whichPostgres(postgres), user: await chooseOsUser({}) }).catch(
     (error: Error) => {
-      throw new Error(`postgres: ${postgres}: ${error.message}`);
+      throw new Error(`could not use postgres: ${postgres}: ${error.message}`);
     },
   );
   return binDir;
@@ -64,11 +67,12 @@ function whichPostgres(postgres: number | string): FindBinariesOptions {
   const major = Number(postgres);
   if (Number.isInteger(major) && major >= MAJOR_MIN && major <= MAJOR_MAX) return { major };
   throw new Error(
-    `postgres: ${postgres}: write a version from ${MAJOR_MIN} to ${MAJOR_MAX}, "system", "npm", or the whole path of a directory with its programs`,
+    `invalid value for postgres: ${postgres}. Hint: use a major version from ${MAJOR_MIN} to ${MAJOR_MAX}, ` +
+      `"system", "npm", or the absolute path of a directory with the binaries.`,
   );
 }
 
-/** @param ports `portsNeeded` of them. */
+/** @param ports as many as `portsNeeded` returns. */
 export function planOf(home: DemoHome, options: CheckedOptions, ports: readonly number[]): ClusterPlan {
   const { nodes, policy, settings, binDir, detect } = options;
   return {

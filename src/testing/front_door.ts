@@ -1,4 +1,4 @@
-/** PgBouncer and its agent before the cluster, as on the host of an application: docs/connecting/pgbouncer.md */
+/** Runs PgBouncer and its agent in front of the cluster, as on an application host (docs/connecting/pgbouncer.md). */
 import { spawn } from "node:child_process";
 import { closeSync, constants, openSync } from "node:fs";
 import { mkdir, open } from "node:fs/promises";
@@ -10,38 +10,45 @@ import { logFile } from "../local_cluster/sidecars.js";
 import { chooseOsUser } from "../platform/os_user.js";
 import { builtProgram } from "./built_program.js";
 
-/** As the log of both is called. */
+/** Name of the pooler's directory and log file. */
 export const POOLER = "pooler";
-/** The kernel takes no longer path of a socket. */
+/** The kernel's limit for the path of a Unix-domain socket. */
 const SOCKET_PATH_MAX = 107;
 
-/** What front_door_main.ts is told. */
+/** The argument passed to the pooler's child process. */
 export interface FrontDoorTask {
-  /** PgBouncer. */
+  /** Path of the PgBouncer binary. */
   readonly program: string;
-  /** Of its socket and files. */
+  /** Directory for PgBouncer's socket and files. */
   readonly folder: string;
   readonly port: number;
   /** The cluster's quorate.yaml. */
   readonly config: string;
-  /** Both run as this user: PgBouncer refuses root, and lets only its own user into the console. */
+  /**
+   * PgBouncer and the agent both run as this user. PgBouncer refuses to run as root, and admits only its own user to
+   * the console.
+   */
   readonly uid: number;
   readonly gid: number;
 }
 
-/** @throws if there is none. */
+/** @throws if PgBouncer is not installed. */
 export function findBouncer(found = programNamed("pgbouncer")): string {
   if (found !== null) return found;
   throw new Error(
-    "pooler: PgBouncer is not installed on this machine; install the package `pgbouncer`, or leave out `pooler: true`",
+    "could not start the pooler: PgBouncer is not installed. Hint: install the `pgbouncer` package, or remove " +
+      "`pooler: true`.",
   );
 }
 
-/** Starts both, and returns at once. They end with all other processes of the cluster. */
+/** Starts PgBouncer and its agent without waiting for them. They are stopped with the rest of the cluster. */
 export async function openFrontDoor(home: DemoHome, program: string, port: number): Promise<void> {
   const folder = join(home.dir, POOLER);
   if (join(folder, `.s.PGSQL.${port}`).length > SOCKET_PATH_MAX)
-    throw new Error(`pooler: ${folder} is too long for a socket; set TMPDIR to a shorter path`);
+    throw new Error(
+      `could not start the pooler: path ${folder} is too long for a Unix-domain socket. Hint: set TMPDIR to a ` +
+        "shorter path.",
+    );
   const { uid, gid } = await chooseOsUser({});
   await mkdir(folder, { mode: 0o700 });
   const made = await open(folder, constants.O_DIRECTORY | constants.O_NOFOLLOW);
@@ -55,7 +62,7 @@ export async function openFrontDoor(home: DemoHome, program: string, port: numbe
       stdio: ["ignore", log, log],
       env: { ...process.env, [HOME_VARIABLE]: home.dir },
     });
-    // A client that cannot connect tells of it.
+    // A failed start is reported when the first client cannot connect.
     child.on("error", () => undefined);
     child.unref();
   } finally {

@@ -1,6 +1,6 @@
 /**
- * The process that runs PgBouncer and is its agent. It reads its own files as the user of the test run, who may be root, before it
- * becomes the user of PgBouncer: that one may not be allowed to.
+ * The child process that runs PgBouncer and acts as its agent. It reads its input as the user of the test run, possibly
+ * root, before it switches to PgBouncer's user, who may not have access.
  */
 import "../no_debugger.js";
 import { spawn } from "node:child_process";
@@ -18,7 +18,7 @@ const { program, folder, port, config: file, uid, gid } = JSON.parse(process.arg
 const say = (text: string): void => void process.stderr.write(`${text}\n`);
 
 const loaded = await loadConfig({ file, env: {}, secrets: "skip" });
-if (loaded.kind === "refused") throw new Error(`${file} is refused`);
+if (loaded.kind === "refused") throw new Error(`invalid configuration file ${file}`);
 const password = (await readFile(join(dirname(file), PASSWORD_FILE), "utf8")).trim();
 if (process.geteuid?.() === 0) {
   process.setgroups?.([gid]);
@@ -33,7 +33,7 @@ const files = {
 };
 for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text, { mode: 0o600 });
 spawn(program, ["-q", join(folder, "pgbouncer.ini")], { cwd: folder, stdio: "inherit" }).on("exit", (code, signal) => {
-  say(`PgBouncer has ended: ${signal ?? `exit code ${code}`}`);
+  say(`PgBouncer exited: ${signal ?? `exit code ${code}`}`);
   process.exit(1);
 });
 new Agent({

@@ -7,14 +7,14 @@ import type { DemoHome } from "../local_cluster/home.js";
 import { builtProgram } from "./built_program.js";
 import type { Backend } from "./leader_address.js";
 
-/** What guardian_main.ts is told. */
+/** The argument passed to the supervisor process. */
 export interface GuardianTask {
   readonly dir: string;
   readonly port: number;
   readonly backends: readonly Backend[];
 }
 
-/** The process that ends the cluster, also if this one is killed before it can. */
+/** Controls the child process that cleans up the cluster, even if this process is killed. */
 export class Guardian {
   readonly #home: DemoHome;
   readonly #child: ChildProcess;
@@ -22,7 +22,7 @@ export class Guardian {
 
   constructor(home: DemoHome, task: Omit<GuardianTask, "dir">) {
     this.#home = home;
-    // A session of its own: Ctrl-C ends the test run alone.
+    // Run it in a new session, so that Ctrl-C reaches only the test run.
     this.#child = spawn(process.execPath, [builtProgram("guardian_main"), JSON.stringify({ ...task, dir: home.dir })], {
       cwd: "/",
       detached: true,
@@ -30,19 +30,22 @@ export class Guardian {
     });
     this.#child.on("error", () => undefined);
     this.#child.stdin?.on("error", () => undefined);
-    if (this.#child.stdout === null) throw new Error("the guardian of the cluster has no output");
+    if (this.#child.stdout === null) throw new Error("cluster supervisor process has no stdout");
     this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
   }
 
-  /** Resolves when the address of the leader takes connections. From then on, the process may end without `end`. */
+  /** Resolves when the leader proxy is listening. From then on, this process may exit without calling `end`. */
   async ready(): Promise<void> {
     const line = await this.#lines.next();
-    const said = line.done === true ? { refused: "it ended" } : (JSON.parse(line.value) as { refused: string | null });
-    if (said.refused !== null) throw new Error(`the address of the leader could not be opened: ${said.refused}`);
+    const said =
+      line.done === true
+        ? { refused: "the supervisor process exited" }
+        : (JSON.parse(line.value) as { refused: string | null });
+    if (said.refused !== null) throw new Error(`could not start the leader proxy: ${said.refused}`);
     this.#hold(false);
   }
 
-  /** Ends the cluster. Returns what is left of it. */
+  /** Destroys the cluster. Returns whatever could not be cleaned up. */
   async end(): Promise<readonly string[]> {
     this.#hold(true);
     this.#child.stdin?.end();
@@ -52,7 +55,7 @@ export class Guardian {
     return (JSON.parse(line.value) as { left: string[] }).left;
   }
 
-  /** Whether this process has to wait for the guardian before it ends by itself. */
+  /** Sets whether the child keeps this process alive. */
   #hold(wait: boolean): void {
     for (const each of [this.#child, this.#child.stdin as Socket, this.#child.stdout as Socket])
       if (wait) each.ref();

@@ -1,6 +1,7 @@
 /**
- * The process beside a test run that holds the cluster's address, and ends the cluster when its standard input ends: the test run
- * closes it, or is gone, by whatever death. It prints a line when the address is open, and at the end what it could not remove.
+ * The supervisor process of a test cluster. It runs the leader proxy, and destroys the cluster when stdin closes, which
+ * also happens if the test run dies. It prints one line when the proxy is listening, and one with whatever it could not
+ * clean up.
  */
 import "../no_debugger.js";
 import { endDemo } from "../local_cluster/ending.js";
@@ -10,12 +11,12 @@ import { LeaderAddress } from "./leader_address.js";
 
 const { dir, port, backends } = JSON.parse(process.argv[2] ?? "") as GuardianTask;
 
-// The test run may be gone when this process writes.
+// The test run may have exited by the time this process writes.
 process.stdout.on("error", () => undefined);
 const ended = new Promise<void>((resolve) => {
   process.stdin.on("end", resolve).on("error", () => resolve());
   process.stdin.resume();
-  // Some CI services end all processes of a job that is over.
+  // Some CI services signal all processes when a job ends.
   for (const name of ["SIGTERM", "SIGINT", "SIGHUP"] as const) process.on(name, () => resolve());
 });
 

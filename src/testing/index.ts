@@ -10,13 +10,14 @@ import { RunningCluster } from "./running_cluster.js";
 export type { ClusterNode, ClusterOptions, Failover, TestCluster } from "./api.js";
 
 /**
- * Starts a cluster of real Postgres nodes on this machine, for the tests of an application. Resolves when it takes writes and all
- * nodes stream. It ends with `stop`, and by itself when this process is gone.
+ * Starts a local cluster of real PostgreSQL servers for an application's tests. Resolves when the cluster accepts
+ * writes and all followers are streaming. Call `stop` to remove it; it is also removed when this process exits.
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
   if (process.platform !== "linux")
     throw new Error(
-      `quorate/testing finds the processes that it kills in /proc, and ${process.platform} has none: run these tests on Linux, or in a container`,
+      `quorate/testing is not supported on ${process.platform}: it requires /proc to find the cluster's ` +
+        "processes. Hint: run these tests on Linux or in a container.",
     );
   options.signal?.throwIfAborted();
   const checked = await checkOptions(options);
@@ -45,7 +46,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<TestCl
   }
 }
 
-/* Says what a long start does: a silent one looks like a hang. */
+/** Report progress during a slow startup, which would otherwise look like a hang. */
 
 const FIRST_MS = 2_000;
 const AGAIN_MS = 10_000;
@@ -60,7 +61,7 @@ export function tellWhileItStarts(
   const startedMs = performance.now();
   const say = (): void => {
     const seconds = Math.round((performance.now() - startedMs) / 1000);
-    tell(`founds a cluster of ${nodes} nodes, for ${seconds} s now; the logs are in ${home}`);
+    tell(`still bootstrapping a cluster of ${nodes} nodes after ${seconds} s; logs are in ${home}`);
     timer = setTimeout(say, AGAIN_MS).unref();
   };
   let timer = setTimeout(say, FIRST_MS).unref();

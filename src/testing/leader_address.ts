@@ -7,10 +7,10 @@ export interface Backend {
   readonly httpPort: number;
 }
 
-/** A frozen node does not answer. */
+/** Health check timeout. A frozen node never responds. */
 const CHECK_MS = 500;
 const CHECK_EVERY_MS = 500;
-/** So many failed checks end the sessions of a node, as with the HAProxy of docs/connecting/haproxy.md. */
+/** Failed checks after which a node's sessions are closed, like HAProxy's `fall` in docs/connecting/haproxy.md. */
 const FALL = 2;
 
 interface Session {
@@ -19,8 +19,8 @@ interface Session {
 }
 
 /**
- * A port that leads to the node that takes writes: what a load balancer does, by the same health checks. Without a leader it ends
- * a connection at once.
+ * A TCP proxy to the primary that uses the same health checks as a load balancer. Without a leader, it closes new
+ * connections immediately.
  */
 export class LeaderAddress {
   readonly #backends: readonly Backend[];
@@ -49,7 +49,7 @@ export class LeaderAddress {
   }
 
   async #serve(client: Socket): Promise<void> {
-    // The end of a connection is told by "close".
+    // The "close" handler deals with failed connections.
     client.on("error", () => undefined);
     const backend = await firstLeader(this.#backends);
     if (backend === null || client.destroyed) return void client.destroy();
@@ -62,13 +62,13 @@ export class LeaderAddress {
     };
     const session: Session = { backend, end };
     this.#sessions.add(session);
-    // `pipe` hands on what was sent before the end, and then the end itself. "close" of either comes after that.
+    // `pipe` forwards all remaining data and then the end of the stream, before either socket emits "close".
     client.pipe(server).pipe(client);
     client.once("close", end);
     server.once("close", () => (client.writableEnded ? undefined : end()));
   }
 
-  /** Ends the sessions of a node that does not lead any more. One that hangs would keep them open. */
+  /** Closes the sessions of a node that is no longer the leader. A hung node would keep them open. */
   async #check(): Promise<void> {
     for (const backend of new Set([...this.#sessions].map((session) => session.backend))) {
       const failed = (await leads(backend)) ? 0 : (this.#failed.get(backend) ?? 0) + 1;
@@ -79,11 +79,11 @@ export class LeaderAddress {
   }
 }
 
-/** The first node that says that it leads; it does not wait for silent ones. */
+/** The first node that reports being the primary, without waiting for unresponsive nodes. */
 async function firstLeader(backends: readonly Backend[]): Promise<Backend | null> {
   const answers = backends.map(async (backend) => {
     if (await leads(backend)) return backend;
-    throw new Error("it does not lead");
+    throw new Error("node is not the leader");
   });
   return Promise.any(answers).catch(() => null);
 }
@@ -91,7 +91,7 @@ async function firstLeader(backends: readonly Backend[]): Promise<Backend | null
 function leads({ httpPort }: Backend): Promise<boolean> {
   return new Promise((resolve) => {
     const question = request({ host: HOST, port: httpPort, method: "OPTIONS", path: "/primary", agent: false });
-    const timer = setTimeout(() => question.destroy(new Error("no answer")), CHECK_MS);
+    const timer = setTimeout(() => question.destroy(new Error("health check timed out")), CHECK_MS);
     const answered = (yes: boolean) => {
       clearTimeout(timer);
       resolve(yes);

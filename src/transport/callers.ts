@@ -3,40 +3,47 @@ import { identityOf, notNode } from "../tls/identity.js";
 import type { TransportLog } from "./peers.js";
 import { distrustOfPeer } from "./plain_listener.js";
 
-/** The part of a call that shows who is at the other end. */
+/** The part of a gRPC call that identifies the client. */
 export interface Caller {
   getPeer(): string;
   getAuthContext(): { readonly sslPeerCertificate?: { readonly subjectaltname?: string } };
 }
 
-/** What the certificate of a node may do. `none`: an observer, or a removed or unknown node. */
+/** Determines what a node's certificate is authorized for. `none` is an observer, or a removed or unknown node. */
 export type Membership = "member" | "witness" | "none";
 
 export interface CallersOptions {
   readonly self: NodeId;
   readonly cluster: string;
-  /** What tells who calls: the certificate, on loopback the user of the operating system, or nothing. */
+  /** How clients are authenticated: by certificate, by operating system user on loopback, or not at all. */
   readonly known: "by_certificate" | "by_user" | "not";
   readonly refusals: Refusals;
   readonly membership: (node: NodeId) => Membership;
 }
 
-/** No client is left to read it. */
-export const GONE = "the connection is gone";
+/** The client has disconnected and never sees this message. */
+export const GONE = "connection was closed";
 
-/** It lies on hosts of applications. */
+/** Pooler certificates are deployed on application hosts, so they have minimal privileges. */
 const ONLY_ROUTE =
-  "the certificate is a pooler's, which only tells where clients may go; use that of a member, or an administrator's";
+  "permission denied: a pooler certificate can only be used to request routing information. Hint: use a member " +
+  "or administrator certificate.";
 
 export function notMember(node: NodeId): string {
-  return `the certificate is that of ${node}, which is no member; use that of a member, or an administrator's`;
+  return (
+    `permission denied: the certificate was issued to ${node}, which is not a member. Hint: use a member or ` +
+    "administrator certificate."
+  );
 }
 
-/** Judges who calls. A call that does not show it is refused: its client may have hung up for that. */
+/**
+ * Authorizes calls. A call whose client cannot be identified is rejected, because the client may have disconnected to
+ * evade the check.
+ */
 export class Callers {
   constructor(private readonly options: CallersOptions) {}
 
-  /** Why the other end is not the node that its message names as the sender; undefined: it is. */
+  /** Returns an error if the client is not the sender named in its message. */
   impostor(call: Caller, sender: NodeId): string | undefined {
     const { cluster, known, refusals } = this.options;
     if (known !== "by_certificate") return this.foreigner(call);
@@ -44,14 +51,14 @@ export class Callers {
     if (names === undefined) return GONE;
     const other = notNode(names, cluster, sender);
     if (other === undefined) return undefined;
-    const reason = `the message says that it is from ${sender}, and the certificate ${other}`;
-    refusals.tell(`a call for ${sender}`, reason);
+    const reason = `message claims to be from ${sender}, but the client certificate ${other}`;
+    refusals.tell(`a call on behalf of ${sender}`, reason);
     return reason;
   }
 
   /**
-   * Why the caller may not run administrative commands; undefined: it may.
-   * @param scope `sidecar`: the request concerns only this process, so a witness may send it to itself.
+   * Returns an error if the client may not run administrative commands.
+   * @param scope `sidecar` if the request affects only this process, in which case a witness may send it to itself.
    */
   bystander(call: Caller, scope: "cluster" | "sidecar" = "cluster"): string | undefined {
     const { self, cluster, known, refusals, membership } = this.options;
@@ -64,13 +71,14 @@ export class Callers {
     if (role === "member" || (role === "witness" && scope === "sidecar" && identity.node === self)) return undefined;
     const reason =
       role === "witness"
-        ? `the certificate is that of ${identity.node}, a witness, which cannot run administrative commands; run the command on a data node, or use an administrator's certificate`
+        ? `permission denied: the certificate was issued to ${identity.node}, a witness, which cannot run ` +
+          "administrative commands. Hint: run the command on a data node, or use an administrator certificate."
         : notMember(identity.node);
-    refusals.tell(`an order of ${identity.node}`, reason);
+    refusals.tell(`an administrative request from ${identity.node}`, reason);
     return reason;
   }
 
-  /** Why the caller may not register as a pooler, for which a switchover waits; undefined: it may. */
+  /** Returns an error if the client may not register as a pooler. A switchover waits for registered poolers. */
   notPooler(call: Caller): string | undefined {
     const { cluster, known, refusals, membership } = this.options;
     if (known !== "by_certificate") return this.foreigner(call);
@@ -78,12 +86,14 @@ export class Callers {
     if (identity === null) return GONE;
     if (identity.kind === "admin" || identity.kind === "pooler" || membership(identity.node) !== "none")
       return undefined;
-    const reason = `the certificate is that of ${identity.node}, which is no member; use the one that quorate tls init --pooler creates`;
+    const reason =
+      `permission denied: the certificate was issued to ${identity.node}, which is not a member. Hint: create a ` +
+      "pooler certificate with quorate tls init --pooler.";
     refusals.tell(`a pooler on ${identity.node}`, reason);
     return reason;
   }
 
-  /** Why the other end may not ask what the cluster is like; undefined: it may. */
+  /** Returns an error if the client may not read the cluster's state. */
   outsider(call: Caller): string | undefined {
     const { cluster, known } = this.options;
     if (known !== "by_certificate") return undefined;
@@ -95,17 +105,17 @@ export class Callers {
   private foreigner(call: Caller): string | undefined {
     if (this.options.known === "not") return undefined;
     const reason = distrustOfPeer(shown(() => call.getPeer()));
-    if (reason !== undefined) this.options.refusals.tell("a process of this machine", reason);
+    if (reason !== undefined) this.options.refusals.tell("a local process", reason);
     return reason;
   }
 }
 
-/** The names in the certificate at the other end. */
+/** The subject alternative names of the client certificate. */
 function namesOf(call: Caller): string | undefined {
   return shown(() => call.getAuthContext().sslPeerCertificate?.subjectaltname);
 }
 
-/** The session of a connection that was just cut throws. */
+/** Reading from a session throws if its connection has just been closed. */
 function shown(read: () => string | undefined): string | undefined {
   try {
     return read();
@@ -114,12 +124,12 @@ function shown(read: () => string | undefined): string | undefined {
   }
 }
 
-/** Enough for every host of a cluster; beyond it the oldest is forgotten. */
+/** Enough for all hosts of a cluster. Beyond this, the oldest entry is evicted. */
 const REMEMBERED_MAX = 128;
-/** A refusal that lasts is logged again after this long. */
+/** A recurring rejection is logged again after this interval. */
 const AGAIN_MS = 3_600_000;
 
-/** Logs refused connections: one that comes again every second is logged once. */
+/** Logs rejected connections and suppresses repetitions. */
 export class Refusals {
   private readonly toldMs = new Map<string, number>();
 
@@ -134,6 +144,6 @@ export class Refusals {
     this.toldMs.set(key, nowMs);
     const [oldest] = this.toldMs.keys();
     if (this.toldMs.size > REMEMBERED_MAX && oldest !== undefined) this.toldMs.delete(oldest);
-    this.log.warn({ mark: "connection_refused", from: who, reason }, `${who} was refused: ${reason}`);
+    this.log.warn({ mark: "connection_refused", from: who, reason }, `rejected ${who}: ${reason}`);
   }
 }

@@ -1,24 +1,23 @@
-/** What travels with every message, and how a receiver tells that a message is not meant for it. */
+/** The header of every message, and the checks that reject messages meant for another cluster or node. */
 
 import type { Sender } from "../core/messages/nodes.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 
-/** The protocol versions a process speaks, both ends included. */
+/** An inclusive range of supported protocol versions. */
 export interface ProtocolRange {
   readonly min: number;
   readonly max: number;
 }
 
-/** The versions that this program speaks. */
+/** The protocol versions that this build supports. */
 export const PROTOCOL: ProtocolRange = Object.freeze({ min: 1, max: 1 });
 
-/** Travels with every message. */
 export interface Envelope {
   readonly cluster: string;
   readonly protocol: ProtocolRange;
-  /** Null when a command line asks. */
+  /** Null in requests from the CLI. */
   readonly sender: Sender | null;
-  /** Null on answers, and when any node will do. */
+  /** Null in responses, and in requests that any node may handle. */
   readonly to: NodeId | null;
 }
 
@@ -28,28 +27,38 @@ export interface Belonging {
 }
 
 /**
- * Why a message is of another cluster or protocol, or undefined. System identifiers and incarnations are left to the
- * core: a founder that failed half-way has data of its own, and the others must still be able to recruit it.
+ * Returns an error if the message belongs to another cluster or an incompatible protocol version. System identifiers
+ * and incarnations are checked by the core: a node whose bootstrap failed halfway has its own data, and the others must
+ * still be able to recruit it.
  */
 export function strangeness(envelope: Envelope, here: Belonging): string | undefined {
   if (envelope.cluster !== here.cluster) {
-    return `this is cluster ${here.cluster}, the message is of cluster ${envelope.cluster}: one of the two has a wrong address in its configuration`;
+    return (
+      `cluster name mismatch: the receiver belongs to cluster ${here.cluster}, the sender to cluster ` +
+      `${envelope.cluster}. Hint: check the node addresses in both configurations.`
+    );
   }
   const { min, max } = envelope.protocol;
   if (max < here.protocol.min || min > here.protocol.max) {
-    return `protocol ${range(here.protocol)} is spoken here and ${range(envelope.protocol)} there: upgrade the older of the two`;
+    return (
+      `protocol version mismatch: the receiver supports ${range(here.protocol)}, the sender ` +
+      `${range(envelope.protocol)}. Hint: upgrade the older of the two.`
+    );
   }
   return undefined;
 }
 
-/** Why a node's request is not for `self`, or undefined. */
+/** Returns an error if a request is not addressed to `self`, or claims to come from it. */
 export function misdelivery(envelope: Envelope, self: NodeId): string | undefined {
   const { sender, to } = envelope;
   if (to !== self) {
-    return `this is node ${self}, the message is for ${to ?? "no node"}: correct the address of ${to ?? "the receiver"} in the configuration`;
+    return (
+      `node name mismatch: a message for ${to ?? "no node"} reached node ${self}. Hint: correct the address of ` +
+      `${to ?? "the receiver"} in the configuration.`
+    );
   }
   if (sender?.node === self) {
-    return `the sender calls itself ${self} as this node does: every node needs an id of its own`;
+    return `duplicate node name: both the sender and the receiver are named ${self}. Hint: give every node a unique name.`;
   }
   return undefined;
 }

@@ -4,8 +4,8 @@ import type { NodeId } from "../core/ruleset/ruleset.js";
 import { authority, type Place } from "./channel.js";
 
 /**
- * A loopback host is bound alone, so that a cluster on one machine is not reachable from outside. For any other host
- * all interfaces are bound, since it may be a name, or an address that exists only outside a NAT.
+ * A loopback host binds only that address, so that a single-host cluster is not reachable from outside. Any other host
+ * binds all interfaces, because it may be a name or an address that exists only outside a NAT.
  */
 export function listenAddresses(host: string): string[] {
   if (host === "localhost") return ["127.0.0.1"];
@@ -16,11 +16,11 @@ export function listenAddresses(host: string): string[] {
 export interface ListenPlace {
   readonly host: string;
   readonly port: number;
-  /** A server that listens there already, and hands its socket over: root may have opened it. */
+  /** An already listening server whose socket is taken over, for example one opened as root. */
   readonly open?: Server | null;
 }
 
-/** Resolves with the port, which is the given one unless that is 0. */
+/** Resolves with the bound port, which differs from the requested one only if that is 0. */
 export function listenOn(server: Server, { host, port, open }: ListenPlace): Promise<number> {
   return new Promise((resolve, reject) => {
     server.once("error", reject);
@@ -34,7 +34,7 @@ export function listenOn(server: Server, { host, port, open }: ListenPlace): Pro
   });
 }
 
-/** Listens at the first address of this host that the machine has. */
+/** Listens on the first of the host's listen addresses that is available. */
 export async function listenFirst(
   { host, port, open = null }: ListenPlace,
   listen: (place: ListenPlace) => Promise<number>,
@@ -45,45 +45,54 @@ export async function listenFirst(
       return await listen({ host: address, port, open });
     } catch (error) {
       fault = error;
-      // Only a machine without IPv6 is a reason to try the next address.
+      // Try the next address only if IPv6 is unavailable.
       if (!/EAFNOSUPPORT|EADDRNOTAVAIL/.test(String(error))) break;
     }
   }
   throw fault;
 }
 
-/** Whether only this machine reaches what listens there. */
+/** Whether a server for this host is reachable only over loopback. */
 export function isLocal(host: string): boolean {
   return !listenAddresses(host).includes("0.0.0.0");
 }
 
-/** Why the sidecar cannot listen, and what to do about it. */
+/** Converts a failure to listen into an error with a hint. */
 export function listenError(fault: unknown, host: string, port: number, self: NodeId): Error {
   const cause = fault instanceof Error ? fault.message : String(fault);
   if (cause.includes("EADDRINUSE")) {
     return new Error(
-      `port ${port} is in use, ${self} cannot listen on it: stop what listens there (another sidecar of ${self}?) or set another \`port\``,
+      `could not listen on port ${port} for ${self}: address already in use. Hint: stop the process that uses ` +
+        `the port (possibly another sidecar of ${self}), or set another \`port\`.`,
       { cause: fault },
     );
   }
   if (cause.includes("EACCES")) {
-    return new Error(`${self} may not listen on port ${port}: set a \`port\` above 1023`, { cause: fault });
+    return new Error(
+      `could not listen on port ${port} for ${self}: permission denied. Hint: set a \`port\` above 1023.`,
+      { cause: fault },
+    );
   }
-  return new Error(`${self} cannot listen on ${authority(host, port)}: ${cause}; check its \`host\` and \`port\``, {
-    cause: fault,
-  });
+  return new Error(
+    `could not listen on ${authority(host, port)} for ${self}: ${cause}. Hint: check the node's \`host\` and ` +
+      `\`port\`.`,
+    {
+      cause: fault,
+    },
+  );
 }
 
-/** Where a command finds a sidecar. */
+/** Where a command connects to a sidecar. */
 export interface SidecarPlace {
   readonly host: string;
-  /** The `data_dir` of the node, for a command that looks who listens. */
+  /** The node's `data_dir`, used to verify the owner of the listening process. */
   readonly dataDir?: string;
 }
 
 /**
- * On loopback without TLS another user of the machine could listen in the place of a sidecar that is down, and tell of servers of
- * its own. The user of a sidecar owns its `data_dir`. Where a command may not see that, it believes everybody.
+ * The users that may own the server process. On loopback without TLS, another local user could listen on the port of a
+ * stopped sidecar and direct clients to their own servers. A sidecar's user is the owner of its `data_dir`. If that
+ * directory is inaccessible, any user is trusted.
  */
 export function whoMayTake(host: string, dataDir: string | undefined): Pick<Place, "fromOwnUser" | "sidecarUser"> {
   if (dataDir === undefined || !isLocal(host)) return {};

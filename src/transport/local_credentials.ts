@@ -7,19 +7,20 @@ import { STRANGER } from "./tls.js";
 type Connector = ReturnType<ChannelCredentials["_createSecureConnector"]>;
 type ConnectorArguments = Parameters<ChannelCredentials["_createSecureConnector"]>;
 
-/** A sidecar takes a connection within a millisecond or so. One that is frozen may take minutes. */
+/** A running sidecar accepts a connection within about a millisecond. A frozen one may take minutes. */
 const LOOK_AGAIN_MS = { first: 1, last: 200 };
-/** As the library says it. */
+/** Matches the message of grpc-js for this case. */
 const ENDED = "Failed to connect";
 
 /**
- * For a loopback connection without TLS: nothing is sent before it is known whose process has taken this very connection. Another
- * user of the machine could listen in the place of a sidecar that is down, and keep what it has taken when the sidecar is back.
+ * Credentials for loopback without TLS, which send nothing until the owner of the process that accepted this specific
+ * connection is verified. Another local user could listen on the port of a stopped sidecar and keep the accepted
+ * connections after the sidecar restarts.
  */
 export class LocalCredentials extends ChannelCredentials {
   private readonly plain = ChannelCredentials.createInsecure();
 
-  /** @param sidecarUser may have taken it too, beside this process' own user and root. */
+  /** @param sidecarUser a user to trust in addition to the current user and root. */
   constructor(private readonly sidecarUser?: number) {
     super();
   }
@@ -50,13 +51,13 @@ export class LocalCredentials extends ChannelCredentials {
   }
 }
 
-/** Until a server has taken the connection, the tables name no process for it, as if it had gone. */
+/** Polls, because until the server accepts the connection, /proc shows no process for it, just as for a closed one. */
 async function distrustOnceTaken(socket: Socket, sidecarUser?: number): Promise<string | undefined> {
-  // An error without a listener would end the process.
+  // An unhandled error event would terminate the process.
   socket.on("error", () => undefined);
   for (let waitMs = LOOK_AGAIN_MS.first; ; waitMs = Math.min(2 * waitMs, LOOK_AGAIN_MS.last)) {
     const distrust = distrustOf(socket, sidecarUser);
-    // Only who has taken it can have sent something.
+    // If data has arrived, the connection has been accepted.
     if (distrust !== GONE || socket.destroyed || socket.readableLength > 0) return distrust;
     await delay(waitMs, undefined, { ref: false });
   }

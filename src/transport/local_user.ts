@@ -1,17 +1,21 @@
 /**
- * Whose process is at the other end of a loopback connection. Without TLS this stands for a certificate: other users of
- * the machine must neither give orders nor pass for a node. Only Linux tells; elsewhere everybody is believed.
+ * Identifies the user at the other end of a loopback connection. Without TLS this replaces certificates: other local
+ * users must not run administrative commands or impersonate a node. It works only on Linux; elsewhere every user is
+ * trusted.
  */
 import { closeSync, openSync, readSync } from "node:fs";
 import type { Socket as NetSocket } from "node:net";
 
 const TABLES = ["/proc/net/tcp", "/proc/net/tcp6"];
-/** The only IPv6 address of loopback, `::1`. */
+/** `::1`, the only IPv6 loopback address. */
 const LOOPBACK_IPV6 = "00000000000000000000000001000000";
-/** The kernel makes one page of lines at a time. Smaller parts could miss a socket while others of its port close. */
+/**
+ * The kernel generates one page of lines at a time. Smaller reads could miss a socket while others on its port are
+ * closing.
+ */
 const PAGE_BYTES = 4096;
 
-/** A line of these tables: https://docs.kernel.org/networking/proc_net_tcp.html */
+/** A line of /proc/net/tcp: https://docs.kernel.org/networking/proc_net_tcp.html */
 interface Socket {
   readonly own: string;
   readonly other: string;
@@ -19,15 +23,15 @@ interface Socket {
   readonly inode: string;
 }
 
-/** What the tables say if no process has the socket, or none yet. */
+/** The values shown for a socket that no process owns, or none yet. */
 const NOBODYS = { uid: 0, inode: "0" };
 
-/** The socket of the process at the other end of this one; undefined: the connection has gone. */
+/** Finds the peer's socket. Undefined if the connection is closed. */
 function otherEnd(socket: NetSocket): Socket | undefined {
   const own = inTable(socket.localAddress, socket.localPort);
   const other = inTable(socket.remoteAddress, socket.remotePort);
   if (own === null || other === null) return undefined;
-  // To make a table costs the kernel milliseconds, however few sockets there are: the second one is seldom needed.
+  // Generating a table takes the kernel milliseconds even with few sockets, so read the second one only if needed.
   for (const path of TABLES) {
     for (const line of linesOf(path)) {
       if (!line.includes(`${other} `)) continue;
@@ -38,7 +42,7 @@ function otherEnd(socket: NetSocket): Socket | undefined {
   return undefined;
 }
 
-/** Without the title. The kernel makes the lines while they are read. */
+/** Yields the lines after the header. The kernel generates them as they are read. */
 function* linesOf(path: string): Generator<string, void, undefined> {
   let table: number;
   try {
@@ -70,8 +74,8 @@ function socketOf(line: string): Socket {
 }
 
 /**
- * An end as the tables show it; of an IPv4 address the last part, which is alike in both. The kernel prints each four bytes as a
- * number of this machine, which is little-endian everywhere that Postgres runs.
+ * Formats an endpoint as in /proc/net/tcp. For IPv4 this is the suffix that both tables have in common. The kernel
+ * prints each group of four bytes in host byte order, which is assumed to be little-endian.
  */
 function inTable(address: string | undefined, port: number | undefined): string | null {
   if (address === undefined || port === undefined) return null;
@@ -81,16 +85,22 @@ function inTable(address: string | undefined, port: number | undefined): string 
   return `${ip}:${hex(port, 4)}`;
 }
 
-/** Whether this system tells whose a connection is. */
+/** Whether this platform exposes the owner of a connection. */
 const tellsUsers = process.platform === "linux";
 
-export const GONE = "the connection has gone";
+export const GONE = "connection was closed";
 
-/** Why the process at the other end of this connection is not trusted; undefined: it is. Root can do everything anyway. */
+/**
+ * Returns an error if the process at the other end belongs to an untrusted user. Root is trusted, because it can do
+ * anything anyway.
+ */
 export function distrustOf(socket: NetSocket, sidecarUser = process.geteuid?.()): string | undefined {
   if (!tellsUsers) return undefined;
   const { uid, inode } = otherEnd(socket) ?? NOBODYS;
   if (inode === NOBODYS.inode) return GONE;
   if (uid === 0 || uid === process.geteuid?.() || uid === sidecarUser) return undefined;
-  return `it belongs to user id ${uid}; without \`tls\`, sidecars on loopback trust their own user (id ${sidecarUser}) and root alone`;
+  return (
+    `the peer process belongs to user ID ${uid}; without \`tls\`, sidecars on loopback trust only their own user ` +
+    `(ID ${sidecarUser}) and root`
+  );
 }

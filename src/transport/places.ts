@@ -1,18 +1,18 @@
 import type { NodeId } from "../core/ruleset/ruleset.js";
 
-/** A node whose sidecar runs more than once at a time. */
+/** A node with more than one running sidecar. */
 export interface Doubled {
   readonly node: NodeId;
   readonly places: readonly string[];
 }
 
 /**
- * How long two streams of one node must both be open. The stream of a machine that died stays open until gRPC misses its
- * answers, after some 18 s.
+ * How long two streams of one node must both be open to count as duplicates. The stream of a crashed host stays open
+ * until the gRPC keepalive fails, after about 18 s.
  */
 const BOTH_OPEN_MS = 20_000;
 
-/** From where each node watches this one. Two sidecars of one node do so from two places. */
+/** Detects duplicate instances of a node, which subscribe to this node from different addresses. */
 export class Places {
   private readonly open = new Map<string, { readonly node: NodeId; readonly place: string; settled: boolean }>();
   private readonly timers = new Map<string, NodeJS.Timeout>();

@@ -3,29 +3,29 @@ import type { ConnectionInjector } from "@grpc/grpc-js";
 import { type ListenPlace, listenOn } from "./listening.js";
 import { distrustOf, GONE } from "./local_user.js";
 
-/** Else clients could take all descriptors of the sidecar. Sixty-four nodes and some commands need fewer. */
+/** Keeps clients from exhausting the sidecar's file descriptors. 64 nodes and a few CLI commands need fewer. */
 const CONNECTIONS_MAX = 256;
 const TRUSTED = "trusted";
-/** The library's word for the address of a connection that is closed. */
+/** What grpc-js reports as the address of a closed connection. */
 const UNKNOWN = "unknown";
 
 /**
- * Why the client of a call may only ask, and neither speak for a node nor give an order; undefined: it may.
- * @param peer what the library tells as the client's address.
+ * Returns an error if the client is limited to queries, and may neither act as a node nor run administrative commands.
+ * @param peer the client address reported by grpc-js, as set by `label`.
  */
 export function distrustOfPeer(peer = UNKNOWN): string | undefined {
   if (peer === TRUSTED) return undefined;
   return peer === UNKNOWN ? GONE : peer;
 }
 
-/** Listens without TLS instead of the gRPC library, which does not tell whose process a client is. */
+/** Accepts connections without TLS on behalf of grpc-js, which cannot identify the user of a client process. */
 export class PlainListener {
   private readonly server: Server;
   private readonly sockets = new Set<Socket>();
 
   /**
-   * @param injector takes the connections.
-   * @param local only this machine reaches the port, so the users at the other end can be told apart.
+   * @param injector receives the accepted connections.
+   * @param local whether the port is reachable only over loopback, so that clients can be identified by user.
    */
   constructor(
     private readonly injector: ConnectionInjector,
@@ -34,15 +34,15 @@ export class PlainListener {
     this.server = createServer({ noDelay: true }, (socket) => this.welcome(socket));
   }
 
-  /** Resolves with the port, which is the given one unless that is 0. */
+  /** Resolves with the bound port, which differs from the requested one only if that is 0. */
   async listen(place: ListenPlace): Promise<number> {
     const port = await listenOn(this.server, place);
-    // Too many open files, for instance: the next connection may work again.
+    // Accept errors such as EMFILE are transient.
     this.server.on("error", () => undefined);
     return port;
   }
 
-  /** Takes no more connections. The gRPC server ends those that are there. */
+  /** Stops accepting connections. The gRPC server closes the existing ones. */
   close(): void {
     this.server.close();
   }
@@ -52,7 +52,7 @@ export class PlainListener {
   }
 
   private welcome(socket: Socket): void {
-    // An error without a listener would end the process.
+    // An unhandled error event would terminate the process.
     socket.on("error", () => undefined);
     if (this.local) label(socket);
     this.sockets.add(socket);
@@ -62,7 +62,7 @@ export class PlainListener {
   }
 }
 
-/** A client, or on loopback a user, that has more connections than any other loses its own. */
+/** Selects the oldest connection of the client (on loopback, the user) that has the most connections. */
 function longestOfMost(sockets: Iterable<Socket>): Socket | undefined {
   const byClient = new Map<string | undefined, Socket[]>();
   for (const socket of sockets) {
@@ -74,8 +74,9 @@ function longestOfMost(sockets: Iterable<Socket>): Socket | undefined {
 }
 
 /**
- * The library tells of a call only the address that its connection says. So the connection says there whether it is trusted. By its
- * true address it could be taken for another one: a client that is gone has none, and the next one may get the same.
+ * Replaces the socket's remote address with the result of the user check, because the address is all that grpc-js
+ * exposes about a call's connection. The real address is not a safe key: a disconnected client has none, and a new
+ * client can reuse it.
  */
 function label(socket: Socket): void {
   const verdict = distrustOf(socket) ?? TRUSTED;

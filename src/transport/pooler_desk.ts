@@ -12,19 +12,19 @@ import { EDGE_LIMITS } from "./wire/edge_limits.js";
 import type { Decoded } from "./wire/malformed.js";
 
 export interface PoolerDeskOptions {
-  /** Why this caller is turned away; undefined: it is not. */
+  /** Returns an error if the caller must be rejected. */
   readonly refusal: (call: Caller, envelope: Envelope) => string | undefined;
   readonly envelope: () => Envelope;
-  /** Called with all that listen, whenever one comes, goes or answers. */
+  /** Called with all subscribed poolers whenever one connects, disconnects or responds. */
   readonly changed: (poolers: readonly Pooler[]) => void;
 }
 
-/** An agent gives a node up that has said nothing for some of these. */
+/** An agent considers a node down after missing several of these heartbeats. */
 export const ROUTE_HEARTBEAT_MS = 500;
 
 type Stream = ServerWritableStream<Buffer, Buffer>;
 
-/** Replaces the control characters in every string: an agent's texts reach terminals and logs. */
+/** Replaces control characters in every string, because text from agents ends up in terminals and logs. */
 function printable<T>(value: T): T {
   if (typeof value === "string") return value.replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, " ") as T;
   if (Array.isArray(value)) return value.map(printable) as T;
@@ -32,7 +32,7 @@ function printable<T>(value: T): T {
   return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, printable(each)])) as T;
 }
 
-/** The agents of poolers that listen to this node, and what they have answered. */
+/** Tracks the pooler agents subscribed to this node and their latest responses. */
 export class PoolerDesk {
   private readonly watchers: Watchers;
   private readonly known = new Map<string, Pooler>();
@@ -48,7 +48,7 @@ export class PoolerDesk {
     server.addService({ call: ROUTE.method }, { call: (stream: Stream) => this.listen(stream) });
   }
 
-  /** Called after each step: mostly nothing is new. */
+  /** Called after each step of the core. Usually the route is unchanged. */
   publish(route: Route): void {
     const { told } = this;
     const known =
@@ -60,7 +60,7 @@ export class PoolerDesk {
       told.part?.turn === route.part?.turn;
     if (known) return;
     this.told = route;
-    // A node may have been removed since its certificate was admitted. No switchover must wait for it.
+    // Authorize again: the node may have been removed since it subscribed, and a switchover must not wait for it.
     for (const { stream } of [...this.streams.values()]) {
       const read = this.admit(stream, ROUTE.request, stream.request);
       if (!read.ok) stream.emit("error", read.fault);
@@ -79,7 +79,7 @@ export class PoolerDesk {
     const address = ipIn(stream.getPeer()) ?? stream.getPeer();
     const others = [...this.streams].filter(([other, each]) => other !== id && each.address === address);
     if (others.length >= EDGE_LIMITS.poolersPerAddress || !this.watchers.add({ node: id, incarnation: id }, stream))
-      return void stream.emit("error", { code: status.RESOURCE_EXHAUSTED, details: "too many poolers listen already" });
+      return void stream.emit("error", { code: status.RESOURCE_EXHAUSTED, details: "too many poolers are connected" });
     this.streams.set(id, { stream, address });
     this.known.set(id, { name, answer: null });
     this.tell();
@@ -89,7 +89,7 @@ export class PoolerDesk {
     const read = this.admit(call, HELD.request, call.request);
     if (!read.ok) return answer(read.fault);
     const { id, name, answer: said, problems = [] } = read.body;
-    // It listens no more, or listens anew: then it hears again what it is asked.
+    // Ignore the response of an unsubscribed agent. If it subscribes again, it receives the request again.
     if (this.known.has(id)) {
       this.known.set(id, { name, answer: said, ...(problems.length === 0 ? {} : { problems }) });
       this.tell();

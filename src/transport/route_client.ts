@@ -1,4 +1,4 @@
-/** The end of an agent of a pooler: hears from one sidecar where clients may go, and answers it. */
+/** The pooler agent's client for one sidecar: it subscribes to routing updates and sends responses. */
 import type { Client, ClientReadableStream, StatusObject } from "@grpc/grpc-js";
 import { Metadata, status } from "@grpc/grpc-js";
 import { NO_ANSWER, type PoolerAnswer } from "../core/messages/poolers.js";
@@ -18,30 +18,33 @@ export interface RouteFrom extends SidecarPlace {
   readonly node: string;
   readonly port: number;
   readonly cluster: string;
-  /** Asked for each connection, since certificates change. Null: the connection is not encrypted. */
+  /** Called for each connection, because certificates can be reloaded. Null disables TLS. */
   readonly tls: () => TlsMaterial | null;
-  /** Who asks. */
+  /** Identifies this agent. */
   readonly pooler: PoolerName;
   readonly heard: (route: Route) => void;
-  /** Called when the node is not heard any more. `news` is null if the same was told before. */
+  /** Called when the subscription fails. `news` is null if the same failure has already been reported. */
   readonly lost: (news: string | null) => void;
 }
 
-/** Three heartbeats: the silence of a machine that is frozen or unplugged. */
+/** Three missed heartbeats indicate a frozen or disconnected host. */
 const SILENCE_MS = 3 * ROUTE_HEARTBEAT_MS;
 const REOPEN_MS = 100;
-/** No operator changes a certificate or a version within a second. */
+/** A certificate or version mismatch is not fixed within a second. */
 const REOPEN_REFUSED_MS = 2_000;
 const ANSWER_MS = 2_000;
 
-/** Subscribes again whenever the stream ends. */
+/** Resubscribes whenever the stream ends. */
 export class RouteClient {
   private channel: Client | null = null;
   private stream: ClientReadableStream<Buffer> | null = null;
   private timer: NodeJS.Timeout | null = null;
   private told: Failure | null = null;
   private closed = false;
-  /** Whether the node has sent news on the current stream. It keeps answers and problems only as long as that stream lasts. */
+  /**
+   * Whether the node has sent an update on the current stream. The node keeps responses and problems only while that
+   * stream lasts.
+   */
   private isListening = false;
   private answer = NO_ANSWER;
   private problems: readonly Trouble[] = [];
@@ -50,7 +53,7 @@ export class RouteClient {
     this.open();
   }
 
-  /** Answers the node's question. An answer that is lost counts as silence, and the next one replaces it. */
+  /** Responds to the node's request. A lost response counts as none, and the next one replaces it. */
   say(answer: PoolerAnswer): void {
     const { channel, problems } = this;
     if (channel === null) return;
@@ -89,12 +92,12 @@ export class RouteClient {
     );
     this.stream = stream;
     this.timer = setTimeout(() => {
-      this.lose({ kind: "lost", reason: `silent for ${SILENCE_MS} ms` });
+      this.lose({ kind: "lost", reason: `no heartbeat received for ${SILENCE_MS} ms` });
     }, SILENCE_MS);
     stream.on("data", (bytes: Buffer) => {
       if (this.stream === stream) this.message(bytes);
     });
-    // Every end comes as a status too; an error event without a listener would end the process.
+    // Every end of the stream also emits "status". An unhandled error event would terminate the process.
     stream.on("error", () => {});
     stream.on("status", ({ code, details }: StatusObject) => {
       if (this.stream === stream) this.lose(ended(code, details));
@@ -136,12 +139,12 @@ export class RouteClient {
 
 function ended(code: status, details: string): Failure {
   if (code === status.OK)
-    return { kind: "lost", reason: "its sidecar closed the connection, as it does when it stops" };
+    return { kind: "lost", reason: "the sidecar closed the connection, probably because it is shutting down" };
   const met = failure(code, details);
   return met.unimplemented
     ? {
         kind: "refused",
-        reason: "its sidecar is of an earlier version, which tells no pooler of its leader; upgrade it",
+        reason: "the sidecar runs an older Quorate version without pooler support. Hint: upgrade Quorate on that node.",
       }
     : met;
 }

@@ -5,25 +5,25 @@ import type { NodeId } from "../core/ruleset/ruleset.js";
 import { notNode } from "../tls/identity.js";
 import type { TlsMaterial } from "../tls/material.js";
 
-/** How to dial a node that must show its certificate. */
+/** TLS parameters for connecting to a node. */
 export interface DialTls {
   readonly cluster: string;
-  /** The node whose certificate the other end must show. */
+  /** The node whose certificate the server must present. */
   readonly expected: NodeId;
   readonly material: TlsMaterial;
 }
 
-/** Both ends are this program, so no older version is needed. */
+/** Both ends are Quorate, so older TLS versions are not needed. */
 const VERSION = "TLSv1.3";
-/** Marks our sentences among the errors of the library. */
+/** Prefix that identifies our own messages inside the errors of grpc-js. */
 export const STRANGER = "stranger: ";
 
-export const NO_TLS = "it speaks no TLS; set `tls` in its configuration too";
+export const NO_TLS = "the peer does not use TLS; set `tls` in its configuration too";
 
 const contexts = new WeakMap<TlsMaterial, SecureContext>();
 
 export function contextOptions({ ca, cert, key }: TlsMaterial): SecureContextOptions {
-  // OpenSSL does not judge the certificate of a resumed session again: it may have expired meanwhile.
+  // Disable session resumption: OpenSSL does not verify the certificate again, although it may have expired.
   return { ca, cert, key, minVersion: VERSION, secureOptions: constants.SSL_OP_NO_TICKET };
 }
 
@@ -34,50 +34,48 @@ export function dialCredentials({ cluster, expected, material }: DialTls): Chann
     contexts.set(material, context);
   }
   return Credentials.createFromSecureContext(context, {
-    // Checks the node's id instead of the host name: a node may be reached at any address.
+    // Verify the node name instead of the host name, because a node can be reached at any address.
     checkServerIdentity: (_host: string, { subjectaltname }: PeerCertificate) => {
       const stranger = notNode(subjectaltname, cluster, expected);
-      return stranger === undefined ? undefined : new Error(`${STRANGER}its certificate ${stranger}`);
+      return stranger === undefined ? undefined : new Error(`${STRANGER}the peer certificate ${stranger}`);
     },
   });
 }
 
-/** The server name of the handshake. It must be a name, and `host` is often an address. */
+/** The SNI name for the handshake. It must be a DNS name, and `host` is often an IP address. */
 export function serverName({ cluster, expected }: DialTls): string {
   return `${expected}.${cluster}`;
 }
 
-/**
- * OpenSSL's verdicts on a certificate: Node gives a code for incoming connections, and a sentence for those it dials.
- */
+/** OpenSSL's verification errors. Node.js reports a code for incoming connections and a message for outgoing ones. */
 const VERDICTS: readonly (readonly [RegExp, string])[] = [
   [/CERT_HAS_EXPIRED|certificate has expired/, "has expired; renew it"],
-  [/CERT_NOT_YET_VALID|certificate is not yet valid/, "is not valid yet; check the clocks of both hosts"],
+  [/CERT_NOT_YET_VALID|certificate is not yet valid/, "is not yet valid; check the clocks on both hosts"],
   [
     /UNABLE_TO_VERIFY_LEAF_SIGNATURE|UNABLE_TO_GET_ISSUER_CERT_LOCALLY|SELF_SIGNED|CERT_SIGNATURE_FAILURE|unable to verify the first certificate|unable to get (?:local )?issuer certificate|self.signed certificate|certificate signature failure/,
-    "is signed by another authority (CA) than those trusted here; take all from one `quorate tls init`, or put both into `tls.ca`",
+    "is signed by an untrusted certificate authority (CA); create all certificates with the same `quorate tls " +
+      "init`, or add both CAs to `tls.ca`",
   ],
   [
     /INVALID_PURPOSE|unsuitable certificate purpose|unsupported certificate purpose/,
-    "is not meant for this end; issue it with the extended key usages clientAuth and serverAuth",
+    "has an unsuitable purpose; issue it with the extended key usages clientAuth and serverAuth",
   ],
 ];
 
-/** Completes a sentence that begins with "its certificate". */
+/** Completes a sentence that begins with "the peer certificate". */
 export function verdictOn(error: string): string | undefined {
   return VERDICTS.find(([pattern]) => pattern.test(error))?.[1];
 }
 
-/**
- * Why the other end is not trusted, from what the library says of a failed connection; undefined if TLS is not the
- * reason.
- */
+/** Explains the details of a failed gRPC connection if the peer is untrusted. Undefined for any other failure. */
 export function dialFault(details: string): string | undefined {
   const stranger = details.split(STRANGER)[1];
-  if (stranger !== undefined) return `not trusted: ${stranger.replace(/\. Resolution note: *$/, "")}`;
+  if (stranger !== undefined) return `peer not trusted: ${stranger.replace(/\. Resolution note: *$/, "")}`;
   const verdict = verdictOn(details);
-  if (verdict !== undefined) return `not trusted: its certificate ${verdict}`;
-  if (/wrong version number|packet length too long/i.test(details)) return `not trusted: ${NO_TLS}, and restart it`;
-  if (/\balert\b/.test(details)) return `not trusted: the TLS handshake failed (${details.slice(0, 200)}); see its log`;
+  if (verdict !== undefined) return `peer not trusted: the peer certificate ${verdict}`;
+  if (/wrong version number|packet length too long/i.test(details))
+    return `peer not trusted: ${NO_TLS}, and restart it`;
+  if (/\balert\b/.test(details))
+    return `peer not trusted: TLS handshake failed (${details.slice(0, 200)}); see the peer's log`;
   return undefined;
 }

@@ -11,26 +11,26 @@ export interface TlsListenerOptions {
   readonly self: string;
   readonly cluster: string;
   readonly source: TlsSource;
-  /** Takes the connections that are admitted. */
+  /** Receives the authenticated connections. */
   readonly injector: ConnectionInjector;
-  /** Called for each connection that is refused. */
+  /** Called for each rejected connection. */
   readonly refused: (address: string, reason: string) => void;
 }
 
 const HANDSHAKE_MS = 5_000;
-/** Else strangers could take all descriptors of the sidecar. */
+/** Keeps unauthenticated clients from exhausting the sidecar's file descriptors. */
 const UNPROVEN_MAX = 64;
-/** How long a refused client may take to read the reason. */
+/** Time allowed for a rejected client to read the reason. */
 const REFUSAL_MS = 1_000;
 
 /**
- * Listens instead of the gRPC library, which tells neither the client nor the log why it refuses a connection. A client
- * without an accepted certificate gets one fixed answer: the reason.
+ * Accepts TLS connections on behalf of grpc-js, which reports the reason for a rejection neither to the client nor to
+ * the log. A client without a valid certificate receives only that reason.
  */
 export class TlsListener {
   private readonly server: Server;
   private readonly sockets = new Set<Socket>();
-  /** Clients that have not shown an accepted certificate, by address and port, the oldest first. */
+  /** Clients that have not yet presented a valid certificate, keyed by address and port, oldest first. */
   private readonly unproven = new Map<string, Socket>();
 
   constructor(private readonly options: TlsListenerOptions) {
@@ -38,7 +38,7 @@ export class TlsListener {
     this.server = createServer({
       ...contextOptions(source.current()),
       requestCert: true,
-      // `welcome` judges the certificate first: Node itself would cut the connection without a reason.
+      // `welcome` verifies the certificate instead, because Node.js would close the connection without a reason.
       rejectUnauthorized: false,
       ALPNProtocols: ["h2"],
       handshakeTimeout: HANDSHAKE_MS,
@@ -53,7 +53,7 @@ export class TlsListener {
         this.sockets.delete(socket);
         if (this.unproven.get(client) === socket) this.unproven.delete(client);
       });
-      // A handshake takes some milliseconds, so it is not a node that has been here the longest.
+      // A node completes its handshake within milliseconds, so the oldest connection is unlikely to be one.
       const [longest] = this.unproven.values();
       if (this.unproven.size > UNPROVEN_MAX) longest?.destroy();
     });
@@ -61,26 +61,28 @@ export class TlsListener {
     this.server.on("tlsClientError", (error: NodeJS.ErrnoException, socket) => this.failed(error, socket));
   }
 
-  /** Resolves with the port, which is the given one unless that is 0. */
+  /** Resolves with the bound port, which differs from the requested one only if that is 0. */
   async listen(place: ListenPlace): Promise<number> {
     const port = await listenOn(this.server, place);
-    // Too many open files, for instance: the next connection may work again.
-    this.server.on("error", ({ message }) => this.options.refused("an unknown client", `no connection: ${message}`));
+    // Accept errors such as EMFILE are transient.
+    this.server.on("error", ({ message }) =>
+      this.options.refused("an unknown client", `could not accept the connection: ${message}`),
+    );
     return port;
   }
 
-  /** Takes no more connections. The gRPC server ends those that were admitted. */
+  /** Stops accepting connections. The gRPC server closes the authenticated ones. */
   close(): void {
     this.server.close();
   }
 
-  /** Cuts all connections that are left, also those in the middle of a handshake. */
+  /** Destroys all remaining connections, including those still in the handshake. */
   cut(): void {
     for (const socket of this.sockets) socket.destroy();
   }
 
   private welcome(socket: TLSSocket): void {
-    // An error without a listener would end the process.
+    // An unhandled error event would terminate the process.
     socket.on("error", () => {});
     const reason = this.judge(socket);
     if (reason !== undefined) return this.refuse(socket, reason);
@@ -89,19 +91,19 @@ export class TlsListener {
   }
 
   private judge(socket: TLSSocket): string | undefined {
-    // Null, against its type, if the connection has already ended.
+    // Despite its type, this is null if the connection has already closed.
     const shown: Partial<PeerCertificate> | null = socket.getPeerCertificate();
     const { subjectaltname, raw } = shown ?? {};
-    if (raw === undefined) return "it shows no certificate; set `tls` in its configuration too";
+    if (raw === undefined) return "the client presented no certificate; set `tls` in its configuration too";
     if (!socket.authorized) {
       const code = String(socket.authorizationError);
-      return `its certificate ${verdictOn(code) ?? `is not accepted (${code})`}`;
+      return `the client certificate ${verdictOn(code) ?? `was rejected (${code})`}`;
     }
     const stranger = notOfCluster(subjectaltname, this.options.cluster);
-    return stranger === undefined ? undefined : `its certificate ${stranger}`;
+    return stranger === undefined ? undefined : `the client certificate ${stranger}`;
   }
 
-  /** Answers every request with the reason, in headers alone, as gRPC does for a failed call. */
+  /** Responds to every request with the reason, as a gRPC trailers-only response. */
   private refuse(socket: TLSSocket, reason: string): void {
     this.options.refused(socket.remoteAddress ?? "an unknown address", reason);
     const cut = setTimeout(() => socket.destroy(), REFUSAL_MS).unref();
@@ -115,7 +117,7 @@ export class TlsListener {
           ":status": 200,
           "content-type": "application/grpc+proto",
           "grpc-status": String(status.UNAUTHENTICATED),
-          "grpc-message": percentEncoded(`${this.options.self} refuses this end: ${reason}`),
+          "grpc-message": percentEncoded(`${this.options.self} rejected the connection: ${reason}`),
         },
         { endStream: true },
       );
@@ -124,12 +126,12 @@ export class TlsListener {
   }
 
   private failed(error: NodeJS.ErrnoException, socket: TLSSocket): void {
-    // A client that connects and leaves, as a port check does, was not refused.
+    // A client that only connects and disconnects, such as a port check, has not been rejected.
     if (error.code === "ECONNRESET" || error.code === "EPIPE") return;
     const reason =
       error.code === "ERR_SSL_WRONG_VERSION_NUMBER" || error.code === "ERR_SSL_HTTP_REQUEST"
         ? NO_TLS
-        : `the TLS handshake failed (${error.code ?? error.message})`;
+        : `TLS handshake failed (${error.code ?? error.message})`;
     this.options.refused(socket.remoteAddress ?? "an unknown address", reason);
     socket.destroy();
   }

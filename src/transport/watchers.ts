@@ -8,33 +8,33 @@ import type { Told } from "./wire/nodes.js";
 
 type Stream = ServerWritableStream<Buffer, Buffer>;
 
-/** One stream to a peer. While a write is under way, only the newest status waits behind it. */
+/** A stream to one subscriber. While a write is in progress, only the newest status is queued. */
 interface Watcher {
   readonly node: NodeId;
   readonly stream: Stream;
   writing: boolean;
   ended: boolean;
   waiting: Buffer | null;
-  /** The last status that was sent to it, or waits. */
+  /** The last status sent or queued. */
   last: Buffer | null;
-  /** Repeats that one if there was no other for a while. */
+  /** Resends the last status when there has been no new one. */
   readonly heartbeat: NodeJS.Timeout;
 }
 
 export interface WatchersOptions {
   readonly most?: number;
-  /** Told of nodes whose sidecar runs in two places. */
+  /** Called with the nodes that have duplicate instances. */
   readonly doubled?: (nodes: readonly Doubled[]) => void;
-  /** Told of each watcher that has ended its stream, or whose stream broke. */
+  /** Called when a watcher's stream ends or fails. */
   readonly gone?: (node: NodeId) => void;
 }
 
-/** A wiped node may watch under its new incarnation while the stream of the old one is half-open. */
+/** A wiped node can subscribe with its new incarnation while the old incarnation's stream is still half-open. */
 const STREAMS_PER_NODE = 2;
 
 /**
- * The peers that watch this node. Each new status goes at once to all that it has news for. A peer that was sent none for
- * `heartbeatMs` gets the last one again, as the same bytes, which the other end recognises without decoding.
+ * The subscribers to this node's status. A new status is sent immediately to all that need it. After `heartbeatMs`
+ * without an update, a subscriber receives the same bytes again, which it recognizes without decoding.
  */
 export class Watchers {
   private readonly watchers = new Map<string, Watcher>();
@@ -50,9 +50,10 @@ export class Watchers {
   }
 
   /**
-   * False if too many peers watch already. The new stream of a peer replaces its old one, which may be half-open. A node that
-   * tells more and more incarnations replaces its own streams, and takes no place of another node.
-   * @param place from where it watches. A copy of a node elsewhere has a stream of its own: else the two would end each other's.
+   * Returns false if there are too many subscribers. A peer's new stream replaces its old one, which may be half-open.
+   * A node that keeps presenting new incarnations displaces only its own streams.
+   * @param place the subscriber's address. Duplicate instances get separate streams, or they would keep ending each
+   * other's.
    */
   add({ node, incarnation }: Pick<Sender, "node" | "incarnation">, stream: Stream, place = ""): boolean {
     const key = `${node}/${incarnation}/${place}`;
@@ -89,7 +90,7 @@ export class Watchers {
     return true;
   }
 
-  /** @param newsFor the only node that needs this status before the next one; null: all need it. */
+  /** @param newsFor the only node that needs this status, or null if all do. */
   publish(bytes: Buffer, newsFor: NodeId | null = null): void {
     this.newest = bytes;
     for (const watcher of this.watchers.values()) {
@@ -132,7 +133,7 @@ function repeat(watcher: Watcher): void {
   if (watcher.last !== null) push(watcher, watcher.last);
 }
 
-/** A slow reader skips each status that became old while it was slow. */
+/** A slow reader skips statuses that were superseded while it was reading. */
 function push(watcher: Watcher, bytes: Buffer): void {
   if (watcher.ended) return;
   if (watcher.writing) {

@@ -15,21 +15,21 @@ for (const [name, exported] of [cluster, consensus, admin].flatMap((file) => Obj
     if (length === undefined || !(input instanceof BinaryReader)) return decode(input, length);
     const end = input.pos + length;
     const message = decode(input, length);
-    if (input.pos !== end) throw new Malformed(`${name} does not end where it should`, "corrupt");
+    if (input.pos !== end) throw new Malformed(`${name} does not match its declared length`, "corrupt");
     return message;
   };
 }
 
 /**
- * Refuses a message in the middle of its decoding. Two bytes on the wire are enough for an empty message inside a message,
- * which takes a hundred bytes of memory: the bound on bytes alone does not bound the time and memory of decoding.
+ * A reader that aborts decoding after too many tags and lengths. An empty nested message takes two bytes on the wire
+ * but about 100 bytes of memory, so the size limit alone does not bound decoding time and memory.
  */
 export function boundedReader(bytes: Uint8Array): BinaryReader {
   const reader = new BinaryReader(bytes);
   const read = reader.uint32;
   let left: number = EDGE_LIMITS.wireNumbers;
   reader.uint32 = () => {
-    if (left === 0) throw new Malformed(`it has more than ${EDGE_LIMITS.wireNumbers} tags and lengths`, "too_large");
+    if (left === 0) throw new Malformed(`more than ${EDGE_LIMITS.wireNumbers} tags and lengths`, "too_large");
     left -= 1;
     return read.call(reader);
   };

@@ -1,6 +1,6 @@
 /**
- * A message as bytes. gRPC carries bytes only. So a malformed message becomes a sentence at one place, and a status that
- * goes to several watchers is written once.
+ * Encodes and decodes one message type. gRPC is given only bytes, so that malformed messages are reported in one place
+ * and a status is encoded once for all watchers.
  */
 import type { Envelope, ProtocolRange } from "../envelope.js";
 import type * as pb from "../gen/quorate/v1/cluster.js";
@@ -25,7 +25,7 @@ export interface Parcel<T> {
 }
 
 const range = message<ProtocolRange, pb.ProtocolRange>({ min: count, max: count }, ({ min, max }) =>
-  min < 1 || min > max ? `${min} to ${max} is no range` : undefined,
+  min < 1 || min > max ? `${min} to ${max} is not a valid range` : undefined,
 );
 
 const sender = message<NonNullable<Envelope["sender"]>, pb.Sender>({
@@ -43,7 +43,7 @@ const envelope = message<Envelope, pb.Envelope>({
   to: orNull(nodeId),
 });
 
-/** Each request and response has an envelope; its other fields are the body. */
+/** Every request and response has an envelope. The remaining fields form the body. */
 export function codec<T, W extends { envelope: pb.Envelope | undefined }>(
   what: string,
   type: pb.MessageFns<W>,

@@ -1,44 +1,43 @@
 /**
- * The bounds a message from another process must keep. They are wide: a message beyond them is a bug or
- * an attack, never a large cluster. Free text is cut to its bound by the sender, so that a long reason
- * cannot make a whole status unreadable.
+ * Limits for messages from other processes. They are generous: exceeding one indicates a bug or an attack, never a
+ * large cluster. The sender truncates free text, so that a long reason cannot invalidate a whole status.
  */
 export const EDGE_LIMITS = Object.freeze({
-  /** One gRPC message. A ruleset record takes some hundred bytes, so the longest record list fits. */
+  /** Size of one gRPC message. A ruleset record takes a few hundred bytes, so the longest record list fits. */
   messageBytes: 4 * 1024 * 1024,
-  /** Tags and lengths of one message. 4096 records of nine members with two labels each need some 800,000. */
+  /** Tags and lengths in one message. 4096 records of nine members with two labels each need about 800,000. */
   wireNumbers: 1_000_000,
   members: 64,
-  /** All nodes that were ever given up. */
+  /** All nodes that were ever force-removed. */
   givenUp: 1024,
   labels: 32,
   rulesetRecords: 4096,
-  /** Rulesets of one recruitment: the decided one and those proposed after it. */
+  /** Rulesets in effect during a recruitment: the decided one and those proposed after it. */
   obliged: 64,
   ancestors: 65_536,
-  /** Random strings: incarnations, nonces, starts of sidecars. */
+  /** Random strings: incarnations, nonces and sidecar start ids. */
   tokenChars: 64,
   /** Cluster names, label keys and values, host names, versions. */
   nameChars: 255,
-  /** Sentences for people, paths. */
+  /** Human-readable text and paths. */
   textChars: 4096,
-  /** The canonical text of an initial ruleset: every member with its labels. */
+  /** The canonical text of an initial ruleset, which lists every member with its labels. */
   initialChars: 65_536,
-  /** A policy as JSON: 64 parts, each with some nodes or labels. */
+  /** A policy as JSON: 64 parts, each with a few nodes or labels. */
   policyChars: 65_536,
   passwordChars: 1024,
-  /** Calls that are not answered yet. A node has at most a few peers with one call of each kind. */
+  /** Calls awaiting a response. A node normally has a few peers, each with at most one call of each kind. */
   openCalls: 64,
-  /** Settings of one node that wait for a restart: a list for people. */
+  /** Settings of one node that are pending a restart (display only). */
   settings: 64,
-  /** Troubles of one node: a list for people. */
+  /** Problems of one node (display only). */
   troubles: 32,
-  /** Streams to peers that watch this node. */
+  /** Status subscriptions from peers. */
   watchers: 64,
-  /** Agents of poolers that listen to this node. */
+  /** Route subscriptions from pooler agents. */
   poolers: 256,
-  /** So that one host cannot take all of them. */
+  /** Keeps one host from using all pooler subscriptions. */
   poolersPerAddress: 64,
-  /** HTTP/2 streams that one connection may hold open. */
+  /** Concurrent HTTP/2 streams per connection. */
   streamsPerConnection: 64,
 });

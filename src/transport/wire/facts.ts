@@ -1,4 +1,4 @@
-/** What people want to see of a node: no node acts on it. */
+/** Codecs for the informational parts of a node's status. */
 import type { ChangeShown, ElectionPhases, Enforced } from "../../core/messages/informational.js";
 import type { NodeFacts, NodeStatus } from "../../core/messages/nodes.js";
 import type { RejoinFacts, RejoinWork, Trouble } from "../../core/messages/postgres_facts.js";
@@ -55,7 +55,7 @@ const rejoin = message<RejoinFacts, pb.RejoinFacts>({
   work: orNull(work),
 });
 
-const port = checked(count, (value) => (value <= 65_535 ? undefined : `is no port: ${value}`));
+const port = checked(count, (value) => (value <= 65_535 ? undefined : `is not a valid port: ${value}`));
 
 const neverLeads: Kind<false | undefined, boolean> = {
   write: (lead) => lead === false,
@@ -101,7 +101,7 @@ const settingLists = message<Settings, pb.NodeStatus>({
   held: named("heldSettings", firstOf(held, EDGE_LIMITS.settings)),
 });
 
-/** Absent in the core if both lists are empty. */
+/** Undefined in the core if both lists are empty. */
 export const settings: Field<Settings | undefined, pb.NodeStatus> = {
   set: (wire, value = { pending: [], held: [] }) => void Object.assign(wire, settingLists.write(value)),
   get: (wire) => (wire.pendingSettings.length + wire.heldSettings.length === 0 ? undefined : settingLists.read(wire)),

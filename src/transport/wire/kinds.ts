@@ -1,4 +1,4 @@
-/** The kinds of values in messages, each with its validation. */
+/** The value types used in messages, each with its validation. */
 import { isEmptyPosition, type Position, TERM_FIRST, TERM_MAX } from "../../core/log/position.js";
 import { isNodeName } from "../../core/ruleset/node_names.js";
 import type * as pb from "../gen/quorate/v1/cluster.js";
@@ -15,13 +15,13 @@ export const lsn = large;
 const double = unchecked<number>();
 const characters = unchecked<string>();
 
-/** False is absent in the core. */
+/** False is represented as undefined in the core. */
 export const trueOrAbsent: Kind<boolean | undefined, boolean> = {
   write: (value) => value === true,
   read: (wire) => wire || undefined,
 };
 
-/** @param complaint What is wrong with a value, as it follows the name of the field. */
+/** @param complaint Returns the error text that follows the field name, or undefined if the value is valid. */
 export function checked<T>(
   { write, read }: Kind<T>,
   complaint: (value: T) => string | undefined,
@@ -39,25 +39,25 @@ export function checked<T>(
 }
 
 export const nodeId = checked(characters, (value) =>
-  isNodeName(value) ? undefined : `is no node id: ${quoted(value)}`,
+  isNodeName(value) ? undefined : `is not a valid node name: ${quoted(value)}`,
 );
 
 const TOKEN = /^[\x21-\x7e]+$/;
 
-/** A random string: an incarnation, a nonce, the start of a sidecar. */
+/** A random string: an incarnation, a nonce or a sidecar start id. */
 export const token = checked(characters, (value) =>
   value.length <= EDGE_LIMITS.tokenChars && TOKEN.test(value)
     ? undefined
-    : `is not 1 to ${EDGE_LIMITS.tokenChars} printable characters: ${quoted(value)}`,
+    : `must be 1 to ${EDGE_LIMITS.tokenChars} printable characters: ${quoted(value)}`,
 );
 
 const SYSTEM_IDENTIFIER = /^[0-9]{1,20}$/;
 
 export const systemIdentifier = checked(characters, (value) =>
-  SYSTEM_IDENTIFIER.test(value) ? undefined : `is no system identifier: ${quoted(value)}`,
+  SYSTEM_IDENTIFIER.test(value) ? undefined : `is not a valid system identifier: ${quoted(value)}`,
 );
 
-/** Text that means something to programs: it is refused if it is too long, and never cut. */
+/** Machine-readable text, which is rejected if too long and never truncated. */
 export const exact = (most: number): Kind<string> =>
   checked(
     characters,
@@ -69,7 +69,7 @@ export const name = exact(EDGE_LIMITS.nameChars);
 
 export const json = characters;
 
-/** For people. The sender cuts it to its bound, since the receiver would refuse a longer one. */
+/** Human-readable text. The sender truncates it, because the receiver would reject a longer one. */
 const cutTo = (charsMax: number): Kind<string> => ({
   ...exact(charsMax),
   write: (value) => cut(value, charsMax),
@@ -77,21 +77,21 @@ const cutTo = (charsMax: number): Kind<string> => ({
 export const text = cutTo(EDGE_LIMITS.textChars);
 export const word = cutTo(EDGE_LIMITS.nameChars);
 
-/** Never cuts between two surrogates. */
+/** Never splits a surrogate pair. */
 function cut(value: string, charsMax: number): string {
   if (value.length <= charsMax) return value;
   const last = value.charCodeAt(charsMax - 1);
   return value.slice(0, last >= 0xd800 && last <= 0xdbff ? charsMax - 1 : charsMax);
 }
 
-/** A term or timeline, 0 (none) included. */
+/** A term or timeline, including 0 for none. */
 export const term = checked(large, (value) =>
-  value >= 0n && value <= TERM_MAX ? undefined : `${value} is outside 0 to ${TERM_MAX}`,
+  value >= 0n && value <= TERM_MAX ? undefined : `${value} is outside the range 0 to ${TERM_MAX}`,
 );
 
-/** A term that a node can lead under. */
+/** A term that can have a leader. */
 export const leadable = checked(large, (value) =>
-  value >= TERM_FIRST && value <= TERM_MAX ? undefined : `${value} is outside ${TERM_FIRST} to ${TERM_MAX}`,
+  value >= TERM_FIRST && value <= TERM_MAX ? undefined : `${value} is outside the range ${TERM_FIRST} to ${TERM_MAX}`,
 );
 
 export const position = message<Position, pb.Position>({ timeline: term, lsn }, (read) =>
@@ -99,20 +99,20 @@ export const position = message<Position, pb.Position>({ timeline: term, lsn }, 
 );
 
 const amountOf = (what: string): Kind<number> =>
-  checked(double, (value) => (Number.isFinite(value) && value >= 0 ? undefined : `is no ${what}: ${value}`));
+  checked(double, (value) => (Number.isFinite(value) && value >= 0 ? undefined : `is not a valid ${what}: ${value}`));
 
-/** A duration or an instant in ms: a number that a clock can show. */
+/** A duration or timestamp in milliseconds: finite and not negative. */
 export const ms = amountOf("duration");
 export const bytes = amountOf("number of bytes");
 
 export const percentage = checked(double, (value) =>
-  value >= 0 && value <= 100 ? undefined : `is no percentage: ${value}`,
+  value >= 0 && value <= 100 ? undefined : `is not a valid percentage: ${value}`,
 );
 
-/** Longer than any operator waits for a command, and within what a timer can count. */
+/** Longer than any operator waits for a command, and within the range of a timer. */
 const WAIT_MAX_MS = 24 * 3_600_000;
 
-/** How long an operator waits. */
+/** The timeout of an administrative request. */
 export const patience: Kind<number> = { ...ms, read: (wire) => Math.min(ms.read(wire), WAIT_MAX_MS) };
 
 /** The core spells the values of a generated enum in lower case. `UNSPECIFIED` and unknown numbers are rejected. */
@@ -142,7 +142,7 @@ export function wordOf<T extends string>(words: Readonly<Record<T, true>>, compl
   };
 }
 
-/** For error messages: foreign text is quoted and never long. */
+/** Quotes and truncates untrusted text for an error message. */
 function quoted(value: string): string {
   return JSON.stringify(value.length > 60 ? `${value.slice(0, 60)}…` : value);
 }

@@ -1,13 +1,16 @@
 /** `corrupt`: the bytes are not a protobuf message. The other codes are results of validation. */
 export type MalformedCode = "corrupt" | "missing" | "too_large" | "unknown_value" | "invalid";
 
-/** What is wrong with a message of another process. `decoding` turns it into a result: it never leaves this directory. */
+/**
+ * An invalid message from another process. `decoding` converts it into a result, so it is never thrown outside this
+ * directory.
+ */
 export class Malformed extends Error {
   override readonly name = "Malformed";
-  /** The field, as proto/ names it: `.status.rulesets[0].state`. */
+  /** The path of the field, with the names from proto/: `.status.rulesets[0].state`. */
   path = "";
 
-  /** @param complaint What follows the name of the field. It begins with `.` or `:` to follow without a space. */
+  /** @param complaint The text after the field name. No space is inserted if it starts with `.` or `:`. */
   constructor(
     complaint: string,
     readonly code: MalformedCode = "invalid",
@@ -30,7 +33,7 @@ export type Decoded<T> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly code: MalformedCode; readonly field: string; readonly reason: string };
 
-/** Reads a message of another process. Never throws. */
+/** Decodes a message from another process. Never throws. */
 export function decoding<T>(message: string, read: () => T): Decoded<T> {
   try {
     return { ok: true, value: read() };
@@ -40,7 +43,7 @@ export function decoding<T>(message: string, read: () => T): Decoded<T> {
       code,
       path,
       message: complaint,
-    } = error instanceof Malformed ? error : new Malformed(`the bytes are no such message (${cause})`, "corrupt");
+    } = error instanceof Malformed ? error : new Malformed(`could not decode protobuf data (${cause})`, "corrupt");
     const field = path.slice(1);
     const gap = field === "" || /^[.:]/.test(complaint) ? "" : " ";
     return { ok: false, code, field, reason: `malformed ${message}: ${field}${gap}${complaint}` };

@@ -1,4 +1,4 @@
-/** What nodes remember: their own promises, those of others, and leases. */
+/** Codecs for promises, observed promises of other nodes, and leases. */
 import { PROMISES_KEPT } from "../../core/limits.js";
 import type { LeaseAsk, LeaseGrant, LeaseLeft, Move, PromiseMade, Seen } from "../../core/messages/nodes.js";
 import { isPlainName } from "../../core/ruleset/node_names.js";
@@ -37,7 +37,10 @@ export const seen = arranged(
   ({ promise: made, ...rest }) => ({ ...rest, ...made }),
 );
 
-/** Earlier versions reject the whole message for a name that is not plain. Such entries go into `more`, which they skip. */
+/**
+ * Older versions reject the whole message if it has a node name that is not plain. Such entries go into `more`, which
+ * they ignore.
+ */
 function byName<T, V>(kind: Kind<T, V>, nameOf: (value: T) => NodeId) {
   const list = listOf(kind, EDGE_LIMITS.members);
   return <K extends string>(plain: K, more: K): Field<readonly T[], Record<K, V[]>> => ({
@@ -63,5 +66,5 @@ export const leaseGrant = message<LeaseGrant, pb.LeaseGrant>({
 
 const leaseLeft = message<LeaseLeft, pb.LeaseLeft>({ leader: orNull(nodeId), term, ms });
 
-/** One for each leader that a cohort may have had, and one for an unknown one. */
+/** One entry per possible leader, plus one for an unknown leader. */
 export const leases = listOf(leaseLeft, EDGE_LIMITS.members + 1);

@@ -1,4 +1,4 @@
-/** What sidecars say to one another, and the questions of a command line. */
+/** Codecs for messages between sidecars and for CLI queries. */
 
 import type {
   Attempt,
@@ -53,13 +53,13 @@ export interface PeerAddress extends Address {
   readonly id: NodeId;
 }
 
-/** Credentials travel beside the request, and never enter the core. */
+/** Credentials are carried next to the request and never enter the core. */
 export interface Following {
   readonly request: FollowRequest;
   readonly credentials: Credentials | null;
 }
 
-/** A status, and the addresses where its sender reached the nodes that its rulesets name. */
+/** A status, with the addresses at which its sender reached the members of its rulesets. */
 export interface Told {
   readonly status: NodeStatus;
   readonly others: readonly PeerAddress[];
@@ -110,7 +110,7 @@ const answer = message<RecruitAnswer, pb.RecruitAnswer>({
 });
 
 export const recruitResult = codec(
-  "answer to Recruit",
+  "Recruit response",
   pb.RecruitResponse,
   oneOf<RecruitResult, pb.RecruitResponse>("result", {
     answer: when(
@@ -149,7 +149,7 @@ const done = when(
 );
 
 export const promoteResult = codec(
-  "answer to Promote",
+  "Promote response",
   pb.PromoteResponse,
   oneOf<PromoteResult, pb.PromoteResponse>("result", { promoted: done, refusal: refused() }),
 );
@@ -161,7 +161,7 @@ export const catchUpRequest = codec(
 );
 
 export const catchUpResult = codec(
-  "answer to CatchUp",
+  "CatchUp response",
   pb.CatchUpResponse,
   oneOf<CatchUpResult, pb.CatchUpResponse>("result", { caughtUp: done, refusal: refused() }),
 );
@@ -199,7 +199,7 @@ export const followRequest = codec(
 );
 
 export const followResult = codec(
-  "answer to Follow",
+  "Follow response",
   pb.FollowResponse,
   oneOf<FollowResult, pb.FollowResponse>("result", {
     following: when(
@@ -211,17 +211,17 @@ export const followResult = codec(
   }),
 );
 
-/** A name, or an address of either kind. */
+/** A host name, IPv4 address or IPv6 address. */
 const HOST = /^[A-Za-z0-9:][A-Za-z0-9.:%-]{0,252}$/;
 
 const host = checked(exact(EDGE_LIMITS.nameChars), (value) =>
-  HOST.test(value) ? undefined : "is no name or address of a host",
+  HOST.test(value) ? undefined : "is not a valid host name or address",
 );
-const port = checked(count, (value) => (value >= 1 && value <= 65_535 ? undefined : `is no port: ${value}`));
+const port = checked(count, (value) => (value >= 1 && value <= 65_535 ? undefined : `is not a valid port: ${value}`));
 
 const address = message<Address, pb.Address>({ host, port });
 
-/** Where a node that watches can be reached, and which start of its sidecar it is. Null: an earlier version. */
+/** The advertised address and sidecar start id of a subscribing node. Null if an older version did not send them. */
 export interface WatchingNode {
   readonly address: Address | null;
   readonly sidecarStart: string | null;
@@ -243,7 +243,7 @@ const others = listOf(place, EDGE_LIMITS.members);
 
 export const watchUpdate = codec("status", pb.WatchUpdate, message<Told, pb.WatchUpdate>({ status, others }));
 
-/** A message that says nothing but whose it is. */
+/** A message that has only an envelope. */
 export const nothing = <W>(): Message<null, W> =>
   arranged(
     message<object, W>({}),
@@ -258,10 +258,10 @@ const shown = arranged(
 );
 
 export const statusRequest = codec("Status", admin.StatusRequest, nothing());
-export const statusResponse = codec("answer to Status", admin.StatusResponse, shown);
+export const statusResponse = codec("Status response", admin.StatusResponse, shown);
 export const historyRequest = codec("History", admin.HistoryRequest, nothing());
-export const historyResponse = codec("answer to History", admin.HistoryResponse, shown);
+export const historyResponse = codec("History response", admin.HistoryResponse, shown);
 export const configurationRequest = codec("Configuration", admin.ConfigurationRequest, nothing());
-export const configurationResponse = codec("answer to Configuration", admin.ConfigurationResponse, shown);
+export const configurationResponse = codec("Configuration response", admin.ConfigurationResponse, shown);
 export const reportRequest = codec("Report", admin.ReportRequest, nothing());
-export const reportResponse = codec("answer to Report", admin.ReportResponse, shown);
+export const reportResponse = codec("Report response", admin.ReportResponse, shown);

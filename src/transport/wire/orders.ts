@@ -43,7 +43,7 @@ import {
   when,
 } from "./table.js";
 
-/** All of them: the compiler asks for a new one here. */
+/** A record, so that the compiler checks that every code is listed. */
 const CODES: Readonly<Record<OrderRefusalCode, true>> = {
   not_leader: true,
   handover_under_way: true,
@@ -95,7 +95,7 @@ const CODES: Readonly<Record<OrderRefusalCode, true>> = {
 };
 
 const refusalLines = {
-  code: wordOf(CODES, "is none that this version knows"),
+  code: wordOf(CODES, "is not known to this Quorate version"),
   reason: text,
   missing: listOf(nodeId, EDGE_LIMITS.members),
   nextStep: text,
@@ -107,7 +107,7 @@ const handoverRefusal = message<OrderRefusal, pb.HandoverRefused>(refusalLines);
 type Result = { readonly kind: string };
 type Rest<T extends Result, K extends T["kind"]> = Omit<Extract<T, { readonly kind: K }>, "kind">;
 
-/** The result of this kind: its fields are those of the message. */
+/** The result with this `kind`. Its other fields are those of the message. */
 function kind<T extends Result, K extends T["kind"], W>(word: K, fields: Message<Rest<T, K>, W>): Case<T, W> {
   return when<T, Rest<T, K>, W>(
     fields,
@@ -116,7 +116,7 @@ function kind<T extends Result, K extends T["kind"], W>(word: K, fields: Message
   );
 }
 
-/** The message is the value of one field of the result. */
+/** Maps the whole message to one field of the result. */
 const under = <K extends string, T, W>(key: K, inner: Message<T, W>): Message<Readonly<Record<K, T>>, W> =>
   arranged(
     inner,
@@ -130,7 +130,7 @@ const unknown = message<{ readonly reason: string; readonly nextStep: string }, 
 });
 
 export const handoverRequest = codec(
-  "order",
+  "Handover",
   pb.HandoverRequest,
   message<Pick<HandoverRequest, "to" | "deadlineMs" | "cause" | "force">, pb.HandoverRequest>({
     to: orNull(nodeId),
@@ -142,9 +142,12 @@ export const handoverRequest = codec(
 
 type GiveUpOrder = HandoverRequest & { readonly giveUp: GiveUpRequest };
 
-/** A failover that gives up members has a message of its own: an earlier version would ignore a field, and only fail over. */
+/**
+ * A failover with force-removal has its own message, because an older version would ignore an added field and run a
+ * plain failover.
+ */
 export const giveUpRequest = codec(
-  "order to give up nodes",
+  "GiveUp",
   pb.GiveUpRequest,
   arranged(
     message<GiveUpRequest & Pick<HandoverRequest, "deadlineMs" | "cause">, pb.GiveUpRequest>(
@@ -167,7 +170,7 @@ export const giveUpRequest = codec(
 );
 
 export const adoptRequest = codec(
-  "order to adopt a Postgres",
+  "Adopt",
   pb.AdoptRequest,
   message<AdoptRequest, pb.AdoptRequest>({
     dryRun: flag,
@@ -220,29 +223,29 @@ const adoptResult = oneOf<AdoptResult, pb.HandoverResponse>("result", {
   planned: kind("planned", under("plan", adoptionPlan)),
 });
 
-export const adoptResponse = codec("answer to an order", pb.HandoverResponse, adoptResult);
+export const adoptResponse = codec("Adopt response", pb.HandoverResponse, adoptResult);
 
 export const handoverResponse = codec(
-  "answer to an order",
+  "Handover response",
   pb.HandoverResponse,
   arranged(
     adoptResult,
     (result: HandoverResult) => result,
     (read) => {
-      if (read.kind === "planned") throw new Malformed("result is that of a dry run");
+      if (read.kind === "planned") throw new Malformed("result is a dry-run plan");
       return read;
     },
   ),
 );
 
 export const restartRequest = codec(
-  "order to restart",
+  "Restart",
   pb.RestartRequest,
   message<RestartRequest, pb.RestartRequest>({ force: flag, pendingOnly: flag, deadlineMs: patience, cause: text }),
 );
 
 export const restartResponse = codec(
-  "answer to an order to restart",
+  "Restart response",
   pb.RestartResponse,
   oneOf<RestartResult, pb.RestartResponse>("result", {
     done: kind("done", message<Rest<RestartResult, "done">, pb.RestartDone>({ ...leads, handedOver: flag })),
@@ -259,7 +262,7 @@ export const reloadRequest = codec(
 );
 
 export const reloadResponse = codec(
-  "answer to Reload",
+  "Reload response",
   pb.ReloadResponse,
   oneOf<ReloadResult, pb.ReloadResponse>("result", {
     begun: kind("begun", message<Rest<ReloadResult, "begun">, pb.ReloadBegun>({})),
@@ -267,10 +270,10 @@ export const reloadResponse = codec(
   }),
 );
 
-/** What is wrong with the nodes that join and go. */
+/** Returns an error if a node appears twice in `join` and `remove`. */
 function namedTwice({ join, remove }: CohortOrder): string | undefined {
   const named = [...join, ...remove];
-  return new Set(named).size === named.length ? undefined : "join and remove name a node twice";
+  return new Set(named).size === named.length ? undefined : "a node appears twice in join and remove";
 }
 
 export const changeCohortRequest = codec(
@@ -283,7 +286,7 @@ export const changeCohortRequest = codec(
       waitMs: patience,
       cause: text,
     },
-    (order) => (order.join.length + order.remove.length === 0 ? "join and remove name no node" : namedTwice(order)),
+    (order) => (order.join.length + order.remove.length === 0 ? "join and remove are both empty" : namedTwice(order)),
   ),
 );
 
@@ -317,7 +320,7 @@ export const changeRulesRequest = codec(
     },
     (order) => {
       const ids = new Set(order.members.map(({ id }) => id));
-      return ids.size === order.members.length ? namedTwice(order) : "members names a node twice";
+      return ids.size === order.members.length ? namedTwice(order) : "a node appears twice in members";
     },
   ),
 );
@@ -353,7 +356,7 @@ const rulesPlan = arranged(
 );
 
 export const changeCohortResponse = codec(
-  "answer to ChangeCohort",
+  "ChangeCohort response",
   pb.ChangeCohortResponse,
   oneOf<ChangeResult, pb.ChangeCohortResponse>("result", {
     done: kind("done", under("number", rulesetNumber)),
@@ -365,7 +368,7 @@ export const changeCohortResponse = codec(
 );
 
 export const setPauseRequest = codec(
-  "order to pause or resume",
+  "SetPause",
   pb.SetPauseRequest,
   arranged(
     message<{ readonly paused: boolean }, pb.SetPauseRequest>({ paused: flag }),
@@ -375,24 +378,24 @@ export const setPauseRequest = codec(
 );
 
 export const setPauseResponse = codec(
-  "answer to an order to pause or resume",
+  "SetPause response",
   pb.SetPauseResponse,
   message<PauseResult, pb.SetPauseResponse>({ pause }),
 );
 
 export const cancelOrderRequest = codec(
-  "order to take back an order",
+  "CancelOrder",
   pb.CancelOrderRequest,
   message<CancelRequest, pb.CancelOrderRequest>({ cause: orNull(text) }),
 );
 
-/** A change of the rules, a handover and a restart: a node has no more under way. */
+/** A node runs at most a ruleset change, a leader change and a restart at the same time. */
 const ORDERS_MAX = 3;
 
 const cancelled = message<CancelledOrder, pb.CancelledOrder>({ order: text, takenBack: flag, reason: text });
 
 export const cancelOrderResponse = codec(
-  "answer to an order to take back an order",
+  "CancelOrder response",
   pb.CancelOrderResponse,
   message<CancelResult, pb.CancelOrderResponse>({ orders: listOf(cancelled, ORDERS_MAX) }),
 );

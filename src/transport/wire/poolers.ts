@@ -1,4 +1,4 @@
-/** Between a sidecar and the agents of poolers: where clients may go, and whether they are held. */
+/** Codecs for messages between a sidecar and pooler agents: routing updates, and whether clients are paused. */
 import type { PoolerAnswer } from "../../core/messages/poolers.js";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 import type { MovePart, Route } from "../../core/view/route.js";
@@ -9,10 +9,10 @@ import { count, enumOf, flag, ms, term, text, token, word } from "./kinds.js";
 import { nothing } from "./nodes.js";
 import { message, orAbsent, orNull } from "./table.js";
 
-/** An agent, as long as it runs. */
+/** Identifies one run of an agent. */
 export interface PoolerName {
   readonly id: string;
-  /** The host that it runs on, for people. */
+  /** The agent's host name, for display. */
   readonly name: string;
 }
 
@@ -31,7 +31,7 @@ export const routeRequest = codec(
   message<PoolerName, pb.RouteRequest>({ id: token, name: word }),
 );
 export const routeNews = codec(
-  "news of the route",
+  "Route update",
   pb.RouteNews,
   message<Route, pb.RouteNews>({
     state: enumOf(pb.RouteState),
@@ -46,4 +46,4 @@ export const heldRequest = codec(
   pb.HeldRequest,
   message<PoolerSays, pb.HeldRequest>({ id: token, name: word, answer, problems: troubles }),
 );
-export const heldResponse = codec("answer to Held", pb.HeldResponse, nothing());
+export const heldResponse = codec("Held response", pb.HeldResponse, nothing());

@@ -1,4 +1,4 @@
-/** Rulesets, and the histories of timelines. */
+/** Codecs for rulesets and timeline histories. */
 
 import { type History, historyFault } from "../../core/log/history.js";
 import { copiesAlone, type Policy } from "../../core/ruleset/policy.js";
@@ -21,7 +21,7 @@ export const labels: Kind<Labels, pb.Label[]> = {
   read: (wire) => {
     if (wire.length === 0) return UNLABELLED;
     const found = Object.fromEntries(pairs.read(wire).map(({ key, value }) => [key, value]));
-    if (Object.keys(found).length < wire.length) throw new Malformed("names a label twice");
+    if (Object.keys(found).length < wire.length) throw new Malformed("contains a duplicate label");
     return found;
   },
 };
@@ -30,10 +30,10 @@ export const labels: Kind<Labels, pb.Label[]> = {
 export const empty = message<object, object>({});
 
 const copies = checked(count, (wanted) =>
-  wanted >= 1 && wanted <= EDGE_LIMITS.members ? undefined : `wants ${wanted} copies`,
+  wanted >= 1 && wanted <= EDGE_LIMITS.members ? undefined : `is out of range: ${wanted}`,
 );
 
-/** The first versions know the first two kinds alone, and refuse a message with another one. */
+/** The first versions support only the first two cases, and reject a message with any other. */
 export const policy = oneOf<Policy, pb.Policy>(
   "rule",
   {
@@ -52,7 +52,7 @@ export const policy = oneOf<Policy, pb.Policy>(
     ),
     tree: when(exact(EDGE_LIMITS.policyChars), (rule) => JSON.stringify(rule), policyOf),
   },
-  "of a kind known here is missing",
+  "is missing or of an unsupported kind",
 );
 
 function policyOf(json: string): Policy {
@@ -60,7 +60,7 @@ function policyOf(json: string): Policy {
   try {
     value = JSON.parse(json);
   } catch {
-    throw new Malformed("is no JSON");
+    throw new Malformed("is not valid JSON");
   }
   const read = readPolicy(value);
   if (!read.ok) throw new Malformed(`${read.path.map((part) => `.${part}`).join("")}: ${read.message}`);
@@ -80,9 +80,9 @@ export const ruleset = message<Ruleset, pb.Ruleset>(
   { policy, cohort: listOf(member, EDGE_LIMITS.members) },
   ({ cohort }) => {
     if (cohort.length === 0) return ".cohort is empty";
-    // Rulesets are compared member by member in this order, so another order would be another ruleset.
+    // Rulesets are compared member by member, so a different order would be a different ruleset.
     const late = cohort.findIndex(({ id }, i) => i > 0 && (cohort[i - 1]?.id ?? "") >= id);
-    return late === -1 ? undefined : `.cohort: ${cohort[late]?.id} comes after ${cohort[late - 1]?.id}`;
+    return late === -1 ? undefined : `.cohort: not sorted, ${cohort[late]?.id} comes after ${cohort[late - 1]?.id}`;
   },
 );
 
@@ -90,7 +90,7 @@ export const rulesetNumber = message<RulesetNumber, pb.RulesetNumber>({ term, su
 
 const identity = message<NodeIdentity, pb.NodeIdentity>({ id: nodeId, incarnation: token });
 
-/** An empty list says the same as none: nobody was given up. */
+/** An empty list is equivalent to none: no node was force-removed. */
 export const givenUp = orEmpty(listOf(identity, EDGE_LIMITS.givenUp));
 
 const record = message<RulesetRecord, pb.RulesetRecord>(
@@ -114,6 +114,6 @@ export const history = message<History, pb.History>(
   { timeline: leadable, ancestors: listOf(ancestor, EDGE_LIMITS.ancestors) },
   (read) => {
     const fault = historyFault(read);
-    return fault === undefined ? undefined : `is impossible: ${fault}`;
+    return fault === undefined ? undefined : `is invalid: ${fault}`;
   },
 );

@@ -1,4 +1,4 @@
-/** The status of a node. */
+/** Codec for a node's status. */
 import { type Blocked, NEVER_PAUSED, type NodeStatus, type Pause, type WitnessLog } from "../../core/messages/nodes.js";
 import type { Room } from "../../core/messages/postgres_facts.js";
 import { isPlainName } from "../../core/ruleset/node_names.js";
@@ -33,13 +33,13 @@ const blocked = message<Blocked, pb.Blocked>({ code: name, reason: text, missing
 const room = message<Room, pb.Room>({ freeBytes: bytes, lacking: flag });
 
 const changes = checked(large, (value) =>
-  value <= BigInt(Number.MAX_SAFE_INTEGER) ? undefined : `${value} counts no changes`,
+  value <= BigInt(Number.MAX_SAFE_INTEGER) ? undefined : `is out of range: ${value}`,
 );
 
-/** Nobody, before the first order. */
+/** Empty before the first pause or resume request. */
 const somebody: Kind<string> = { ...nodeId, read: (wire) => (wire === "" ? "" : nodeId.read(wire)) };
 
-/** The name of who took the order stands in `more_by` if earlier versions would refuse it. */
+/** The name of the node that received the request goes into `more_by` if older versions would reject it. */
 export const pause = arranged(
   message<pb.Pause, pb.Pause>({ paused: flag, number: changes, by: somebody, moreBy: somebody }),
   ({ paused, number, by }: Pause) => {
@@ -80,7 +80,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   promises,
   seen: allSeen,
   backWithinMs: named("awayMs", ms),
-  // Versions without these orders send none.
+  // Versions without pause and resume do not send this field.
   pause: { ...pause, read: (wire) => (wire === undefined ? NEVER_PAUSED : pause.read(wire)) },
   awaitsMs: ms,
   change: orNull(change),

@@ -27,7 +27,7 @@ export interface Field<T, W> {
 /** A Kind is enough where the field has the same name in both types. */
 type Table<T, W> = { readonly [K in keyof T]-?: Field<T[K], W> | (K extends keyof W ? Kind<T[K], W[K]> : never) };
 
-/** A field that has another name in proto/ than in the core. */
+/** A field whose name in proto/ differs from its name in the core. */
 export function named<T, W, K extends keyof W & string>(key: K, { write, read }: Kind<T, W[K]>): Field<T, W> {
   const path = snakeCase(key);
   return {
@@ -56,7 +56,7 @@ export const listOf = <T, W>({ write, read }: Kind<T, W>, most: number): Kind<re
   read: (wire) => (wire.length === 0 ? NONE : bounded(wire, most).map((one, index) => within(index, read, one))),
 });
 
-/** An empty list is absent in the core. */
+/** An empty list is represented as undefined in the core. */
 export const orEmpty = <T, W>({ write, read }: Kind<readonly T[], W[]>): Kind<readonly T[] | undefined, W[]> => ({
   write: (values = NONE) => write(values),
   read: (wire) => (wire.length === 0 ? undefined : read(wire)),
@@ -73,7 +73,7 @@ export function bounded<T>(values: readonly T[], most: number): readonly T[] {
   throw new Malformed(`has ${values.length} entries, at most ${most} are allowed`, "too_large");
 }
 
-/** @param fault Describes fields that are inconsistent with each other. */
+/** @param fault Returns an error if the fields are inconsistent with each other. */
 export function message<T extends object, W>(
   table: Table<T, W>,
   fault: (value: T) => string | undefined = () => undefined,
@@ -117,7 +117,7 @@ export const arranged = <T, F, W>(
 
 /** One case of a `oneof`. */
 export interface Case<T, W> {
-  /** Undefined: the value belongs to another case. */
+  /** Returns undefined if the value belongs to another case. */
   readonly write: (value: T) => W | undefined;
   readonly read: (wire: W) => T;
 }
@@ -149,7 +149,7 @@ export function oneOf<T, W>(
         const value = write(core);
         if (value !== undefined) return { [key]: { $case, value } } as W;
       }
-      throw new Error(`no case for ${JSON.stringify(core)}`);
+      throw new Error(`no oneof case matches ${JSON.stringify(core)}`);
     },
     read: (wire) => {
       const chosen = required(wire)[key] as Chosen | undefined;
