@@ -3,7 +3,7 @@ import { type Node, SUPERUSER } from "./replication_node.js";
 
 export const FOLLOWERS_ROLE = "quorate_replication";
 
-/** How the sidecar of this node would look at its Postgres before the adoption. */
+/** The options with which this node's sidecar would inspect its server before an adoption. */
 export function optionsOf({ cluster, id, dataDir, home, port }: Node): AdoptionOptions {
   const { binaries, user } = cluster;
   const hba = { superuser: SUPERUSER, replicationUser: FOLLOWERS_ROLE };

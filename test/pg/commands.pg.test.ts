@@ -15,7 +15,7 @@ import { errorCode } from "../cli/cli_run.js";
 import { testingPostgres } from "./cluster/binaries.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 
-/** Small commands, typed as people do, on a real cluster. */
+/** Runs the smaller commands on a real cluster. */
 
 const COMMAND = join(import.meta.dirname, "..", "..", "bin", "quorate.js");
 
@@ -33,7 +33,7 @@ async function quorate(...args: string[]): Promise<string> {
   return stdout;
 }
 
-/** The JSON of a command that must exit with "refused". */
+/** Runs a command that must exit with "refused", and returns the refusal from its JSON output. */
 async function refusalOf(...args: string[]): Promise<unknown> {
   const failed = await quorate(...args, "-o", "json").then(
     (stdout) => ({ code: 0, stdout }),
@@ -43,7 +43,9 @@ async function refusalOf(...args: string[]): Promise<unknown> {
   return JSON.parse(failed.stdout).refusal;
 }
 
-/** Its exit code says as well that the cluster is degraded, as it is while a former leader starts again. */
+/**
+ * Ignores the exit code, which is nonzero while the cluster is degraded, for example while a former leader restarts.
+ */
 async function statusNow(): Promise<z.output<typeof statusShape>> {
   const told = await quorate("status", "-o", "json").catch((error: { stdout: string }) => error.stdout);
   return statusShape.parse(JSON.parse(told));
@@ -58,7 +60,7 @@ async function followerNow(): Promise<string> {
   return cluster.nodes.find(({ id }) => id !== leader)?.id ?? "";
 }
 
-test("uri names all nodes", async () => {
+test("uri lists all nodes", async () => {
   const hosts = cluster.nodes.map(({ host, port }) => `${host}:${port}`).join(",");
   expect(await quorate("uri")).toBe(`postgresql://postgres@${hosts}/postgres?target_session_attrs=read-write\n`);
 });
@@ -72,7 +74,7 @@ test("psql connects as the superuser", async ({ skip }) => {
   expect(await quorate("psql", "--node", await followerNow(), "--", ...query)).toBe("postgres|t|postgres\n");
 });
 
-/** What the command uses of systemctl, for one sidecar. Tests run without systemd. */
+/** Installs a fake systemctl for one sidecar, because the tests run without systemd. */
 async function playSystemd(node: string): Promise<void> {
   const home = dirname(cluster.config);
   const lock = JSON.parse(await readFile(join(home, node, "state", "quorate.lock"), "utf8")) as { pid: number };
@@ -92,12 +94,12 @@ async function playSystemd(node: string): Promise<void> {
   await writeFile(join(home, "programs", "systemctl"), script, { mode: 0o755 });
 }
 
-test("reinit copies a follower anew, and refuses the leader; a callback is told when that node leads", async () => {
+test("reinit reclones a follower and refuses the leader; the role callback runs on promotion", async () => {
   const node = await followerNow();
   const pgdata = join(dirname(cluster.config), node, "pgdata");
   await playSystemd(node);
   const told = join(dirname(cluster.config), "roles");
-  // The sidecar that reinit starts reads the file anew.
+  // reinit restarts the sidecar, which then rereads the configuration.
   await appendFile(cluster.config, `callbacks: { on_role_change: 'echo >>${told}', on_stop: 'echo >>${told}.stop' }\n`);
   for (const file of [told, `${told}.stop`]) {
     await writeFile(file, "", { mode: 0o666 });
@@ -118,7 +120,7 @@ test("reinit copies a follower anew, and refuses the leader; a callback is told 
   await expect.poll(roles, { timeout: HEAL_MS }).toBe("on_role_change replica test\non_role_change primary test\n");
 });
 
-test("a leader in maintenance hands over and does not lead, until the end", async () => {
+test("maintenance switches over from the leader and keeps the node ineligible until --end", async () => {
   const node = await leaderNow();
   const maintenance = async (...more: string[]) =>
     JSON.parse(await quorate("maintenance", node, ...more, "-o", "json"));
@@ -132,7 +134,7 @@ test("a leader in maintenance hands over and does not lead, until the end", asyn
   expect(await leaderNow()).toBe(node);
 });
 
-test("reload puts a changed file in force while Postgres runs on, and names what waits", async () => {
+test("reload applies a changed configuration without a restart and lists pending settings", async () => {
   const leader = await leaderNow();
   const setting = async (name: string) => {
     const client = new pg.Client(cluster.uri);
@@ -154,12 +156,12 @@ test("reload puts a changed file in force while Postgres runs on, and names what
   const told = reloadShape.parse(JSON.parse(await quorate("reload", "--node", leader, "-o", "json")));
   expect(told).toMatchObject({ ok: true, leader, postgres_restarted: false, pending: [{ name: "max_connections" }] });
   expect(await setting("work_mem")).toBe("9MB");
-  // The next sidecar of a leader tells the callback the same role, and no other one in between.
+  // After a sidecar restart on the leader, the callback receives the same role, with no other role in between.
   const roles = () => readFile(join(dirname(cluster.config), "roles"), "utf8");
   await expect.poll(roles, { timeout: HEAL_MS }).toMatch(/replica test\n.*primary test\n.*primary test\n$/);
   const pid = Number(await readFile(join(dirname(cluster.config), "programs", "pid"), "utf8"));
   const stops = async () => (await readFile(join(dirname(cluster.config), "roles.stop"), "utf8")).split("\n");
-  // Each handover of this node was a stop as well.
+  // Each switchover away from this node also ran on_stop.
   const before = (await stops()).length;
   process.kill(pid, "SIGINT");
   await expect

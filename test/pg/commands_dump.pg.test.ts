@@ -1,6 +1,6 @@
 /**
- * A dump of all databases sets the superuser's password in its first lines, and then connects anew: what
- * docs/security/roles.md#restoring-a-dump says, typed on a real cluster that asks for passwords.
+ * The output of pg_dumpall changes the superuser's password and then reconnects. Tests the procedure in
+ * docs/security/roles.md#restoring-a-dump on a real cluster with password authentication.
  */
 
 import { spawn } from "node:child_process";
@@ -17,9 +17,9 @@ import { clusterBinaries } from "./cluster/binaries.js";
 
 const COMMAND = join(import.meta.dirname, "..", "..", "bin", "quorate.js");
 const { binDir } = await clusterBinaries();
-/** Only the distribution has psql and pg_dumpall. */
+/** The npm package has no psql or pg_dumpall. */
 const HAS_PROGRAMS = existsSync(join(binDir, "pg_dumpall"));
-/** These are in every cluster, and keep what the sidecars need. */
+/** These roles exist in every cluster, and keep the attributes that the sidecars need. */
 const EXPECTED = /ERROR: {2}role "(postgres|quorate_\w+)" already exists/;
 
 let cluster: TestCluster;
@@ -75,7 +75,7 @@ async function load(file: string, text: string): Promise<void> {
   expect(errors).toEqual([]);
 }
 
-test("a dump with another password of the superuser is loaded whole, and people get in", async ({ skip }) => {
+test("a dump with a different superuser password restores completely, and logins still work", async ({ skip }) => {
   skip(!HAS_PROGRAMS, "this PostgreSQL has no psql and pg_dumpall");
   const password = (await quorate("password", "--node", "n1")).stdout.trim();
   await sql("create role shop_app login");

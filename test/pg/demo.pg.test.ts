@@ -12,37 +12,34 @@ import { listDemoProcesses } from "../../src/local_cluster/processes.js";
 import { binaries } from "./harness/instance.js";
 
 const CASES = [
-  // The smoke test kills the postmaster.
+  // The smoke test covers the postmaster fault.
   ...FAULTS.filter((fault) => fault !== "postmaster").map((fault) => [fault, "majority", 3] as const),
   ["zone", { spread: "zone", at_least: 2 }, 4] as const,
 ];
 
-/** The whole demo on real sidecars (those of `dist`), once for each fault. */
-test.each(CASES)(
-  "a demo whose leader's %s is killed loses nothing and leaves nothing",
-  async (fault, policy, count) => {
-    const home = await makeHome(undefined);
-    // Also after a failure in the middle.
-    onTestFinished(async () => {
-      await endDemo(home);
-    });
-    const nodes = planNodes(home, count, await freePorts(portsNeeded(count)), policy);
-    const binDir = binaries.binDir;
-    const plan = { cluster: "demo", nodes, policy, settings: SMALL, binDir, password: null } as const;
-    const lines: string[] = [];
-    const progress = new Progress({ write: (text) => lines.push(text) }, false);
-    const stage = { home, plan, fault, progress, signal: new AbortController().signal };
-    const report = blankReport(stage);
-    await play(stage, report).catch((error: unknown) => {
-      throw new Error(lines.join(""), { cause: error });
-    });
-    demoShape.parse(report);
-    expect(report.ok).toBe(true);
-    expect(report.failover?.fault).toBe(fault);
-    expect(report.verify).toMatchObject({ lost: 0, duplicated: 0, phantom: 0 });
-    expect(report.writer.acked).toBeGreaterThan(0);
-    expect(await endDemo(home)).toEqual([]);
-    expect(listDemoProcesses(home)).toEqual([]);
-    await expect(stat(home.dir)).rejects.toThrow(/ENOENT/);
-  },
-);
+/** Runs the whole demo with the sidecars from `dist`, once for each fault. */
+test.each(CASES)("the demo loses no row and cleans up when the leader's %s is killed", async (fault, policy, count) => {
+  const home = await makeHome(undefined);
+  // Clean up even if the test fails partway.
+  onTestFinished(async () => {
+    await endDemo(home);
+  });
+  const nodes = planNodes(home, count, await freePorts(portsNeeded(count)), policy);
+  const binDir = binaries.binDir;
+  const plan = { cluster: "demo", nodes, policy, settings: SMALL, binDir, password: null } as const;
+  const lines: string[] = [];
+  const progress = new Progress({ write: (text) => lines.push(text) }, false);
+  const stage = { home, plan, fault, progress, signal: new AbortController().signal };
+  const report = blankReport(stage);
+  await play(stage, report).catch((error: unknown) => {
+    throw new Error(lines.join(""), { cause: error });
+  });
+  demoShape.parse(report);
+  expect(report.ok).toBe(true);
+  expect(report.failover?.fault).toBe(fault);
+  expect(report.verify).toMatchObject({ lost: 0, duplicated: 0, phantom: 0 });
+  expect(report.writer.acked).toBeGreaterThan(0);
+  expect(await endDemo(home)).toEqual([]);
+  expect(listDemoProcesses(home)).toEqual([]);
+  await expect(stat(home.dir)).rejects.toThrow(/ENOENT/);
+});

@@ -13,7 +13,7 @@ import { tempDir } from "../temp_dir.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { waitFor } from "./cluster/waiting.js";
 
-/** The command `quorate feed`, and the programs of docs/connecting/cdc.md, as processes of their own. */
+/** Runs `quorate feed` and the examples from docs/connecting/cdc.md as separate processes. */
 
 const ROOT = join(import.meta.dirname, "..", "..");
 const DEADLINE_MS = 180_000;
@@ -56,17 +56,17 @@ function started(child: ChildProcess): { readonly child: ChildProcess; stderr():
   return { child, stderr: () => stderr };
 }
 
-/** The program of the page with this word behind its language. */
+/** Runs the example whose code fence has this name after the language. */
 async function example(name: string, environment: Readonly<Record<string, string>>) {
   const page = await readFile(join(ROOT, "docs", "connecting", "cdc.md"), "utf8");
   const program = new RegExp(`\`\`\`js ${name}\\n(.*?)\`\`\``, "s").exec(page)?.[1] ?? "";
   expect(program).toContain("quorate/feed");
   const env = { ...process.env, ...environment };
-  // The package finds itself by its own name.
+  // In the repository root, the package resolves its own name.
   return started(spawn(process.execPath, ["--input-type=module", "-e", program], { cwd: ROOT, env }));
 }
 
-test("the command goes on where it stopped, in a file whose lines have the documented shape", {
+test("the command resumes where it stopped and writes lines in the documented format", {
   tags: ["gate"],
 }, async () => {
   await ask(
@@ -107,7 +107,7 @@ test("the command goes on where it stopped, in a file whose lines have the docum
   expect(third.stderr()).toContain("--snapshot");
 });
 
-test("on a host of the cluster a role logs in that reads all tables; if it may not, the superuser does", async () => {
+test("on a cluster host, the command logs in as quorate_feed and falls back to the superuser", async () => {
   await ask(
     cluster.uri,
     "create table own (id int primary key)",
@@ -116,7 +116,7 @@ test("on a host of the cluster a role logs in that reads all tables; if it may n
     "insert into own values (1)",
   );
   const role = "select rolsuper::text from pg_roles where rolname = 'quorate_feed' and rolcanlogin";
-  await waitFor("the role", DEADLINE_MS, async () => (await ask(cluster.uri, role)) === "false");
+  await waitFor("role quorate_feed to be created", DEADLINE_MS, async () => (await ask(cluster.uri, role)) === "false");
   const whoReads = async (start: string) => {
     const command = [join(ROOT, "dist", "main.js"), "feed", "own", "-c", cluster.config, "--ack", "written", start];
     const { PGPASSWORD: _, ...env } = process.env;
@@ -127,7 +127,7 @@ test("on a host of the cluster a role logs in that reads all tables; if it may n
     });
     const user = "select usename from pg_stat_replication where application_name = 'own' and state = 'streaming'";
     await waitFor(
-      () => `its slot: ${stderr()}`,
+      () => `the feed to start streaming: ${stderr()}`,
       DEADLINE_MS,
       async () => (await ask(cluster.uri, user)) !== null,
     );
@@ -142,7 +142,7 @@ test("on a host of the cluster a role logs in that reads all tables; if it may n
   await ask(cluster.uri, "alter role quorate_feed login");
 });
 
-test("the mirror of the page is killed and started again, and equals the table", async () => {
+test("the documented mirror example matches the table after being killed and restarted", async () => {
   const create = "create table orders (id int primary key, item text, price numeric)";
   const customers = "create table customers (id int primary key)";
   await ask(cluster.uri, "create database mirror", create, customers, "insert into customers values (1)");
@@ -155,7 +155,7 @@ test("the mirror of the page is killed and started again, and equals the table",
 
   await ask(cluster.uri, "insert into orders select i, 'item ' || i, i / 7.0 from generate_series(1, 100) i");
   const first = await example("mirror", environment);
-  await waitFor(() => `the copy of the table: ${first.stderr()}`, DEADLINE_MS, equal);
+  await waitFor(() => `the initial snapshot: ${first.stderr()}`, DEADLINE_MS, equal);
   await ask(cluster.uri, "update orders set id = id + 1000 where id < 10", "delete from orders where id = 50");
   await waitFor(() => `the changes: ${first.stderr()}`, DEADLINE_MS, equal);
   first.child.kill("SIGKILL");
@@ -166,17 +166,17 @@ test("the mirror of the page is killed and started again, and equals the table",
   await once(second.child, "exit");
 
   const idle = "select count(*) from pg_replication_slots where slot_name = 'mirror' and not active";
-  await waitFor("its slot", DEADLINE_MS, async () => (await ask(cluster.uri, idle)) === "1");
+  await waitFor("the slot to become inactive", DEADLINE_MS, async () => (await ask(cluster.uri, idle)) === "1");
   await ask(cluster.uri, "select pg_drop_replication_slot('mirror')", "insert into orders values (-1, 'unseen', 0)");
   const third = await example("mirror", environment);
   expect(await once(third.child, "exit")).toEqual([1, null]);
   expect(third.stderr()).toContain("place_lost");
   const fourth = await example("mirror", environment);
-  await waitFor(() => `the second copy: ${fourth.stderr()}`, DEADLINE_MS, equal);
+  await waitFor(() => `the second snapshot: ${fourth.stderr()}`, DEADLINE_MS, equal);
   fourth.child.kill("SIGKILL");
 });
 
-test("the cache of the page shows a new row as soon as it is durable", async () => {
+test("the documented cache example returns a new row as soon as it is durable", async () => {
   const [port = 0] = await freePorts(1);
   await ask(cluster.uri, "insert into orders values (7777, 'old', 1)");
   const cache = await example("cache", { SOURCE: cluster.nodesUri, DATABASE: cluster.uri, PORT: String(port) });
@@ -190,7 +190,7 @@ test("the cache of the page shows a new row as soon as it is durable", async () 
     async () => (await item()) === "old",
   );
   const active = "select count(*) from pg_replication_slots where slot_name = 'cache' and active";
-  await waitFor("its feed", DEADLINE_MS, async () => (await ask(cluster.uri, active)) === "1");
+  await waitFor("the cache's slot to become active", DEADLINE_MS, async () => (await ask(cluster.uri, active)) === "1");
   const changes = {
     new: "update orders set item = 'new' where id = 7777",
     none: "delete from orders where id = 7777",
@@ -207,7 +207,7 @@ test("the cache of the page shows a new row as soon as it is durable", async () 
   expect(cache.child.exitCode).toBeNull();
 });
 
-test("what a reader has to put right is named, with the next step", async () => {
+test("errors that the user must fix are reported with a hint", async () => {
   await ask(
     cluster.uri,
     "create table closed (id int primary key)",
@@ -219,7 +219,7 @@ test("what a reader has to put right is named, with the next step", async () => 
     const { PGPASSWORD: _, ...env } = process.env;
     const { child, stderr } = started(spawn(process.execPath, command, { env, stdio: ["ignore", "ignore", "pipe"] }));
     const [code] = await once(child, "close");
-    // Of the password in --uri.
+    // Strip the warning about the password in --uri.
     return `${code} ${stderr().replace(/^warning: .*\n/, "")}`;
   };
   const as = (login: string) => cluster.nodesUri.replace(/\/\/.*?@/, `//${login}@`);
@@ -238,15 +238,19 @@ test("what a reader has to put right is named, with the next step", async () => 
   onTestFinished(() => other.end());
   await other.query("CREATE_REPLICATION_SLOT closed LOGICAL pgoutput");
   const stream = "START_REPLICATION SLOT closed LOGICAL 0/0 (proto_version '1', publication_names 'closed')";
-  // It streams until the test ends its connection.
+  // This streams until the test closes the connection.
   other.query(stream).catch(() => undefined);
   const active = "select count(*) from pg_replication_slots where slot_name = 'closed' and active";
-  await waitFor("the other consumer", DEADLINE_MS, async () => (await ask(cluster.uri, active)) === "1");
+  await waitFor(
+    "the other consumer to acquire the slot",
+    DEADLINE_MS,
+    async () => (await ask(cluster.uri, active)) === "1",
+  );
   const pid = await ask(cluster.uri, "select active_pid from pg_replication_slots where slot_name = 'closed'");
   expect(await run(cluster.nodesUri, "closed", "--snapshot")).toMatch(new RegExp(`^1 .*closed.* ${pid}\\b`));
 });
 
-test("a publication that was made anew ends the feed, which would lack the changes in between", async () => {
+test("recreating the publication ends the feed, because changes in between would be missing", async () => {
   await ask(cluster.uri, "create table remade (id int primary key)", "create publication remade for table remade");
   const seen: unknown[] = [];
   const stop = new AbortController();
@@ -264,13 +268,13 @@ test("a publication that was made anew ends the feed, which would lack the chang
       transaction.ack();
     }
   })();
-  // It may end before the last statement does.
+  // The feed may fail before the last statement returns.
   over.catch(() => undefined);
   const active = "select count(*) from pg_replication_slots where slot_name = 'remade' and active";
-  await waitFor("the feed to read", DEADLINE_MS, async () => (await ask(cluster.uri, active)) === "1");
+  await waitFor("the feed to start streaming", DEADLINE_MS, async () => (await ask(cluster.uri, active)) === "1");
   await ask(cluster.uri, "insert into remade values (1)");
   await waitFor("the first row", DEADLINE_MS, async () => seen.length === 1);
-  // Each is a transaction of its own.
+  // Each statement is a separate transaction.
   const remake = [
     "drop publication remade",
     "insert into remade values (2)",
@@ -284,10 +288,10 @@ test("a publication that was made anew ends the feed, which would lack the chang
   expect(seen).toEqual(["1"]);
 });
 
-test("a copy of the tables ends with its signal, with its slot, and when the leader hangs", async () => {
+test("a snapshot is aborted by its signal, by the loss of its slot, and by a frozen leader", async () => {
   await ask(
     cluster.uri,
-    // More than the sockets between them hold.
+    // More data than the socket buffers hold.
     "create table many (id int primary key, filler text)",
     "create publication many for table many",
     "insert into many select i, repeat('x', 1000) from generate_series(1, 30000) i",
@@ -303,12 +307,12 @@ test("a copy of the tables ends with its signal, with its slot, and when the lea
   };
   const stop = new AbortController();
   await expect(copy(() => stop.abort(), stop.signal)).rejects.toMatchObject({ name: "AbortError" });
-  // As the checkpointer does once the log has outgrown the slot.
+  // The checkpointer does this when the slot exceeds the WAL retention limit.
   const endSlot = "select pg_terminate_backend(active_pid) from pg_replication_slots where slot_name = 'many_snapshot'";
   const gone = { code: "place_lost", message: expect.stringContaining("rejoin.keep_wal") };
   const reading = copy(() => ask(cluster.uri, endSlot));
   await expect(reading).rejects.toMatchObject(gone);
-  // The rows are read, and their consumer takes its time.
+  // All rows have been read, but the consumer has not acknowledged them yet.
   const waiting = async () => {
     const options = { uri: cluster.nodesUri, publication: "many", slot: "many", start: "snapshot" } as const;
     for await (const { changes } of feed(options)) {

@@ -7,12 +7,12 @@ import { ADOPTION_FACTS, type AdoptionFactsRow } from "../../src/postgres/sql/ad
 import { binaries, Instance, SUPERUSER } from "./harness/instance.js";
 
 const LIMITS = ["statement_timeout", "lock_timeout", "idle_session_timeout"];
-/** No follower is there to wait for either. */
+/** Disables the timeouts, and synchronous commit because there is no follower. */
 const UNLIMITED = ["synchronous_commit=local", ...LIMITS.map((limit) => `${limit}=0`)]
   .map((set) => `-c ${set}`)
   .join(" ");
 
-/** What people set for a role, a database or the server must not change what our sessions find out. */
+/** Settings of a role, a database or the server must not affect Quorate's own sessions. */
 describe("sessions on PostgreSQL", () => {
   let instance: Instance;
   let uri: string;
@@ -34,7 +34,7 @@ describe("sessions on PostgreSQL", () => {
     return client;
   }
 
-  it("those of a feed hear of cancelled waits, and may keep a transaction open, whatever the role's settings say", async () => {
+  it("feed sessions receive warnings and have no transaction timeout, despite role settings", async () => {
     const settings = ["client_min_messages = error", "wal_sender_timeout = '10min'"];
     if (binaries.major >= 17) settings.push("transaction_timeout = '5s'");
     for (const setting of settings) await query(`alter role ${SUPERUSER} set ${setting}`);
@@ -48,7 +48,7 @@ describe("sessions on PostgreSQL", () => {
     }
   });
 
-  it("that of a follower on the leader obeys no limit of a database", async () => {
+  it("a follower's session on the leader ignores the timeouts set for the database", async () => {
     for (const limit of LIMITS) await query(`alter database postgres set ${limit} = 1`);
     const { host, port } = await query("reset all");
     const passwords = { superuserPassword: "", replicationPassword: "" };
@@ -59,7 +59,7 @@ describe("sessions on PostgreSQL", () => {
     for (const limit of LIMITS) await query(`alter database postgres reset ${limit}`);
   });
 
-  it("a standby whose name a person chose is no manager of an old cluster, and a manager's own session is", async () => {
+  it("a Patroni session is detected as a previous manager, but a similar application name is not", async () => {
     const facts = async () => {
       const { rows } = await (await query("select 1")).query<AdoptionFactsRow>(ADOPTION_FACTS, ["quorate"]);
       return rows[0]?.manager;

@@ -9,8 +9,8 @@ import { refusedUpdates } from "../../src/feed/place.js";
 import { rowsOf } from "../../src/feed/snapshot.js";
 import { binaries, Instance, SUPERUSER } from "./harness/instance.js";
 
-/** The copy of the tables with which a feed begins, as a superuser makes it: the owners of the tables are nobody's friends. */
-describe("a copy from PostgreSQL", () => {
+/** The initial snapshot of a feed, taken by a superuser. Table owners are untrusted. */
+describe("the initial snapshot of a feed", () => {
   let instance: Instance;
   let connect: (user?: string) => Promise<pg.Client>;
   let owner: pg.Client;
@@ -33,7 +33,7 @@ describe("a copy from PostgreSQL", () => {
     };
     owner = await connect();
     await owner.query("set session authorization mallory");
-    // The planner runs an immutable function with constant arguments, whose ever the query is.
+    // The planner evaluates an immutable function with constant arguments, regardless of who runs the query.
     await owner.query(`create function theirs(int) returns int immutable language plpgsql as $$
       begin
         if current_user <> 'mallory' then raise exception 'code of mallory runs as %', current_user; end if;
@@ -52,7 +52,7 @@ describe("a copy from PostgreSQL", () => {
       publications,
       new AbortController().signal,
     );
-    // The session can be used further.
+    // The session must still be usable.
     expect((await session.query("select 1 as one")).rows).toEqual([{ one: "1" }]);
   }
   const valuesOf = async (publication: string) => {
@@ -61,7 +61,7 @@ describe("a copy from PostgreSQL", () => {
     return values;
   };
 
-  it("names the tables whose updates Postgres refuses because they are published", async () => {
+  it("reports published tables that reject updates for lack of a replica identity", async () => {
     const session = await connect();
     await owner.query(
       "create table keyless (n int); create table keyed (n int primary key); insert into keyless values (1)",
@@ -77,7 +77,7 @@ describe("a copy from PostgreSQL", () => {
     await session.query("drop publication updates");
   });
 
-  it("runs no function of a table's owner", async () => {
+  it("runs no function of a table owner", async () => {
     await owner.query(`create table trap (id int primary key, kind text, check (id > theirs(0)));
       create index on trap ((id + theirs(1)));
       insert into trap values (1, 'a'), (2, 'b');
@@ -96,7 +96,7 @@ describe("a copy from PostgreSQL", () => {
     expect(await valuesOf("parts")).toEqual([["3", "c"]]);
   });
 
-  it("ends when a view takes the place of a table meanwhile", async () => {
+  it("fails if a table is concurrently replaced by a view", async () => {
     await owner.query(`create table first (id int primary key); insert into first values (1);
       create table second (id int primary key);
       create publication two for table first, second`);
@@ -107,7 +107,7 @@ describe("a copy from PostgreSQL", () => {
     await expect(rows.next()).rejects.toMatchObject({ code: "refused", message: expect.stringContaining("view") });
   });
 
-  it("has each value as Postgres writes it, and the rows that the filters let through", async () => {
+  it("returns values in PostgreSQL's text format and applies row filters", async () => {
     const odd = "tab\t, line\n, return\r, \\N, \\, and \u{1f600}";
     await owner.query(`create type mood as enum ('glad');
       create table "all Kinds" (id int primary key, odd text, "No" numeric(9, 2), day date, fixed char(4), list int[], mood mood,
@@ -129,7 +129,7 @@ describe("a copy from PostgreSQL", () => {
     expect(await valuesOf("never")).toEqual([]);
   });
 
-  it("has generated columns that are published", async ({ skip }) => {
+  it("includes published generated columns", async ({ skip }) => {
     skip(binaries.major < 18, "requires PostgreSQL 18");
     await owner.query(`create table made (id int primary key, twice int generated always as (id * 2) stored);
       insert into made values (1), (2);
@@ -137,7 +137,7 @@ describe("a copy from PostgreSQL", () => {
     expect(await valuesOf("made")).toEqual([["2", "4"]]);
   });
 
-  it("can be left unread", async () => {
+  it("can be abandoned before all rows are read", async () => {
     await owner.query(`create table long (id int primary key, filler text);
       insert into long select i, repeat('x', 1000) from generate_series(1, 50000) i;
       create publication long for table long`);

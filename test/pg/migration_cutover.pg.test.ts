@@ -35,7 +35,7 @@ async function session(server: OldSide, user = "postgres"): Promise<Client> {
 
 describe("a cutover", () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
-  test("refreshes materialized views as their owner and with the application's settings, in both directions", async () => {
+  test("refreshes materialized views as their owner with the application's settings, in both directions", async () => {
     const pair = await MigrationPair.begin();
     await pair.run(
       "alter database shop set timezone = 'America/New_York'",
@@ -52,7 +52,7 @@ describe("a cutover", () => {
     expect(await pair.source.ask("table daily", "shop")).toBe("28.02.2026 guest");
   });
 
-  test("terminates a replication connection that runs SQL, and rejects the writes of a new one", async () => {
+  test("terminates a replication connection that runs SQL, and rejects writes from a new one", async () => {
     const pair = await MigrationPair.begin();
     await pair.run(ORDERS, "alter role guest replication");
     await pair.follow();
@@ -74,7 +74,7 @@ describe("a cutover", () => {
     expect(await pair.source.ask("select count(*) from orders", "shop")).toBe("1");
   });
 
-  test("leaves the cluster that does not serve read-only despite BEGIN READ WRITE, and no trigger on the other", async () => {
+  test("keeps the inactive cluster read-only despite BEGIN READ WRITE, with no trigger on the active one", async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;
     await pair.run(
@@ -102,9 +102,9 @@ describe("a cutover", () => {
     await overriding.query("set default_transaction_read_only = off");
     await expect(overriding.query("insert into orders values (2)")).rejects.toMatchObject(READ_ONLY);
 
-    // This table can get its trigger only during the write pause.
+    // The open transaction delays this table's trigger until writes are paused.
     await (await session(source)).query("begin; insert into busy values (1)");
-    // Runs as soon as the other cluster has opened, before any cleanup.
+    // Runs as soon as the other cluster accepts writes, before any cleanup.
     const blockedAtOnce = (server: OldSide, role: string, ...more: string[]) => ({
       settleLeaders: () => expectBlocked(server, role, ...more),
     });
@@ -118,7 +118,7 @@ describe("a cutover", () => {
     expect(await target.ask(TRIGGERS, "shop")).toBe("0");
   });
 
-  test("trusts no name and no temporary function that an owner has changed, and ends without blocking readers", async () => {
+  test("distrusts objects and temporary functions altered by an owner, and ends without blocking readers", async () => {
     const pair = await MigrationPair.begin();
     await pair.run(ORDERS, "alter table orders owner to guest; grant pg_read_all_data to guest");
     await pair.run("create sequence s start 7; create view v as select 1 / 0 as last_value");
@@ -156,7 +156,7 @@ describe("a cutover", () => {
     expect(await pair.source.ask(TRIGGERS, "shop")).toBe("0");
   });
 
-  test("copies large objects, and reads only the changed ones again", async () => {
+  test("copies large objects, and rereads only those that changed", async () => {
     const pair = await MigrationPair.begin("boss");
     const { source, target } = pair;
     const objects = `
@@ -172,7 +172,7 @@ describe("a cutover", () => {
 
     const othersGone =
       "select count(*) = 1 from pg_stat_activity where datname = 'shop' and backend_type = 'client backend'";
-    /** @returns the objects that the second copy has read. */
+    /** @returns the objects that the second copy read. */
     const copyAround = (uri: string, ...changes: string[]) =>
       withSession({ ...pair.from, uri }, "shop", (from) =>
         withSession(pair.to, "shop", async (to) => {
@@ -207,7 +207,7 @@ describe("a cutover", () => {
     expect(await target.ask(counted, "shop")).toBe("450x");
   });
 
-  test("without the source opens the target only after a confirmation, and reports what may be missing", async () => {
+  test("without the source, requires confirmation and reports the possible data loss", async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;
     await pair.run(

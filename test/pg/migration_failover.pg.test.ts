@@ -30,10 +30,10 @@ async function promote(primary: OldSide, standby: OldSide): Promise<OldSide> {
 
 describe("a failover of the publishing cluster", () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
-  test("stops status, start, cutover and rollback until a verification passes, also without a recorded timeline", async () => {
+  test("blocks the migration until a verification passes, even without a recorded timeline", async () => {
     const pair = await MigrationPair.begin();
     await pair.run("create table orders (n int primary key); insert into orders values (1)");
-    // As on a server that was restored from a backup of a Quorate cluster.
+    // Simulate a server that was restored from a backup of a Quorate cluster.
     await pair.source.ask(`create schema quorate;
       create table quorate.ruleset_history as select 1::bigint as term, 'n1' as written_by, now() as written_at`);
     await pair.follow();

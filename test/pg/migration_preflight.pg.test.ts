@@ -10,14 +10,14 @@ import type { OldSide } from "./cluster/old_side.js";
 import { waitForValue } from "./cluster/waiting.js";
 import { skipAllIf } from "./requirements.js";
 
-/** The superuser and the migration's own roles keep their access. */
+/** Replaces pg_hba.conf. The superuser and the migration's roles keep their access. */
 async function setRules(server: OldSide, ...rules: readonly string[]): Promise<void> {
   const own = ["all", "replication"].map((what) => `host ${what} postgres,boss,quorate_move ${HOST}/32 trust`);
   await writeFile((await server.ask("show hba_file")) ?? "", [...own, ...rules, ""].join("\n"));
   await server.ask("select pg_reload_conf()");
 }
 
-/** As `CODE` or `CODE:OBJECT`. */
+/** The blocking findings, each as `CODE` or `CODE:OBJECT`. */
 async function stops(pair: MigrationPair, more: Partial<CheckRequest> = {}): Promise<readonly string[]> {
   const { findings } = await pair.check(more);
   return findings
@@ -28,7 +28,7 @@ async function stops(pair: MigrationPair, more: Partial<CheckRequest> = {}): Pro
 
 describe("migration preflight", () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
-  test("start and switch refuse while a role could not log in on the target", async () => {
+  test("start and cutover are refused while a role could not log in on the target", async () => {
     const pair = await MigrationPair.begin();
     await pair.run(
       "create table orders (id int primary key)",
@@ -77,7 +77,7 @@ describe("migration preflight", () => {
       );
   });
 
-  test("a role whose password the source does not reveal needs one on the target", async () => {
+  test("a role whose password cannot be read on the source needs one on the target", async () => {
     const pair = await MigrationPair.begin("boss");
     await setRules(pair.target, "host all all all scram-sha-256");
     expect(await stops(pair)).toEqual(["login_password_unknown:boss", "login_password_unknown:guest"]);
@@ -94,7 +94,7 @@ describe("migration preflight", () => {
     );
   });
 
-  test("check runs no owner's code as a superuser, and rehearses the cutover of a running migration", async () => {
+  test("check runs no owner's code as superuser, and predicts the cutover of a running migration", async () => {
     const pair = await MigrationPair.begin();
     await pair.run(
       `create function probe() returns boolean immutable language plpgsql set search_path = pg_catalog as $$ begin

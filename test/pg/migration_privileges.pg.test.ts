@@ -20,7 +20,7 @@ import {
 import { HAS_DUMP } from "./cluster/moving.js";
 import { skipAllIf } from "./requirements.js";
 
-test("sessions take only the intended settings from the database and its roles", async () => {
+test("sessions inherit only the intended settings from the database and its roles", async () => {
   const pair = await MigrationPair.begin();
   await pair.run(
     `create function trap(name, name) returns boolean language plpgsql as $$ begin raise 'operator of a user'; end $$;
@@ -87,7 +87,7 @@ describe("a migration", () => {
     for (const server of [source, target]) expect(await server.ask("select count(*) from ddl_log", "shop")).toBe("0");
   });
 
-  test("uses the operator's login, with a warning, only while pg_hba.conf rejects its own role", async () => {
+  test("uses the operator's login, with a warning, only while pg_hba.conf rejects the migration role", async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;
     await pair.run("create table orders (id int primary key); insert into orders values (1)");
@@ -135,7 +135,7 @@ describe("a migration", () => {
     }
   });
 
-  test("names the tables that their owner cannot write, and trusts owners only if told to", async () => {
+  test("reports tables that their owner cannot write, and trusts owners only on request", async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;
     await pair.run(

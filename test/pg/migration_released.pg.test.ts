@@ -28,7 +28,7 @@ const RELEASE = "ae7a391f";
 
 type Command = (request: object) => Promise<unknown>;
 
-/** Starts a migration with the source code of that release. @returns its cutover. */
+/** Starts a migration with the source code of that release. @returns a function that runs that release's cutover. */
 async function startReleased(pair: MigrationPair, endpoints: { readonly from: Endpoint; readonly to: Endpoint }) {
   const directory = await extractCommit(await tempDir(), RELEASE);
   const { start }: { start: Command } = await import(join(directory, "src/move/start.ts"));
@@ -50,7 +50,9 @@ const known = await hasReleased();
 describe(`a migration started by ${RELEASE}`, () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   skipAllIf(!known, "the git history lacks the released commits (git fetch --unshallow)");
-  test("is corrected, follows schema changes, cuts over, rolls back and ends", { tags: ["gate-newest"] }, async () => {
+  test("is upgraded, replicates schema changes, cuts over, rolls back and ends", {
+    tags: ["gate-newest"],
+  }, async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;
     await pair.run(

@@ -6,7 +6,10 @@ import { MigrationPair } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
 import { skipAllIf } from "./requirements.js";
 
-/** Logs who evaluates it in a session of the migration, after an attempt to regain the privileges of the login. */
+/**
+ * When evaluated in a migration session, tries to regain the login's privileges and logs whether it runs as a
+ * superuser.
+ */
 const PROBE = `
   create function probe(site text) returns int immutable language plpgsql set search_path = '' as $$ begin
     if current_setting('application_name') <> 'quorate_move' then return 1; end if;
@@ -34,7 +37,7 @@ const FORGED_ENTRY = `text
 --
 create role marker; -- `;
 
-/** Its second line is a statement, and its quotes pair up differently if the name is cut there. */
+/** The second line of this name is a statement, and its quotes pair up differently if the name is split there. */
 const ROLE = `"a\nGRANT b TO c WITH d"`;
 
 async function expectSameSchema(pair: MigrationPair): Promise<void> {
@@ -49,7 +52,7 @@ async function expectSameSchema(pair: MigrationPair): Promise<void> {
 
 describe("the schema of a migration", () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
-  test("an owner's expressions are evaluated as that owner, and comments and names stay text", {
+  test("an owner's expressions are evaluated as that owner, and comments and names are never executed", {
     tags: ["gate"],
   }, async () => {
     const pair = await MigrationPair.begin();
@@ -73,7 +76,7 @@ describe("the schema of a migration", () => {
     await expectSameSchema(pair);
   });
 
-  test("objects that their owners could not have created are restored, and no privilege remains", async () => {
+  test("objects that their owners could not have created are restored without leftover privileges", async () => {
     const pair = await MigrationPair.begin();
     const objects = (schema: string) => `
       create schema ${schema}; set search_path = ${schema};
@@ -104,7 +107,7 @@ describe("the schema of a migration", () => {
     expect(await pair.target.ask("select rolconnlimit from pg_roles where rolname = 'lone'")).toBe("-1");
   });
 
-  test("database postgres is migrated without a table, and the check names what stays", async () => {
+  test("database postgres is migrated even without tables, and check reports what is not migrated", async () => {
     const pair = await MigrationPair.begin();
     await pair.source.ask(`
       alter database postgres set timezone = 'America/New_York'; alter role guest in database postgres set search_path = pooler;
@@ -133,7 +136,7 @@ describe("the schema of a migration", () => {
     );
   });
 
-  test("objects in a database postgres of another owner are named, and stop neither cluster", async () => {
+  test("objects in a database postgres with another owner are reported and do not block the migration", async () => {
     const pair = await MigrationPair.begin("boss");
     for (const server of [pair.source, pair.target]) await server.ask("create function monitor() returns int return 1");
     for (const endpoint of [pair.from, pair.to])

@@ -21,12 +21,14 @@ async function session({ port }: OldSide) {
   return client;
 }
 
-/** Bypasses replication, as a fault would. */
+/** Changes data without replicating it, to simulate a fault. */
 async function tamper(server: OldSide, sql: string): Promise<void> {
   await server.ask(`begin read write; set local session_replication_role = replica; ${sql}; commit`, "shop");
 }
 
-/** Overlapping transactions that change the same few rows in different tables. @returns stops them. */
+/**
+ * Runs overlapping transactions that change the same few rows in different tables. @returns a function that stops them.
+ */
 async function write(server: OldSide): Promise<() => Promise<void>> {
   let running = true;
   const statements = [
@@ -51,7 +53,7 @@ async function write(server: OldSide): Promise<() => Promise<void>> {
   };
 }
 
-test("verification is exact under writes in both directions, finds single rows, and gates the cutover", {
+test("verification is exact under writes in both directions, locates single rows, and gates the cutover", {
   tags: ["gate-newest"],
 }, async () => {
   const pair = await MigrationPair.begin();
@@ -118,7 +120,7 @@ test("verification is exact under writes in both directions, finds single rows, 
   await stop();
 });
 
-test("verification runs no owner's code as superuser, names what it cannot compare, and holds nothing up", async () => {
+test("verification runs no owner's code as superuser, reports skipped tables, and blocks no writes", async () => {
   const pair = await MigrationPair.begin();
   await pair.run(`
     create role owner; create schema app authorization owner; set role owner; set search_path = app;
@@ -157,7 +159,7 @@ test("verification runs no owner's code as superuser, names what it cannot compa
   }
   await tamper(pair.target, "update app.plain set v = 1; insert into app.secured values (1, 1)");
 
-  // An open transaction delays the snapshot, and neither writes nor replication.
+  // An open transaction delays the snapshot, but not writes or replication.
   const [open, application] = [await session(pair.source), await session(pair.source)];
   const arrives = async (id: number) => {
     await application.query("insert into app.secured values ($1)", [id]);
@@ -191,7 +193,7 @@ test("verification runs no owner's code as superuser, names what it cannot compa
   ]);
 });
 
-test("verification works without a superuser on the source and across encodings, and a resync voids it", async () => {
+test("verification works without a source superuser and across encodings; a resync invalidates it", async () => {
   const pair = await MigrationPair.begin("boss", "template template0 encoding 'LATIN1' locale 'C'");
   await pair.run(`
     create table words (word text primary key, doc jsonb, terms tsvector);

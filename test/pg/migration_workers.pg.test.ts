@@ -34,7 +34,7 @@ const reload = (n: number) => `
   insert into remarks values (20); insert into taxes values (20); insert into admins values (${n});
   insert into rounds values (${n})`;
 
-/** As an administrator repairs the cluster that does not serve. */
+/** Runs a statement on the read-only cluster, as an administrator would to repair it. */
 const repair = (server: OldSide, sql: string) =>
   server.ask(`begin read write; set local session_replication_role = replica; ${sql}; commit`, "shop");
 
@@ -77,7 +77,7 @@ describe("the subscription workers of a migration", () => {
     await pair.back();
     await enforcesKeys(source);
 
-    // As in a migration that was started without the triggers.
+    // Simulate a migration that was started without the triggers.
     await pair.run(
       "alter table lines disable trigger quorate_move_truncate",
       "alter table taxes disable trigger quorate_move_truncate",
@@ -92,7 +92,7 @@ describe("the subscription workers of a migration", () => {
     expect(pair.definitionsOf(source)).toEqual(schema);
   });
 
-  test("that fail are reported with their error by status, start, switch and back", async () => {
+  test("have their errors reported by status, start, cutover and rollback", async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;
     await pair.run(
@@ -126,7 +126,7 @@ describe("the subscription workers of a migration", () => {
     await expect(pair.start()).rejects.toMatchObject({ code: "worker_failed", failure: { cause: "disabled" } });
   });
 
-  test("wait for an open transaction, which start and status name", async () => {
+  test("wait for an open transaction, which start and status report", async () => {
     const pair = await MigrationPair.begin();
     await pair.run("create table t (id int primary key)");
     const client = await connect({ host: HOST, port: pair.source.port, database: "shop" }, CONNECT_PATIENTLY_MS);
@@ -143,7 +143,7 @@ describe("the subscription workers of a migration", () => {
     await expect.poll(() => lines, { timeout: HEAL_MS }).toContainEqual(blocker);
     expect(await pair.progress()).toMatchObject({ start_running: true, broken: null, waits: [blocker] });
 
-    // To the clusters, that is what a killed command looks like.
+    // To the servers, this is indistinguishable from a killed command.
     await pair.target.ask(
       "select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'quorate_move'",
     );

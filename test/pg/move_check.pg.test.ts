@@ -14,15 +14,15 @@ interface Case {
   readonly kind: "stop" | "note";
   readonly code: string;
   readonly role?: "boss";
-  /** The first version of the target that has this cause. */
+  /** The first major version of the target to which this case applies. */
   readonly from?: number;
-  /** What causes it. */
+  /** Creates the condition that the check must report. */
   readonly cause: Act;
-  /** What happens if the migration is attempted regardless. */
+  /** Demonstrates what happens if the migration is attempted anyway. */
   readonly harm: Act;
 }
 
-/** Some 100 MB. */
+/** About 100 MB. */
 const LARGE =
   "create table large as select n, repeat('x', 1000) from generate_series(1, 100000) n; alter table large add primary key (n)";
 
@@ -48,14 +48,14 @@ const switchRefuses: Act = async (pair, code) => {
   await pair.follow();
   await expect(pair.switch()).rejects.toMatchObject({ code });
 };
-/** The start is refused, and with `--accept` it fails for the reason that the finding gives. */
+/** The start is refused. With `--accept`, it fails for the reason that the finding gives. */
 const failsIfAccepted: Act = async (pair, code) => {
   await startRefuses(pair, code);
   const error: unknown = await pair.start({ accepted: [code] }).catch((thrown: unknown) => thrown);
   expect(error).toBeInstanceOf(Error);
   expect(error).not.toMatchObject({ code });
 };
-/** The same, where only a worker fails, and possibly after the start has returned. */
+/** Like `failsIfAccepted`, but only a worker fails, possibly after the start has returned. */
 const workerFailsIfAccepted: Act = async (pair, code) => {
   await startRefuses(pair, code);
   await Promise.allSettled([pair.start({ accepted: [code] })]);
@@ -70,13 +70,13 @@ const staysBehind =
     expect([await count(pair.source), await count(pair.target)]).toEqual(["1", "0"]);
   };
 
-/** A subscription without Quorate, into the database `postgres` of the target. */
+/** Creates a subscription without Quorate, in the database `postgres` of the target. */
 async function subscribeByHand({ from, target }: MigrationPair, definitions: string): Promise<void> {
   await target.ask(definitions);
   await target.ask(`create subscription own connection '${from.uri}shop' publication own`);
   const copied = async () =>
     (await target.ask("select bool_and(srsubstate = 'r') from pg_subscription_rel")) === "true";
-  await waitFor("the copy", HEAL_MS, copied);
+  await waitFor("the initial copy to finish", HEAL_MS, copied);
 }
 
 const ORDERS = "create table orders (id int primary key)";
@@ -345,7 +345,7 @@ const CASES: readonly Case[] = [
       await pair.switch();
       const scans = () =>
         pair.target.ask("select seq_scan >= 100 from pg_stat_user_tables where relname = 'keyless'", "shop");
-      await waitFor("a search of the table for each row", HEAL_MS, async () => (await scans()) === "true");
+      await waitFor("one sequential scan for each updated row", HEAL_MS, async () => (await scans()) === "true");
     },
   },
   {
@@ -399,11 +399,11 @@ async function shop(role?: "boss"): Promise<MigrationPair> {
 
 describe("quorate move check", () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
-  test("finds nothing in a healthy database, also during its migration", async () => {
+  test("reports nothing for a healthy database, before or during its migration", async () => {
     const pair = await shop();
     await pair.run(
       "create policy own on orders to guest using (true)",
-      // No default is computed for a row that arrives.
+      // Defaults are not evaluated for replicated rows.
       "create function next() returns int language plpgsql as 'begin return 2; end'; alter table orders alter id set default next()",
     );
     expect(await pair.check()).toMatchObject({ databases: ["shop"], findings: [] });
@@ -411,7 +411,7 @@ describe("quorate move check", () => {
     expect(await pair.check()).toMatchObject({ databases: ["shop"], findings: [] });
   });
 
-  test("reports that the disk of the target may fill, and is right", async ({ skip }) => {
+  test("correctly predicts that the target's disk will fill up", async ({ skip }) => {
     skip(!mayMountDisks(), "cannot mount file systems");
     const folder = await tempDir();
     const disk = new SmallDisk(folder, 500);
@@ -423,7 +423,7 @@ describe("quorate move check", () => {
     expect(await reported()).toEqual([]);
     disk.shrink(70);
     expect(await reported()).toMatchObject([{ kind: "note", code: "target_disk_space", object: "n1" }]);
-    // The command may end before the disk is full, or die of it.
+    // The command may finish before the disk is full, or fail because of it.
     await Promise.allSettled([pair.start()]);
     await waitFor(
       "the disk to be full",
@@ -432,7 +432,7 @@ describe("quorate move check", () => {
     );
   });
 
-  test.for(CASES)("reports $code, and is right", async ({ kind, code, role, from = 0, cause, harm }, { skip }) => {
+  test.for(CASES)("correctly predicts $code", async ({ kind, code, role, from = 0, cause, harm }, { skip }) => {
     const pair = await shop(role);
     skip(Number(await pair.target.ask("show server_version_num")) < from * 10_000, `requires PostgreSQL ${from}`);
     await cause(pair, code);

@@ -29,10 +29,12 @@ async function migrate(pair: MigrationPair, migrations: Migrations): Promise<voi
   await pair.run("insert into last values (1)");
 }
 
-/** The target equals a plain dump and restore of the source, and nothing of the migration is left. */
+/**
+ * Cuts over and checks that the target equals a plain dump and restore of the source, with no migration objects left.
+ */
 async function endsEqual(pair: MigrationPair): Promise<void> {
   await pair.switch();
-  // A superuser cleans up the source, so that it can be compared.
+  // Clean up the source as a superuser, so that it can be compared.
   await pair.source.ask("reassign owned by boss to postgres", "quorate_move");
   expect(await finish(pair.to, { ...pair.from, uri: pair.source.uri })).toMatchObject({ left: null });
   expect(await pair.rowsOf(pair.target)).toEqual(await pair.rowsOf(pair.source));
@@ -46,7 +48,7 @@ async function endsEqual(pair: MigrationPair): Promise<void> {
 
 describe("schema changes during a migration", () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
-  test("never stop replication, and only tables whose rows they change are copied again", async () => {
+  test("never stop replication, and only tables whose rows are rewritten are copied again", async () => {
     const pair = await MigrationPair.begin();
     await prepare(pair, ALL);
     await pair.follow();
@@ -63,7 +65,7 @@ describe("schema changes during a migration", () => {
     await migrate(pair, ALL);
     const errors = () => pair.target.ask("select apply_error_count from pg_stat_subscription_stats");
     const hasLast = async () => (await pair.target.ask("select n from last", "shop")) === "1";
-    await waitFor("the last row, or an error", HEAL_MS, async () => (await hasLast()) || (await errors()) !== "0");
+    await waitFor("the last row or an apply error", HEAL_MS, async () => (await hasLast()) || (await errors()) !== "0");
     expect(await errors()).toBe("0");
     await expect(pair.switch()).rejects.toMatchObject(NEEDS_START);
     await pair.follow();
@@ -71,7 +73,7 @@ describe("schema changes during a migration", () => {
     await endsEqual(pair);
   });
 
-  test("arrive even if made during the initial copy, and a start is interrupted", async () => {
+  test("are replicated if made during the initial copy, even when a start is interrupted", async () => {
     const pair = await MigrationPair.begin();
     await prepare(pair, ALL);
     await pair.start();
@@ -85,7 +87,7 @@ describe("schema changes during a migration", () => {
     await endsEqual(pair);
   });
 
-  test("of one table do not block the long initial copy of another", async () => {
+  test("to one table do not block the long initial copy of another", async () => {
     const pair = await MigrationPair.begin();
     const { target } = pair;
     await target.ask("create role gate");
@@ -106,7 +108,7 @@ describe("schema changes during a migration", () => {
     await endsEqual(pair);
   });
 
-  test("arrive from a service that allows no event trigger", async () => {
+  test("are replicated from a managed service that allows no event trigger", async () => {
     const pair = await MigrationPair.begin("boss");
     await prepare(pair, Object.entries(MIGRATIONS));
     await pair.follow();
@@ -125,7 +127,7 @@ describe("schema changes during a migration", () => {
     await endsEqual(pair);
   });
 
-  test("drop no table with rows that exists only on the target", async () => {
+  test("never drop a nonempty table that exists only on the target", async () => {
     const pair = await MigrationPair.begin();
     await pair.run(BEGINNING);
     await pair.follow();
@@ -140,7 +142,7 @@ describe("schema changes during a migration", () => {
     expect(await pair.target.ask("select n from mine.notes", "shop")).toBe("1");
   });
 
-  test("are detected even if no command names their table, or the target was changed", async () => {
+  test("are detected even if no command names their table, or if the target was changed", async () => {
     const pair = await MigrationPair.begin();
     const times = (n: number) => `create or replace function f(int) returns int immutable return $1 * ${n}`;
     await pair.run(
@@ -180,7 +182,7 @@ describe("schema changes during a migration", () => {
     }
   });
 
-  test("on the target are discarded only on request; temporary tables and maintenance do not count", async () => {
+  test("on the target are discarded only on request; temporary tables and maintenance are ignored", async () => {
     const pair = await MigrationPair.begin();
     await pair.run(BEGINNING);
     await pair.follow();
@@ -205,7 +207,7 @@ describe("schema changes during a migration", () => {
 
 describe("a cutover copies what PostgreSQL does not replicate", () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
-  test("restarted sequences, large objects, the rows of views, roles and settings", async () => {
+  test("restarted sequences, large objects, materialized views, roles and settings", async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;
     await pair.run(
@@ -239,7 +241,7 @@ describe("a cutover copies what PostgreSQL does not replicate", () => {
   test.for([
     [false, "LATIN1"],
     [true, "UTF8"],
-  ] as const)("the characters of a database in LATIN1; converted: %s", async ([convert, encoding]) => {
+  ] as const)("non-ASCII characters in a LATIN1 database (converted: %s)", async ([convert, encoding]) => {
     const pair = await MigrationPair.begin(
       "postgres",
       "template template0 encoding 'LATIN1' locale_provider libc locale 'C'",

@@ -22,7 +22,7 @@ import { skipAllIf } from "./requirements.js";
 
 const ORDERS = "create table orders (n int primary key); grant all on orders to guest; insert into orders values (1)";
 
-/** Row 7 waits on a server for as long as that has a role `gate7`. */
+/** A check function that blocks row N for as long as the server has a role `gateN`. */
 const PASSES = `create function passes(n int) returns boolean language plpgsql set search_path = pg_catalog as $$ begin
   while exists (select from pg_roles where rolname = 'gate' || n) loop perform pg_sleep(0.05); end loop; return true; end $$`;
 const AT_A_GATE = "select exists (select from pg_stat_activity where wait_event = 'PgSleep')";
@@ -41,21 +41,24 @@ const rowsOn = (server: OldSide, database = "shop") =>
 const waitsFor = (table: string) =>
   `select exists (select from pg_locks where not granted and relation = '${table}'::regclass)`;
 
-/** Who writes into the table waits. @returns what lets them go on. */
+/** Blocks writes to the table. @returns a function that releases the lock. */
 async function hold(server: OldSide, table: string, database = STATE_DATABASE): Promise<() => void> {
   const client = await connect({ host: HOST, port: server.port, database }, CONNECT_PATIENTLY_MS);
   await client.query(`begin; lock table ${table} in share mode`);
   return () => hangUp(client);
 }
 
-/** The source, behind a network that may break. */
+/** Returns an endpoint for the source behind a link that the test can cut. */
 async function overCable({ source, from }: MigrationPair): Promise<{ cable: Cable; from: Endpoint }> {
   const cable = await Cable.lay(["new", "old"], source.port);
   onTestFinished(() => cable.close());
   return { cable, from: { ...from, uri: from.uri.replace(`${source.port}`, `${cable.port}`) } };
 }
 
-/** As a client that has the target first in its address, and writes wherever it may. @returns what ends it, and tells its rows. */
+/**
+ * Keeps trying to write, like a client that lists the target first in its connection string. @returns a function that
+ * stops the client and returns the number of acknowledged rows.
+ */
 function tryToWrite({ port }: OldSide, database: string): () => Promise<number> {
   let [over, acked] = [false, 0];
   const loop = (async () => {
@@ -77,7 +80,7 @@ function tryToWrite({ port }: OldSide, database: string): () => Promise<number> 
 
 describe("the write blocks of a migration", () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
-  test("take each step in Postgres as they do in the model", async () => {
+  test("make the same state transitions in PostgreSQL as in the model", async () => {
     const { from } = await MigrationPair.begin();
     await createState(from, "open", "1");
     const states = (["open", "shut", "follows", "ended"] as const).flatMap((state) =>
@@ -98,7 +101,7 @@ describe("the write blocks of a migration", () => {
     });
   });
 
-  test("lead an ordinary role by one address to the serving cluster, also after a rollback", async () => {
+  test("route an ordinary role with one connection string to the active cluster, also after a rollback", async () => {
     const pair = await shop();
     const { source, target } = pair;
     const address = `postgresql://guest@${HOST}:${target.port},${HOST}:${source.port}/shop?target_session_attrs=read-write`;
@@ -115,7 +118,7 @@ describe("the write blocks of a migration", () => {
     expect(await port()).toBe(source.port);
   });
 
-  test.for(["shop", "postgres"])("take no write into %s on the target before a switch", async (database) => {
+  test.for(["shop", "postgres"])("reject writes to database %s on the target before the cutover", async (database) => {
     const pair = await shop();
     await pair.source.ask(`${ORDERS}; alter database shop set default_transaction_read_only = off`);
     const written = tryToWrite(pair.target, database);
@@ -129,7 +132,7 @@ describe("the write blocks of a migration", () => {
   test.for([
     ["network", "default_transaction_isolation = 'repeatable read'"],
     ["process", "client_connection_check_interval = 10"],
-  ])("open again by themselves if the command loses its %s, on a server with %s", async ([what, setting]) => {
+  ])("are lifted automatically if the command loses its %s, on a server with %s", async ([what, setting]) => {
     const pair = await shop();
     await pair.source.ask(`alter system set ${setting}`);
     await pair.source.ask("select pg_reload_conf()");
@@ -140,12 +143,12 @@ describe("the write blocks of a migration", () => {
     await until(pair.target, waitsFor("quorate_move.served"), STATE_DATABASE);
     if (what === "network") cable.cut = true;
     else await cable.close();
-    await waitFor("the source to open", HEAL_MS, async () => (await stateOf(pair.source)) === "open");
+    await waitFor("the source to accept writes", HEAL_MS, async () => (await stateOf(pair.source)) === "open");
     free();
     await pair.run("insert into orders values (2)");
   });
 
-  test("are not left shut by a command that loses its network in the middle of the decision", async () => {
+  test("do not stay in place when the command loses its network during the decision", async () => {
     const pair = await shop();
     const { source, target } = pair;
     await pair.follow();
@@ -164,7 +167,7 @@ describe("the write blocks of a migration", () => {
     expect(await target.ask("insert into orders values (2) returning n", "shop", "guest")).toBe("2");
   });
 
-  test("keep a database read-only that its owner has made so", async () => {
+  test("preserve a read-only setting that the database owner has made", async () => {
     const pair = await shop();
     await pair.run("alter database shop set default_transaction_read_only = true");
     await pair.follow();
@@ -172,7 +175,7 @@ describe("the write blocks of a migration", () => {
     expect(await pair.target.ask("show transaction_read_only", "shop")).toBe("on");
   });
 
-  test("let no start drop a copy to which a switch has gone meanwhile", async () => {
+  test("prevent a resync from dropping the target after a concurrent cutover", async () => {
     const pair = await shop();
     await pair.follow();
     const keepLeader = async () => {
@@ -183,7 +186,7 @@ describe("the write blocks of a migration", () => {
     expect(await rowsOn(pair.target)).toBe("1 2");
   });
 
-  test("let no command mix two migrations, and no target that was given up take the rows of the next one", async () => {
+  test("keep two migrations apart, and keep an abandoned target from receiving the next one's rows", async () => {
     const [pair, other] = [await shop(), await shop()];
     await pair.follow();
     await expect(pair.start({ target: other.to })).rejects.toMatchObject({ code: "other_target" });
@@ -202,9 +205,9 @@ describe("the write blocks of a migration", () => {
   });
 });
 
-describe("rows replicate in both directions", () => {
+describe("replication in both directions", () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
-  test("of a table that row security guards from its owner, in a database that is closed to others", async () => {
+  test("works for a table with forced row security, in a database without public CONNECT", async () => {
     const pair = await shop();
     await pair.run(
       "alter table orders owner to guest, enable row level security, force row level security",
@@ -221,7 +224,7 @@ describe("rows replicate in both directions", () => {
     expect(await pair.target.ask(acl)).toBe(await pair.source.ask(acl));
   });
 
-  test("also if the source cannot log in at the target at first", async () => {
+  test("works even if the source initially cannot log in to the target", async () => {
     const pair = await shop();
     await pair.follow();
     await pair.target.reject("quorate_move", true);
@@ -233,7 +236,7 @@ describe("rows replicate in both directions", () => {
     expect(await rowsOn(pair.source)).toBe("1 2");
   });
 
-  test("no more if the target loses its slot after it has opened, and the switch says so", async () => {
+  test("stops if the target loses its slot during the cutover, which reports it", async () => {
     const pair = await shop();
     await pair.follow();
     const settleLeaders = async () =>
@@ -242,7 +245,7 @@ describe("rows replicate in both directions", () => {
     await expect(pair.back()).rejects.toMatchObject({ code: "not_subscribed" });
   });
 
-  test("also if a failover of the source takes the slot by which a first copy catches up", async () => {
+  test("works even if a source failover loses the slot of a table synchronization", async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;
     await target.ask("create role gate1; create role gate2");
@@ -262,7 +265,7 @@ describe("rows replicate in both directions", () => {
     expect(await rowsOn(target)).toBe("1 2");
   });
 
-  test("after a new copy, if the target was away for longer than the source keeps its log", async () => {
+  test("works after a resync if the target was down for longer than the source retains WAL", async () => {
     const pair = await shop();
     const { source, target } = pair;
     await pair.follow();
@@ -292,11 +295,11 @@ describe("a cancelled migration", () => {
   const REST = `select concat(array(select slot_name from pg_replication_slots), array(select roname from pg_replication_origin))`;
 
   test.for([
-    ["during the first copy, with the target gone", "postgres"],
-    ["while the target follows", "postgres"],
-    ["while the target follows", "boss"],
+    ["during the initial copy, with the target down", "postgres"],
+    ["while the target is replicating", "postgres"],
+    ["while the target is replicating", "boss"],
     ["after a rollback", "postgres"],
-  ] as const)("%s leaves the source as it was: %s", async ([when, role]) => {
+  ] as const)("%s leaves the source unchanged (role %s)", async ([when, role]) => {
     const pair = await shop(role);
     const { source, target } = pair;
     await pair.run(TABLES, "alter database shop connection limit 40");
@@ -317,7 +320,7 @@ describe("a cancelled migration", () => {
     expect([await pair.everythingOf(source), await source.ask(REST)]).toEqual(before);
   });
 
-  test("has never begun where a user has a database of the name of the state database", async () => {
+  test("does not drop a user's database that has the name of the state database", async () => {
     const pair = await shop();
     await pair.source.ask(`create database ${STATE_DATABASE}`);
     await pair.source.ask(ORDERS, STATE_DATABASE);
@@ -329,7 +332,7 @@ describe("a cancelled migration", () => {
 
 describe("the progress of a migration", () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
-  test("counts the tables of the user, and the rows of a copy whatever room they take", async () => {
+  test("counts only user tables, and estimates the copy by rows regardless of their size on disk", async () => {
     const pair = await MigrationPair.begin();
     await pair.target.ask("create role gate500");
     await pair.run(
@@ -344,18 +347,22 @@ describe("the progress of a migration", () => {
     expect([copied, tables, Math.round((10 * bytes_copied) / bytes)]).toEqual([0, 1, 5]);
   });
 
-  test("tells whether changes arrive", async () => {
+  test("reports whether changes are being replicated", async () => {
     const pair = await shop();
     await pair.follow();
     const flows = async () => (await pair.progress())?.databases[0]?.flows;
     expect(await flows()).toBe(true);
     const name = await pair.target.ask("select subname from pg_subscription");
     await pair.target.ask(`begin read write; alter subscription ${name} disable; commit`, "shop");
-    await waitFor("the progress to say so", HEAL_MS, async () => (await flows()) === false);
+    await waitFor(
+      "the progress to report that replication has stopped",
+      HEAL_MS,
+      async () => (await flows()) === false,
+    );
   });
 });
 
-test("a state that names no other cluster is refused, and nothing is changed", async ({ skip }) => {
+test("a migration state that does not identify the other cluster is rejected without changes", async ({ skip }) => {
   skip(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   const pair = await MigrationPair.begin();
   await pair.run("create table orders (id int primary key)");

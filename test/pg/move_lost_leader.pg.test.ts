@@ -19,7 +19,10 @@ async function following(context: TestContext) {
   return { cluster, moving: await Moving.following(cluster) };
 }
 
-/** The other nodes may not lead before that. The command refuses while the node may still be reachable. */
+/**
+ * Force-removes the node, because the others cannot lead until then. The command is refused while the node might still
+ * be reachable.
+ */
 async function giveUp(cluster: TestCluster, id: string): Promise<void> {
   let output = "";
   const isDone = async () => {
@@ -27,7 +30,7 @@ async function giveUp(cluster: TestCluster, id: string): Promise<void> {
     output = stderr;
     return code === 0;
   };
-  await waitFor(() => `${id} to be given up: ${output}`, HEAL_MS, isDone);
+  await waitFor(() => `${id} to be force-removed: ${output}`, HEAL_MS, isDone);
   await cluster.untilLed([id]);
 }
 
@@ -64,7 +67,7 @@ async function switches(moving: Moving): Promise<void> {
 
 describe("a migration whose target permanently loses its leader", () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
-  test("before the cutover copies again", async (context) => {
+  test("needs a resync if that happens before the cutover", async (context) => {
     const { cluster, moving } = await following(context);
     const leader = await cluster.leader();
     await cluster.killNode(leader);
@@ -74,7 +77,7 @@ describe("a migration whose target permanently loses its leader", () => {
     await switches(moving);
   });
 
-  test("while writes are blocked cancels the cutover, and copies again", async (context) => {
+  test("cancels the cutover and needs a resync if that happens while writes are blocked", async (context) => {
     const { cluster, moving } = await following(context);
     const { leader, ended } = await switchUntil(cluster, "shut");
     await cluster.killNode(leader);
@@ -85,7 +88,7 @@ describe("a migration whose target permanently loses its leader", () => {
     await switches(moving);
   });
 
-  test("after the decision has everything at the next leader", async (context) => {
+  test("has all rows on the new leader if that happens after the decision", async (context) => {
     const { cluster, moving } = await following(context);
     const { leader, ended } = await switchUntil(cluster, "decided");
     await cluster.killNode(leader);

@@ -1,6 +1,7 @@
 /**
- * Kills and freezes nodes and cuts their power at random, under load. QUORATE_TEST_ROUNDS is the number of clusters, and
- * QUORATE_NEMESIS_SEED selects the faults. A seed repeats the choices, not the timing of real processes.
+ * Injects random kills, freezes and power failures under load. QUORATE_TEST_ROUNDS is the number of clusters, and
+ * QUORATE_NEMESIS_SEED selects the faults. A seed reproduces the choice of faults, but not the timing of real
+ * processes.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
@@ -13,12 +14,12 @@ import { loadOn, ownCluster } from "./cluster/scenarios.js";
 
 const CLUSTERS = Number(process.env.QUORATE_TEST_ROUNDS ?? 2);
 const SEED = Number(process.env.QUORATE_NEMESIS_SEED ?? 1);
-/** Each cluster is founded during faults, and then lives through so many rounds of them. */
+/** Each cluster is bootstrapped under faults, and then goes through this many more rounds of faults. */
 const ROUNDS_OF_A_CLUSTER = 4;
 
 const NO_POWER_CUTS = await whyNoPowerCuts();
 if (NO_POWER_CUTS !== null)
-  process.stderr.write(`power cuts only kill the processes and drop no unsynced data: ${NO_POWER_CUTS}\n`);
+  process.stderr.write(`simulated power failures will kill processes but keep unsynced data: ${NO_POWER_CUTS}\n`);
 
 type Stroke = (cluster: TestCluster, ids: readonly string[], forMs: number, cutPower: CutPower) => Promise<void>;
 
@@ -31,14 +32,14 @@ const STROKES: Readonly<Record<string, Stroke>> = {
     await delay(forMs);
     cluster.start(id);
   },
-  "stops in order": async (cluster, [id = ""], forMs) => {
+  "has its sidecar stopped cleanly": async (cluster, [id = ""], forMs) => {
     await cluster.stopSidecar(id);
     await delay(forMs);
     cluster.start(id);
   },
-  "loses its power": powerCutOf(1),
-  "and another lose their power": powerCutOf(2),
-  "and all others lose their power": powerCutOf(Number.POSITIVE_INFINITY),
+  "loses power": powerCutOf(1),
+  "and one other node lose power": powerCutOf(2),
+  "and all other nodes lose power": powerCutOf(Number.POSITIVE_INFINITY),
   "has its sidecar frozen": async (cluster, [id = ""], forMs) => {
     const sidecar = cluster.sidecarOf(id);
     sendSignal(sidecar, "SIGSTOP");
@@ -70,13 +71,13 @@ async function strike(cluster: TestCluster, cutPower: CutPower, rng: Rng, stroke
     const ids = [...cluster.ids.slice(first), ...cluster.ids.slice(0, first)];
     const forMs = rng.between(0, rng.pick([20, 1_000, 4_000]));
     await delay(pauseMs);
-    process.stdout.write(`  ${pauseMs} ms later ${ids[0]} ${name}, ${forMs} ms\n`);
+    process.stdout.write(`  after ${pauseMs} ms, ${ids[0]} ${name} for ${forMs} ms\n`);
     await stroke(cluster, ids, forMs, cutPower);
   }
 }
 
 describe(`random faults with seed ${SEED}`, () => {
-  test("control: a power cut keeps a synced file and drops an unsynced one", async ({ skip }) => {
+  test("control: a power failure keeps a synced file and drops an unsynced one", async ({ skip }) => {
     skip(NO_POWER_CUTS !== null, NO_POWER_CUTS ?? "");
     const { synced, unsynced } = await withTemporaryDisk(controlFilesAfterCut);
     expect([synced, unsynced ?? ""]).toEqual(["synced", ""]);

@@ -1,6 +1,6 @@
 /**
- * A consumer of `quorate/feed` mirrors a table while leaders are killed, frozen and partitioned, QUORATE_TEST_ROUNDS times. The test
- * also prints the errors of a consumer that uses plain logical decoding in the same run.
+ * A `quorate/feed` consumer mirrors a table while leaders are killed, frozen and partitioned, QUORATE_TEST_ROUNDS
+ * times. For comparison, the test also prints the errors of a plain logical decoding consumer in the same run.
  */
 import { expect, onTestFinished, test } from "vitest";
 import { SMALL } from "../../src/local_cluster/plan.js";
@@ -39,14 +39,14 @@ const BLOWS: Readonly<Record<string, Blow>> = {
       for (const entry of entries) sendSignal(entry, "SIGCONT");
     };
   },
-  "is cut off": async (_, leader, cables) => {
+  "is partitioned": async (_, leader, cables) => {
     cables.isolate(leader);
     return () => cables.mend();
   },
 };
 
 test(`${FAILOVERS} random failovers with seed ${SEED}`, { timeout: (FAILOVERS + 10) * 60_000 }, async (context) => {
-  context.skip((await clusterBinaries()).major < 17, "slots are synchronized to standbys from PostgreSQL 17");
+  context.skip((await clusterBinaries()).major < 17, "slot synchronization requires PostgreSQL 17");
   const cluster = await ownCluster(
     context,
     await TestCluster.create(3, { settings: { ...SMALL, wal_level: "logical" } }),
@@ -65,12 +65,13 @@ test(`${FAILOVERS} random failovers with seed ${SEED}`, { timeout: (FAILOVERS + 
   const rng = new Rng(SEED, "feed");
   const copies = `select count(*) from pg_replication_slots where slot_name = '${SLOT}' and synced and not temporary`;
   for (let round = 0; round < FAILOVERS; round++) {
-    // `quorate status` names a follower that would lose the place of the consumer, so an operator can wait as well.
+    // Wait until the slot is synchronized. An operator can do the same, because `quorate status` reports followers
+    // without it.
     const { leader, term } = await cluster.untilStatus(
       "a leader",
       (status) => status.established && status.leader !== null,
     );
-    if (leader === null) throw new Error("unreachable: the leader was waited for");
+    if (leader === null) throw new Error("unreachable: the status has no leader");
     for (const id of cluster.others(leader))
       await waitFor(`${id} to have slot ${SLOT}`, HEAL_MS, async () => {
         if (mirror.failure !== null) throw mirror.failure;
@@ -81,7 +82,7 @@ test(`${FAILOVERS} random failovers with seed ${SEED}`, { timeout: (FAILOVERS + 
     const heal = await blow(cluster, leader, cables);
     await cluster.untilLedAfter(term);
     const shown = mirror.shown.size;
-    await waitFor("the mirror to go on", BEHIND_MS, () => {
+    await waitFor("the mirror to receive new rows", BEHIND_MS, () => {
       if (mirror.failure !== null) throw mirror.failure;
       return mirror.shown.size > shown;
     });
@@ -96,12 +97,13 @@ test(`${FAILOVERS} random failovers with seed ${SEED}`, { timeout: (FAILOVERS + 
   const leader = await cluster.leader();
   const [first] = await readAllNodes(cluster.plan.nodes, leader, AbortSignal.timeout(HEAL_MS));
   const table = new Set(first?.rows.map(String));
-  await waitFor("the mirror to have all", BEHIND_MS, () => mirror.rows.size >= table.size);
+  await waitFor("the mirror to receive all rows", BEHIND_MS, () => mirror.rows.size >= table.size);
   const missing = (shown: ReadonlySet<string>) => [...table].filter((n) => !shown.has(n)).length;
   const vanished = (shown: ReadonlySet<string>) => [...shown].filter((n) => !table.has(n)).length;
   process.stdout.write(
-    `${FAILOVERS} failovers, ${table.size} rows. quorate/feed: ${vanished(mirror.shown)} rows shown that a later leader lacks, ` +
-      `${missing(new Set(mirror.rows.keys()))} missed. Plain logical decoding: ${vanished(plain.shown)} and ${missing(plain.shown)}\n`,
+    `${FAILOVERS} failovers, ${table.size} rows. quorate/feed: ${vanished(mirror.shown)} rows delivered but lost ` +
+      `in a failover, ${missing(new Set(mirror.rows.keys()))} missed. Plain logical decoding: ` +
+      `${vanished(plain.shown)} and ${missing(plain.shown)}\n`,
   );
   expect(new Set(mirror.rows.keys())).toEqual(table);
   expect(vanished(mirror.shown)).toBe(0);

@@ -9,8 +9,8 @@ import { demoShape } from "../../src/api/schemas.js";
 import { chooseOsUser } from "../../src/platform/os_user.js";
 
 /**
- * Installs the package as people do, into a folder of its own, and runs the installed command away from the repository. Packs the
- * `dist` that is there. Needs npm's registry, as `npm ci` does.
+ * Installs the package into a temporary prefix and runs the installed command outside the repository. Packs the
+ * existing `dist`. Needs the npm registry, as `npm ci` does.
  */
 
 const ROOT = join(import.meta.dirname, "..", "..");
@@ -20,12 +20,12 @@ const run = promisify(execFile);
 let folder = "";
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "quorate-test-package-"));
-  // Postgres' user reads its programs here, unless the system has some.
+  // The PostgreSQL user must be able to read the binaries here, unless the system provides them.
   await chmod(folder, 0o755);
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-/** `npm install --global`; resolves to the path of the command. */
+/** Runs `npm install --global` and returns the path of the command. */
 async function install(name: string, what: string): Promise<string> {
   const prefix = join(folder, name);
   await run("npm", ["install", "--global", "--prefer-offline", "--prefix", prefix, what], { cwd: folder });
@@ -46,7 +46,9 @@ async function demo(command: string, user: { readonly uid?: number; readonly gid
   expect(report.writer.acked).toBeGreaterThan(0);
 }
 
-/** As a project that has installed the package: inside it, its own name leads to what it exports. */
+/**
+ * Uses the library as a dependent project would. Inside the installed package, its own name resolves to its exports.
+ */
 async function startsCluster(command: string): Promise<void> {
   const script = `import { feed } from "quorate/feed";
     import { startCluster } from "quorate/testing";
@@ -63,7 +65,7 @@ async function startsCluster(command: string): Promise<void> {
   expect(JSON.parse(stdout)).toEqual({ from: expect.any(String), to: expect.any(String) });
 }
 
-describe("the file that npm pack makes", { timeout: INSTALL_MS }, () => {
+describe("the tarball from npm pack", { timeout: INSTALL_MS }, () => {
   let command = "";
 
   beforeAll(async () => {
@@ -72,7 +74,7 @@ describe("the file that npm pack makes", { timeout: INSTALL_MS }, () => {
     command = await install("file", join(folder, stdout.trim()));
   });
 
-  test("installs a command that runs the demo, the manual page and the library", { tags: ["gate"] }, async () => {
+  test("installs a command that runs the demo, the man page and the library", { tags: ["gate"] }, async () => {
     expect(existsSync(join(command, "..", "..", "share", "man", "man1", "quorate.1"))).toBe(true);
     await demo(command, {});
     await startsCluster(command);
@@ -86,7 +88,7 @@ describe("the file that npm pack makes", { timeout: INSTALL_MS }, () => {
 });
 
 test(
-  "a git URL gives the command as well",
+  "installing from a git URL provides the command",
   async ({ skip }) => {
     skip(!existsSync(join(ROOT, ".git")), "this is not a git clone");
     const command = await install("git", `git+file://${ROOT}`);

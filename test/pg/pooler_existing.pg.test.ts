@@ -20,7 +20,7 @@ const pinned = (name: string) => ({
 
 describe("a PgBouncer that was in use before the agent", () => {
   skipAllIf(PGBOUNCER === null, "PgBouncer is not installed");
-  test("has each line reported that points at a node and will not follow the leader", async () => {
+  test("has each database line reported that points at a node and would not follow the leader", async () => {
     const pool = await poolerSetup((at) => ({
       before: `at_follower = ${at.n2.replace(HOST, "localhost")}\nunrelated = ${at.other}`,
       after: `at_leader = ${at.n1} pool_size=50`,
@@ -76,11 +76,11 @@ describe("a PgBouncer that was in use before the agent", () => {
     await eventually(() => pool.serverOf(client)).toBe("n2");
   });
 
-  test("follows the leader with the last valid lines while the file of --databases has an error", async () => {
+  test("follows the leader with the last valid lines while the --databases file has an error", async () => {
     const pool = await poolerSetup();
     const agent = await pool.startAgent("shop = dbname=postgres pool_size=7\n");
     const client = await pool.client("shop");
-    // PgBouncer itself would not notice this before a client uses the fallback.
+    // PgBouncer itself would not detect this error until a client uses the fallback.
     await writeFile(pool.databases, "shop = dbname=postgres\n* = pool_sice=3\n");
     await eventually(pool.problems).toEqual(["databases_file_rejected"]);
     await pool.switchover();
@@ -92,7 +92,7 @@ describe("a PgBouncer that was in use before the agent", () => {
     expect([await pool.serverOf(client), await pool.shown("shop")]).toMatchObject(["n1", { pool_size: 7 }]);
   });
 
-  test("is held without waiting for roles and databases in session mode", async ({ skip }) => {
+  test("is paused without waiting for roles and databases in session mode", async ({ skip }) => {
     const pool = await poolerSetup(() => ({ more: "[users]\njobs = pool_mode=session" }));
     await pool.startAgent("sessions = dbname=postgres pool_mode=session\n");
     const [slow, session] = [await pool.client("postgres"), await pool.client("sessions")];
@@ -111,7 +111,7 @@ describe("a PgBouncer that was in use before the agent", () => {
     pool.promote();
     expect([await pool.serverOf(slow), await pool.serverOf(await pool.client("sessions"))]).toEqual(["n2", "n2"]);
     skip(!KILLS_CLIENTS, "the last check requires PgBouncer 1.24");
-    // A real leader ends its sessions when it steps down. This one does not, like a frozen one.
+    // A real leader terminates its sessions when it steps down. This one behaves like a frozen leader and does not.
     await expect(session.query("select 1")).rejects.toThrow();
   });
 
@@ -149,12 +149,12 @@ describe("a PgBouncer that was in use before the agent", () => {
     expect(await pool.shown("stopped")).toMatchObject({ paused: 1 });
   });
 
-  test("has databases that were paused by name resumed by the guard, or by the next agent", async () => {
+  test("has databases that were paused by name resumed by the guard or by the next agent", async () => {
     const pool = await poolerSetup((at) => ({ before: `unrelated = ${at.other}` }));
     await (await pool.startAgent("my-shop = dbname=postgres\n")).close();
     const client = await pool.client("my-shop");
     const found = await listenerOn(socketOf(pool.place));
-    if (found === null) throw new Error("the process of PgBouncer was not found");
+    if (found === null) throw new Error("could not find the PgBouncer process");
     const guard = Guard.watch(found, socketOf(pool.place));
     onTestFinished(() => guard.close());
     const names = [MARKER, "gone", '"my-shop"'];
@@ -172,7 +172,7 @@ describe("a PgBouncer that was in use before the agent", () => {
     expect(await pool.serverOf(client)).toBe("n1");
   });
 
-  test("holds its clients while a configuration error keeps the next leader from being loaded", async () => {
+  test("holds its clients while a configuration error prevents loading the route to the new leader", async () => {
     const pool = await poolerSetup();
     await pool.startAgent();
     const client = await pool.client("postgres");

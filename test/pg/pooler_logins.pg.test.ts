@@ -19,16 +19,14 @@ import { testUser } from "./harness/instance.js";
 
 const LOGIN_MS = 200;
 
-test("a client that begins during the first login at the next leader waits, although the last login has failed", async ({
-  skip,
-}) => {
+test("a query during the first login to the new leader waits, although the previous login failed", async ({ skip }) => {
   skip(PGBOUNCER === null, "PgBouncer is not installed");
   const folder = await tempDir();
   await chmod(folder, 0o755);
   const postgres = await OldSide.start(folder);
   const [port = 0, dead = 0, next = 0] = await freePorts(3);
   const place = { program: PGBOUNCER ?? "", folder: join(folder, "bouncer"), port, user: testUser };
-  // This process may be of another user than PgBouncer.
+  // The test process may run as a different user than PgBouncer.
   await prepareBouncer(place, "admin_users = pgbouncer\n");
   await appendFile(join(place.folder, "users"), '"pgbouncer" ""\n');
   const program = runBouncer(place);
@@ -50,7 +48,7 @@ test("a client that begins during the first login at the next leader waits, alth
   const at = (to: number) => ({ leader: { host: HOST, port: to }, readers: [] });
   const lead = (to: number) => {
     bouncer.want({ hold: false, targets: at(to) });
-    return waitFor("PgBouncer to know the leader", HEAL_MS, () =>
+    return waitFor("PgBouncer to load the route to the leader", HEAL_MS, () =>
       routes.some((text) => text.includes(`${HOST}:${to}`)),
     );
   };

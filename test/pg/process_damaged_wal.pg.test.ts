@@ -15,7 +15,7 @@ describe("damaged WAL on PostgreSQL", () => {
     instance = undefined;
   });
 
-  it("is told from other failures of a start by the files alone", async () => {
+  it("is distinguished from other startup failures by the files alone", async () => {
     const node = await Instance.create(binaries);
     instance = node;
     const { dataDir } = node;
@@ -27,7 +27,7 @@ describe("damaged WAL on PostgreSQL", () => {
     await session.query("select pg_switch_wal()");
     await session.query("create table public.u ()");
     await fence({ dataDir });
-    // As a standby it has a minimum recovery point, some segments after its checkpoint.
+    // Running as a standby sets a minimum recovery point several segments after the checkpoint.
     await node.start();
     await stopFast({ dataDir, deadlineMs: 60_000 });
     const { checkpointLsn, checkpointTimeline: timeline, minRecoveryLsn, ...control } = await readControlData(dataDir);
@@ -58,5 +58,5 @@ describe("damaged WAL on PostgreSQL", () => {
 });
 
 function fail(): never {
-  throw new Error("Postgres started");
+  throw new Error("PostgreSQL started unexpectedly");
 }

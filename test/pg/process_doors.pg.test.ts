@@ -14,12 +14,12 @@ import type { Session } from "../../src/postgres/session/session.js";
 import { probe, startupPacket } from "../../src/postgres/session/startup_probe.js";
 import { binaries, CLIENT_ROLE, Instance, testUser, until } from "./harness/instance.js";
 
-describe("door of PostgreSQL", () => {
+describe("client access", () => {
   let instance: Instance;
   let running: Running;
   let session: Session;
 
-  /** A standby that has its roles: it was promoted once to create them, and started again. */
+  /** Creates a standby with roles: it is promoted once to create them, and then restarted. */
   beforeEach(async () => {
     instance = await Instance.create(binaries);
     const first = await instance.session(await instance.start());
@@ -48,7 +48,7 @@ describe("door of PostgreSQL", () => {
     };
   }
 
-  it("refuses clients until it is opened, and lets them in then", async () => {
+  it("rejects clients until it is opened, and then accepts them", async () => {
     expect(await probe({ host: "127.0.0.1", port: instance.port }, 60_000)).toEqual({ kind: "shut" });
     await expect(instance.client()).rejects.toThrow(/pg_hba.conf/);
     await openDoor(door());
@@ -56,7 +56,7 @@ describe("door of PostgreSQL", () => {
     expect((await client.query("SELECT current_user AS me")).rows).toEqual([{ me: CLIENT_ROLE }]);
   });
 
-  it("keeps a follower's connection for a promotion, and ends those of other roles that stream", async () => {
+  it("keeps a follower's connection for a promotion, and terminates walsenders of other roles", async () => {
     const { replicationUser, superuser } = instance.startOptions().hba;
     const common = { port: instance.port, applicationName: "a test", connectTimeoutMs: 60_000 };
     const follower = await openIdentifier({ ...common, host: "127.0.0.1", user: replicationUser, password: "r" });
@@ -67,7 +67,7 @@ describe("door of PostgreSQL", () => {
     await follower.close();
   });
 
-  it("shuts while all connections are taken: every session but ours ends, and no client gets in again", async () => {
+  it("closes at max_connections: all other sessions are terminated and no client can reconnect", async () => {
     await openDoor(door());
     let inside = 0;
     const full = async (): Promise<void> => {
@@ -81,7 +81,7 @@ describe("door of PostgreSQL", () => {
     await expect(instance.client()).rejects.toThrow(/pg_hba.conf/);
   });
 
-  it("ends a connection that has not said yet who it is: docs/development/postgres.md#trap-20", async () => {
+  it("terminates a connection that has sent no startup packet: docs/development/postgres.md#trap-20", async () => {
     await openDoor(door());
     const before = new Set(listChildren(running.pid).map(({ pid }) => pid));
     const silent = connect({ host: "127.0.0.1", port: instance.port });
@@ -89,20 +89,22 @@ describe("door of PostgreSQL", () => {
     const answers: Buffer[] = [];
     silent.on("data", (chunk) => answers.push(chunk));
     const closed = new Promise<void>((done) => silent.once("close", () => done()));
-    await until("Postgres has a child for it", () => listChildren(running.pid).some(({ pid }) => !before.has(pid)));
+    await until("a backend to be forked for the connection", () =>
+      listChildren(running.pid).some(({ pid }) => !before.has(pid)),
+    );
     await shutDoor(door());
     silent.write(startupPacket());
     await closed;
     expect(answers.map((answer) => answer.toString("latin1", 0, 1))).not.toContain("R");
   });
 
-  it("is not fooled by a broken hba file, whose reload succeeds", async () => {
+  it("detects an invalid hba file even though the reload succeeds", async () => {
     const broken = { ...door(), hba: { ...door().hba, userLines: ["host all all nonsense"] }, deadlineMs: 300 };
     await expect(openDoor(broken)).rejects.toThrow(broken.hbaFile);
     expect(await probe(door().target, 60_000)).toEqual({ kind: "shut" });
   });
 
-  it("says that it could not end a frozen session; the fence can", async () => {
+  it("reports a frozen session that it could not terminate, which fencing then kills", async () => {
     await openDoor(door());
     const client = await instance.client();
     const { rows } = await client.query<{ pid: number }>("SELECT pg_backend_pid() AS pid");

@@ -13,7 +13,7 @@ import { until } from "./replication_node.js";
 
 const PASSWORDS = { superuserPassword: "super-secret", replicationPassword: "repl-secret" };
 
-describe("an emergency fence waits for no operation", () => {
+describe("an emergency fence does not wait for other operations", () => {
   let cluster: Cluster;
   let postgres: LocalPostgres;
   const reports: PostgresReport[] = [];
@@ -58,7 +58,7 @@ describe("an emergency fence waits for no operation", () => {
     await cluster?.destroy();
   });
 
-  it("ends every process while new names wait for a frozen postmaster, and the next standstill comes after it", async () => {
+  it("kills all processes while an operation waits for a frozen postmaster, before the next one runs", async () => {
     const dataDir = join(cluster.dir, "fenced", "pgdata");
     const names = 'ANY 1 ("n2@2")';
     const term = 2n;
@@ -80,15 +80,15 @@ describe("an emergency fence waits for no operation", () => {
     postgres.permitPromotion(1);
     postgres.perform(2, { kind: "write_record", term, record, recordsInForce: [], founding: true, cause: "a test" });
     postgres.perform(3, { kind: "set_door", open: true });
-    await reported("its door is open", (r) => r.kind === "door_set");
+    await reported("client access to open", (r) => r.kind === "door_set");
 
     const processes = listByDataDir(dataDir);
     const own = new Set(processes.map(({ pid }) => pid));
     const postmaster = processes.find(({ parent }) => !own.has(parent));
-    if (postmaster === undefined) throw new Error("there is no postmaster");
+    if (postmaster === undefined) throw new Error("could not find the postmaster");
     process.kill(postmaster.pid, "SIGSTOP");
     postgres.perform(4, { kind: "set_names", syncStandbyNames: 'ANY 1 ("n3@2")' });
-    // A fence that waited for this operation would send its first signal after the operation has timed out.
+    // If the fence waited for this operation, it would send its first signal only after the operation had timed out.
     let hadEnded: boolean | undefined;
     const kill = process.kill.bind(process);
     const spy = vi.spyOn(process, "kill").mockImplementation((pid, signal) => {
@@ -98,12 +98,12 @@ describe("an emergency fence waits for no operation", () => {
     onTestFinished(() => spy.mockRestore());
     postgres.perform(5, { kind: "emergency_fence" });
     postgres.perform(6, { kind: "revoke", syncStandbyNames: null, followers: [] });
-    await reported("it is gone", (r) => r.kind === "gone");
+    await reported("PostgreSQL to exit", (r) => r.kind === "gone");
 
     expect(hadEnded).toBe(false);
-    await reported("the operation under way fails by it", ended(4));
+    await reported("the pending operation to fail", ended(4));
     expect(reports.find(ended(4))?.kind).toBe("failed");
-    await reported("it stands still", ended(6));
+    await reported("replication to be stopped", ended(6));
     expect(reports.find(ended(6))).toMatchObject({ kind: "revoked", position: { timeline: term }, door: "shut" });
   });
 });

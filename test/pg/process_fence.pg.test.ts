@@ -8,7 +8,7 @@ import { fence, sweepOrphans } from "../../src/postgres/server/fence.js";
 import { within } from "./cluster/waiting.js";
 import { binaries, Instance, until } from "./harness/instance.js";
 
-describe("fence of PostgreSQL", () => {
+describe("fencing", () => {
   let instance: Instance;
   beforeEach(async () => {
     instance = await Instance.create(binaries);
@@ -17,7 +17,7 @@ describe("fence of PostgreSQL", () => {
     await instance.destroy();
   });
 
-  it("ends a primary with busy sessions, frozen ones too; a second fence does no harm: docs/development/postgres.md#trap-21", async () => {
+  it("kills busy and frozen sessions, and is idempotent: docs/development/postgres.md#trap-21", async () => {
     const running = await instance.start();
     const session = await instance.session(running);
     await instance.promote(session);
@@ -27,7 +27,7 @@ describe("fence of PostgreSQL", () => {
     process.kill(frozen.backendPid, "SIGSTOP");
     const children = listChildren(running.pid);
     expect(children.map(({ pid }) => pid)).toContain(frozen.backendPid);
-    // A frozen backend is killed after the grace period, and not only at the deadline.
+    // A frozen backend must be killed after the grace period, well before the deadline.
     const report = await within("the fence", 20_000, fence({ dataDir: instance.dataDir, deadlineMs: 600_000 }));
     expect(children.some(isRunning)).toBe(false);
     expect(listByDataDir(instance.dataDir)).toEqual([]);
@@ -35,36 +35,36 @@ describe("fence of PostgreSQL", () => {
     expect(await fence({ dataDir: instance.dataDir })).toMatchObject({ ended: 0, killed: 0 });
   });
 
-  it("ends all processes at once after a freeze", async () => {
+  it("kills all processes immediately after a freeze", async () => {
     const running = await instance.start();
     process.kill(running.pid, "SIGSTOP");
     const report = await fence({ dataDir: instance.dataDir, graceMs: 0 });
-    // The backend of the start's own probe may just have ended by itself.
+    // The backend of the startup probe may just have exited by itself.
     expect(report.killed).toBeGreaterThanOrEqual(report.ended - 1);
     expect(report.killed).toBeGreaterThan(1);
     expect(listByDataDir(instance.dataDir)).toEqual([]);
   });
 
-  it("needs no look at the data directory in an emergency: its disk may hang", async () => {
+  it("does not access the data directory in an emergency, because its disk may hang", async () => {
     const running = await instance.start();
     await instance.session(running);
     await fence({ dataDir: "/no/such/directory", graceMs: 0, postmaster: running.process });
-    await until("all are gone", () => listByDataDir(instance.dataDir).length === 0);
+    await until("all processes to exit", () => listByDataDir(instance.dataDir).length === 0);
   });
 
-  it("sweeps the orphans of a killed postmaster, which block a naive start", async () => {
+  it("removes the orphans of a killed postmaster, which block a naive start", async () => {
     const running = await instance.start();
     const session = await instance.session(running);
     session.query("DO $$ BEGIN LOOP END LOOP; END $$").catch(() => undefined);
     const orphan = session.backendPid;
-    await until("the loop runs", async () => {
+    await until("the loop to run", async () => {
       const other = await instance.session(running);
       const rows = await other.query("SELECT 1 FROM pg_stat_activity WHERE query LIKE 'DO %' AND state = 'active'");
       return rows.length === 1;
     });
     process.kill(running.pid, "SIGKILL");
     await running.child?.exited;
-    await until("only the busy one is left", () => listByDataDir(instance.dataDir).length === 1);
+    await until("only the busy backend to remain", () => listByDataDir(instance.dataDir).length === 1);
     expect(listByDataDir(instance.dataDir)[0]?.pid).toBe(orphan);
 
     const naive = await instance.startNaively();
@@ -75,7 +75,7 @@ describe("fence of PostgreSQL", () => {
     expect(listByDataDir(instance.dataDir).map(({ pid }) => pid)).not.toContain(orphan);
   });
 
-  it("is not held up by a stale postmaster.pid that names a living process", async () => {
+  it("is not blocked by a stale postmaster.pid that names a live process", async () => {
     await writeFile(
       join(instance.dataDir, "postmaster.pid"),
       `${process.pid}\n${instance.dataDir}\n0\n${instance.port}\n`,
@@ -86,7 +86,7 @@ describe("fence of PostgreSQL", () => {
     await instance.start();
   });
 
-  it("shows no client the row of a commit that waits, while SIGTERM does: docs/development/postgres.md#trap-19", async () => {
+  it("never exposes a waiting commit, unlike SIGTERM: docs/development/postgres.md#trap-19", async () => {
     const running = await instance.start();
     const session = await instance.session(running);
     await instance.promote(session);
@@ -94,7 +94,7 @@ describe("fence of PostgreSQL", () => {
     const waits = async (id: number): Promise<number> => {
       const writer = await instance.session(running, "on");
       writer.query("INSERT INTO public.ledger VALUES ($1)", [id]).catch(() => undefined);
-      await until("the commit waits for its quorum", async () => {
+      await until("the commit to wait for the quorum", async () => {
         const rows = await session.query("SELECT 1 FROM pg_stat_activity WHERE pid = $1 AND wait_event = 'SyncRep'", [
           writer.backendPid,
         ]);
@@ -106,14 +106,14 @@ describe("fence of PostgreSQL", () => {
       (await session.query<{ id: number }>("SELECT id FROM public.ledger ORDER BY id")).map(({ id }) => id);
 
     process.kill(await waits(1), "SIGTERM");
-    await until("the undecided row shows", async () => (await ids()).includes(1));
+    await until("the unacknowledged row to become visible", async () => (await ids()).includes(1));
 
     await waits(2);
     const reads: number[][] = [];
     const reading = (async () => {
       for (;;) reads.push(await ids());
     })().catch(() => undefined);
-    await until("reads go on", () => reads.length > 10);
+    await until("several reads to complete", () => reads.length > 10);
     await fence({ dataDir: instance.dataDir });
     await reading;
     expect(reads.filter((seen) => seen.includes(2))).toEqual([]);

@@ -10,13 +10,13 @@ const OURS = `
   create role quorate_sidecar superuser login;
   create role ${REPLICATION_USER} login replication`;
 
-/** In a session of the sidecar it fires up to Postgres 16. */
+/** Up to PostgreSQL 16, this trigger also fires in the sidecar's sessions. */
 const FORBIDS = `
   create function public.no_ddl() returns event_trigger language plpgsql as $$begin raise 'ddl_forbidden'; end$$;
   create event trigger no_ddl on ddl_command_start when tag in ('DROP SCHEMA') execute function public.no_ddl();
   alter event trigger no_ddl enable always`;
 
-describe("what the sidecars made is removed from PostgreSQL", () => {
+describe("removing Quorate's objects from PostgreSQL", () => {
   let home: Instance;
   let postgres: Postgres;
 
@@ -31,17 +31,17 @@ describe("what the sidecars made is removed from PostgreSQL", () => {
     await home?.destroy();
   });
 
-  // No follower is there to wait for.
+  // Commit locally, because there is no follower.
   const write = (sql: string, database = "postgres") =>
     postgres.fresh((session) => session.query(sql), { synchronousCommit: "local", database });
 
-  it("all of it", async () => {
+  it("drops the schema and all roles", async () => {
     expect(await cleanDatabase(postgres)).toEqual({ roles: [], refused: [] });
     expect(await write("select from pg_namespace where nspname = 'quorate'")).toEqual([]);
     expect(await write("select from pg_roles where rolname like 'quorate%'")).toEqual([]);
   });
 
-  it("but for what an event trigger or a closed database of a user protects, which is named with its statement", async () => {
+  it("reports the statements blocked by an event trigger or a database that allows no connections", async () => {
     await write("create database closed");
     await write(`create table public.mine (n int); alter table public.mine owner to ${REPLICATION_USER}`, "closed");
     await write("alter database closed allow_connections false");

@@ -6,13 +6,13 @@ import type { Session } from "../../src/postgres/session/session.js";
 import { binaries, Instance, SUPERUSER, testUser } from "./harness/instance.js";
 
 const BYTES = ["B", "a", "b", "z", "é"];
-/** What a cluster of this locale answers; the usual one is what founders take if each host has it. */
+/** The expected results for each locale. Bootstrap chooses C.UTF-8 if every host has it. */
 const LOCALES = [
   { locale: "C.UTF-8", lower: "müller élan жук", same: true },
   { locale: "C", lower: "mÜller Élan ЖУК", same: false },
 ];
 
-describe("a new cluster of PostgreSQL", () => {
+describe("a new PostgreSQL cluster", () => {
   describe.each(LOCALES)("with the locale $locale", ({ locale, lower, same }) => {
     let instance: Instance;
     let session: Session;
@@ -28,13 +28,13 @@ describe("a new cluster of PostgreSQL", () => {
     const ask = async (what: string) =>
       Object.values((await session.query<{ value: unknown }>(`select ${what} as value`))[0] ?? {})[0];
 
-    it(`${same ? "finds" : "does not find"} words without regard to case, whatever their letters`, async () => {
+    it(`${same ? "matches" : "does not match"} non-ASCII words case-insensitively`, async () => {
       expect(await ask("lower('MÜLLER ÉLAN ЖУК')")).toBe(lower);
       expect(await ask("'MÜLLER' ilike 'müller'")).toBe(same);
       expect(await ask("to_tsvector('simple', 'MÜLLER') @@ to_tsquery('simple', 'müller')")).toBe(same);
     });
 
-    it("orders texts by their bytes, searches in English, and writes its log in English", async () => {
+    it("sorts text in byte order, and uses English for text search and log messages", async () => {
       expect(await ask("array(select t from unnest(array['b', 'a', 'B', 'é', 'z']) t order by t)")).toEqual(BYTES);
       expect(await ask("current_setting('default_text_search_config')")).toBe("pg_catalog.english");
       expect(await ask("current_setting('lc_messages')")).toBe("C");
@@ -42,7 +42,7 @@ describe("a new cluster of PostgreSQL", () => {
     });
   });
 
-  it("asks the library of this host which locales it has", async () => {
+  it("queries the C library for the locales available on this host", async () => {
     for (const [locale, has] of [
       ["C.UTF-8", true],
       ["C", true],
@@ -53,7 +53,7 @@ describe("a new cluster of PostgreSQL", () => {
 });
 
 describe("the locale of a new cluster", () => {
-  it("is the usual one if all hosts have it, else C with a word of why", () => {
+  it("defaults to C.UTF-8 if all hosts have it, and otherwise to C with a warning", () => {
     expect(newLocale(15, { configured: null, lacking: [] })).toEqual({ locale: "C.UTF-8", told: [] });
     const { locale, told } = newLocale(16, { configured: null, lacking: ["n2", "n3"] });
     expect(locale).toBe("C");
@@ -61,7 +61,7 @@ describe("the locale of a new cluster", () => {
     expect(newLocale(17, { configured: null, lacking: ["n2"] })).toEqual({ locale: "C.UTF-8", told: [] });
   });
 
-  it("is the configured one, or there is no cluster", () => {
+  it("is the configured one, and bootstrap fails if a host does not have it", () => {
     expect(newLocale(18, { configured: "C", lacking: ["n2"] })).toEqual({ locale: "C", told: [] });
     expect(newLocale(15, { configured: "de_DE.UTF-8", lacking: [] }).locale).toBe("de_DE.UTF-8");
     expect(() => newLocale(18, { configured: "de_DE.UTF-8", lacking: ["n2"] })).toThrow(

@@ -31,19 +31,19 @@ describe("normalization and safe start of PostgreSQL", () => {
     return row?.standby;
   }
 
-  it("comes back as a standby from a crash inside a promotion, where a naive start is writable: docs/development/postgres.md#trap-5", async () => {
+  it("restarts as a standby after a crash during promotion: docs/development/postgres.md#trap-5", async () => {
     const running = await instance.start();
     const session = await instance.session(running);
     session.query("SELECT pg_promote(false)").catch(() => undefined);
     const signalFile = join(instance.dataDir, "standby.signal");
-    await until("standby.signal is gone", async () => {
+    await until("standby.signal to be removed", async () => {
       for (let look = 0; look < 1_000; look++) if (!existsSync(signalFile)) return true;
       return false;
     });
     await fence({ dataDir: instance.dataDir, graceMs: 0 });
 
     await instance.startNaively();
-    await until("the naive start is writable", async () => {
+    await until("the naively started server to be writable", async () => {
       const naive = await instance.session({ socketDir: instance.ownSocketDir }).catch(() => null);
       const rows = await naive?.query<{ standby: boolean }>("SELECT pg_is_in_recovery() AS standby");
       return rows?.[0]?.standby === false;
@@ -53,7 +53,7 @@ describe("normalization and safe start of PostgreSQL", () => {
     expect(await inRecovery()).toBe(true);
   });
 
-  it("removes placeholders above the own timeline, with which Postgres never gets ready: docs/development/postgres.md#trap-11", async () => {
+  it("removes placeholder history files that block startup: docs/development/postgres.md#trap-11", async () => {
     await instance.start();
     await fence({ dataDir: instance.dataDir });
     const placeholder = async (timeline: number): Promise<void> => {
@@ -65,7 +65,7 @@ describe("normalization and safe start of PostgreSQL", () => {
 
     const logged = (await instance.log()).length;
     await instance.startNaively();
-    await until("Postgres waits for WAL of a timeline that is nowhere", async () => {
+    await until("PostgreSQL to wait for WAL of a nonexistent timeline", async () => {
       const lines = (await instance.log()).slice(logged);
       return lines.split(WAITS_FOR_WAL).length > 5;
     });
@@ -128,7 +128,7 @@ describe("normalization and safe start of PostgreSQL", () => {
     }
   }
 
-  it("forgets a timeline of which it received no record: acknowledged WAL stays: docs/development/postgres.md#trap-2", async () => {
+  it("discards a timeline without records and keeps acknowledged WAL: docs/development/postgres.md#trap-2", async () => {
     const { segment, bytes, switchOffset } = await branchOff();
     const before = await readControlData(other.dataDir);
     expect(before.checkpointTimeline).toBe(2n);
@@ -149,7 +149,7 @@ describe("normalization and safe start of PostgreSQL", () => {
     expect(BigInt(row?.replayed ?? 0)).toBeGreaterThan(before.checkpointLsn);
   });
 
-  it("keeps a timeline if a record of it is there, without a hole before it", async () => {
+  it("keeps a timeline that has a record with no gap before it", async () => {
     const { segment, bytes, switchOffset } = await branchOff();
     await put(segment, bytes);
     expect(await normalize(other.dataDir)).toEqual({ timeline: 3n, deleted: [], skipped: null });
@@ -162,13 +162,13 @@ describe("normalization and safe start of PostgreSQL", () => {
     const running = await other.start();
     expect(running.normalized.timeline).toBe(3n);
     const session = await other.session(running);
-    await until("the table of timeline 3 is there", async () => {
+    await until("the table from timeline 3 to be replayed", async () => {
       const rows = await session.query("SELECT 1 FROM pg_class WHERE relname = 'u'");
       return rows.length === 1;
     });
   });
 
-  it("forgets a timeline that branched off before the replayed position, as after a naive start", async () => {
+  it("discards a timeline that forked before the replayed position, as after a naive start", async () => {
     const { segment, bytes } = await branchOff();
     await rm(join(other.dataDir, "pg_wal", "00000003.history"));
     const session = await other.session(await other.start());
@@ -176,14 +176,14 @@ describe("normalization and safe start of PostgreSQL", () => {
     await session.close();
     await rm(join(other.dataDir, "standby.signal"));
     await other.startNaively();
-    await until("it is up", async () => (await readPostmasterPid(other.dataDir))?.status === "ready");
+    await until("the server to be ready", async () => (await readPostmasterPid(other.dataDir))?.status === "ready");
     await stopFast({ dataDir: other.dataDir, deadlineMs: 60_000 });
     await put("00000003.history", await readFile(join(instance.dataDir, "pg_wal", "00000003.history")));
     await put(segment, bytes);
     expect((await other.start()).normalized).toMatchObject({ timeline: 2n });
   });
 
-  it("leaves a fresh clone to its backup_label", async () => {
+  it("skips a fresh clone that has a backup_label", async () => {
     await writeFile(join(instance.dataDir, "backup_label"), "START WAL LOCATION\n");
     await writeFile(join(instance.dataDir, "pg_wal", "00000009.history"), "# gap\n");
     expect(await normalize(instance.dataDir)).toEqual({ timeline: 1n, deleted: [], skipped: "backup_label" });

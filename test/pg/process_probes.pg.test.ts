@@ -1,5 +1,5 @@
 /** @module-tag gate */
-/** What the health probes report about a real primary. The decisions that follow are in the scripts `health_*`. */
+/** Tests what the health probes report about a real server. The `health_*` scripts test the resulting decisions. */
 import { readdir, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -31,7 +31,7 @@ describe("health probes on PostgreSQL", () => {
     await home?.destroy();
   });
 
-  /** The last result of each probe in one round. */
+  /** Runs one round of probes and returns the last result of each. */
   async function probe(role: "primary" | "standby" = "primary"): Promise<Record<string, ProbeResult>> {
     const results: Record<string, ProbeResult> = {};
     const report = ({ probe, result }: { probe: string; result: ProbeResult }) => {
@@ -61,7 +61,7 @@ describe("health probes on PostgreSQL", () => {
     const session = await connect();
     await session.query("begin; create table public.left_open (n int)");
     const [inserted] = await session.query<{ lsn: string }>("select pg_current_wal_insert_lsn()::text as lsn");
-    // The WAL writer flushes the full pages, and a round in which it does so commits nothing.
+    // The WAL writer flushes the full pages. A round in which it makes progress commits nothing.
     for (let round = 0; round < 4; round++) expect(await probe()).toEqual(HEALTHY);
     expect((await readWalDemand(session)).flushLsn).toBeGreaterThanOrEqual(parseLsn(inserted?.lsn ?? ""));
     await session.query("commit; select pg_switch_wal()");
@@ -71,7 +71,7 @@ describe("health probes on PostgreSQL", () => {
     expect(await nextXid()).toEqual(before);
   });
 
-  it("take max_connections for no fault, and end no client", async () => {
+  it("do not treat max_connections as a fault, and terminate no client", async () => {
     const clients: Session[] = [];
     const refusal = await (async () => {
       for (;;) clients.push(await connect());
@@ -85,7 +85,7 @@ describe("health probes on PostgreSQL", () => {
     }
   });
 
-  it("report PostgreSQL's error if files are missing, also under the code of a missing database", async () => {
+  it("report PostgreSQL's error for missing files, even with the SQLSTATE of a missing database", async () => {
     const { dataDir } = postgres.start;
     const failed = (code: string) => ({ connect: { kind: "failed", error: expect.stringContaining(code) } });
     expect(await without(join(dataDir, "global", "pg_filenode.map"), probe)).toMatchObject(failed("58P01"));
@@ -93,14 +93,14 @@ describe("health probes on PostgreSQL", () => {
     expect(await probe()).toEqual(HEALTHY);
   });
 
-  it("go by TCP if the socket is gone, where the hba file's rejection is no fault", async () => {
+  it("fall back to TCP if the socket is missing, and do not treat an hba rejection as a fault", async () => {
     const socket = socketFile(postgres.running.socketDir, postgres.start.port);
     expect((await without(socket, probe)).connect).toEqual({ kind: "ok" });
     const map = join(postgres.start.dataDir, "global", "pg_filenode.map");
     expect((await without(socket, () => without(map, probe))).connect).toMatchObject({ kind: "failed" });
   });
 
-  it("sync the disks of a standby, and leave no file", async () => {
+  it("sync the disks of a standby and leave no file behind", async () => {
     expect(await probe("standby")).toEqual(HEALTHY);
     const { stateDir, dataDir } = postgres.start;
     const names = [...(await readdir(stateDir)), ...(await readdir(join(dataDir, "pg_wal")))];

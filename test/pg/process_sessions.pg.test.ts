@@ -1,5 +1,5 @@
 /** @module-tag gate */
-/** What a superuser may do to the sessions by which the sidecar looks after its Postgres. */
+/** Tests how the sidecar's own sessions survive interference by a superuser. */
 import { Client } from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { controlOf } from "../../src/postgres/replication/connections.js";
@@ -10,7 +10,7 @@ import { binaries, Instance, SUPERUSER, until } from "./harness/instance.js";
 
 /** More than `max_connections`. */
 const ENOUGH = 130;
-/** No follower is there to wait for. */
+/** Commit locally, because there is no follower. */
 const ALONE = { synchronousCommit: "local" } as const;
 
 describe("the sidecar's sessions on PostgreSQL", () => {
@@ -39,7 +39,7 @@ describe("the sidecar's sessions on PostgreSQL", () => {
   const lockTimeout = async (session: Session) =>
     (await session.query<{ lock_timeout: string }>("show lock_timeout"))[0]?.lock_timeout;
 
-  /** Both sessions answer, each with the settings of its purpose. */
+  /** Waits until both sessions have been replaced, and checks that each has the settings for its purpose. */
   async function untilReplaced(before: readonly Session[]): Promise<void> {
     await until("both sessions to be replaced", () =>
       [postgres.session, postgres.observer].every((session) => session.alive && !before.includes(session)),
@@ -48,7 +48,7 @@ describe("the sidecar's sessions on PostgreSQL", () => {
     expect(gone).toEqual([]);
   }
 
-  it("are replaced as what they were when a superuser ends everybody's, again and again", async () => {
+  it("are replaced with the same settings each time a superuser terminates all sessions", async () => {
     for (let round = 0; round < 3; round++) {
       const before = [postgres.session, postgres.observer];
       await postgres.fresh((session) =>
@@ -58,7 +58,7 @@ describe("the sidecar's sessions on PostgreSQL", () => {
     }
   });
 
-  it("tell at once that all are lost, and that one is back", async () => {
+  it("report immediately when all are lost and when one is restored", async () => {
     heard.length = 0;
     const before = [postgres.session, postgres.observer];
     await postgres.fresh((session) =>
@@ -68,7 +68,7 @@ describe("the sidecar's sessions on PostgreSQL", () => {
     expect(heard).toEqual([false, true, true]);
   });
 
-  it("are replaced one at a time", async () => {
+  it("are replaced individually", async () => {
     heard.length = 0;
     for (const purpose of ["session", "observer"] as const) {
       const ended = postgres[purpose];
@@ -80,7 +80,7 @@ describe("the sidecar's sessions on PostgreSQL", () => {
     expect(heard).toEqual([true, true]);
   });
 
-  /** Runs statements, then ends all sessions: new ones meet what the statements changed. */
+  /** Runs statements and then terminates all sessions, so that the new sessions see the changes. */
   async function meanwhile(...statements: string[]): Promise<void> {
     const before = [postgres.session, postgres.observer];
     await postgres.fresh(async (session) => {
@@ -91,7 +91,7 @@ describe("the sidecar's sessions on PostgreSQL", () => {
   }
   const me = async () => (await postgres.session.query<{ me: string }>("select current_user as me"))[0]?.me;
 
-  it("get in by the superuser alone, and by the role of their own alone", async () => {
+  it("can log in with only the superuser or with only the sidecar role", async () => {
     expect(await me()).toBe(SUPERUSER);
     await meanwhile("create role quorate_sidecar superuser login", "alter role postgres nologin");
     expect(await me()).toBe("quorate_sidecar");
@@ -104,7 +104,7 @@ describe("the sidecar's sessions on PostgreSQL", () => {
     expect(await me()).toBe(SUPERUSER);
   });
 
-  it("obey no setting of a role or a database", async () => {
+  it("ignore the settings of roles and databases", async () => {
     await meanwhile(
       "create role weak",
       ...HOSTILE.flatMap((setting) => [`alter role postgres set ${setting}`, `alter database postgres set ${setting}`]),
@@ -117,7 +117,7 @@ describe("the sidecar's sessions on PostgreSQL", () => {
     await meanwhile("alter role postgres reset all", "alter database postgres reset all");
   });
 
-  it("wait in another database while theirs takes no connections, or is gone", async () => {
+  it("use another database while theirs accepts no connections", async () => {
     const before = [postgres.session, postgres.observer];
     const elsewhere = await Session.open({
       socketDir: postgres.running.socketDir,
@@ -140,7 +140,7 @@ describe("the sidecar's sessions on PostgreSQL", () => {
   });
 
   it.each(["on", "off"])(
-    "find a place when clients that are superusers took all connections, with track_activities = %s",
+    "free a connection slot when superuser clients have taken all, with track_activities = %s",
     async (tracked) => {
       const clients: Client[] = [];
       const options = `-c track_activities=${tracked}`;
@@ -172,7 +172,7 @@ describe("the sidecar's sessions on PostgreSQL", () => {
   );
 });
 
-/** Each of them would keep the sidecar out, end its session, or change what its statements mean. */
+/** Each setting would lock the sidecar out, terminate its session, or change the meaning of its statements. */
 const HOSTILE = [
   "session_preload_libraries = 'missing'",
   "local_preload_libraries = 'missing'",

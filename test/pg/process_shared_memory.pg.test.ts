@@ -15,7 +15,7 @@ import { NAMES_NOBODY } from "../../src/postgres/server/settings.js";
 import { binaries, Instance, SUPERUSER, testUser, until } from "./harness/instance.js";
 import { fixedPasswords } from "./harness/passwords.js";
 
-/** Ids of the SysV segments of this machine, as `ipcs -m` shows them. */
+/** The IDs of this machine's System V shared memory segments, as listed by `ipcs -m`. */
 async function segments(): Promise<readonly number[]> {
   const table = await readFile("/proc/sysvipc/shm", "latin1");
   return table
@@ -29,8 +29,11 @@ async function segmentOf(dataDir: string): Promise<number | null> {
   return (await readPostmasterPid(dataDir).catch(() => null))?.shmId ?? null;
 }
 
-/** After a founder's death its directory is made anew. No later start would find the old directory's shared memory. */
-describe("a directory that is made anew takes its shared memory along: PostgreSQL", () => {
+/**
+ * If the bootstrap node crashes, its directory is reinitialized. No later start would find the old shared memory
+ * segment.
+ */
+describe("reinitializing a data directory releases its shared memory", () => {
   let instance: Instance;
 
   beforeEach(async () => {
@@ -38,18 +41,18 @@ describe("a directory that is made anew takes its shared memory along: PostgreSQ
   });
   afterEach(() => instance.destroy());
 
-  it("when its postmaster was killed before its log held a ruleset", async () => {
+  it("when the postmaster was killed before the first ruleset was written", async () => {
     const { dataDir } = instance;
     await initdb({ binaries, user: testUser, dataDir, superuser: SUPERUSER, walSegmentSizeMb: 1 });
     await instance.start();
     const segment = await segmentOf(dataDir);
     await fence({ dataDir, graceMs: 0 });
-    // Make sure that the killed Postgres left its segment, which this test is about.
+    // Precondition: the killed server has left its segment behind.
     expect(await segments()).toContain(segment);
 
     const reports: PostgresReport[] = [];
     const reported = (wanted: PostgresReport["kind"]) =>
-      until(`it reports ${wanted}`, async () => reports.some(({ kind }) => kind === wanted));
+      until(`a "${wanted}" report`, async () => reports.some(({ kind }) => kind === wanted));
     const postgres = new LocalPostgres({
       self: "n1",
       incarnation: "0",
@@ -78,7 +81,7 @@ describe("a directory that is made anew takes its shared memory along: PostgreSQ
     await postgres.close();
   });
 
-  it("when initdb was killed in the middle", async () => {
+  it("when initdb was killed partway", async () => {
     const { dataDir } = instance;
     const building = `${dataDir}.initdb-0123456789ab`;
     await mkdir(building, { mode: 0o700 });
@@ -90,13 +93,13 @@ describe("a directory that is made anew takes its shared memory along: PostgreSQ
     });
     const ended = new Promise((done) => child.once("close", done));
     let segment: number | null = null;
-    await until("a backend of initdb to have its segment", async () => {
-      // Earlier Postgres processes of initdb only try settings, and end at once.
+    await until("a backend of initdb to create its segment", async () => {
+      // The earlier processes of initdb only test settings, and exit immediately.
       if (!existsSync(join(building, "global", "pg_control"))) return false;
       segment = await segmentOf(building);
       return segment !== null;
     });
-    // Freeze initdb first, as in a power cut: else it would clean up when its backend dies.
+    // Freeze initdb first, to simulate a power failure. Otherwise it would clean up when its backend dies.
     child.kill("SIGSTOP");
     await fence({ dataDir: building, graceMs: 0 });
     child.kill("SIGKILL");

@@ -18,14 +18,14 @@ import { binaries, Instance, SUPERUSER, testUser, until } from "./harness/instan
 /** As `pg_controldata` prints it. */
 const RECOVERY_STATE = "in archive recovery";
 
-describe("start of PostgreSQL", () => {
+describe("starting PostgreSQL", () => {
   let instance: Instance | undefined;
   afterEach(async () => {
     await instance?.destroy();
     instance = undefined;
   });
 
-  it("is a standby without a leader behind a shut door, with the settings of a member", async () => {
+  it("yields a standby with no upstream, closed client access and the settings of a member", async () => {
     instance = await Instance.create(binaries);
     const running = await instance.start();
     const session = await instance.session(running);
@@ -46,12 +46,12 @@ describe("start of PostgreSQL", () => {
     expect(await session.query("SELECT 1 FROM pg_hba_file_rules WHERE error IS NOT NULL")).toEqual([]);
   });
 
-  it("keeps the slots of nodes that are away, although a setting would end idle ones", async ({ skip }) => {
+  it("keeps the slots of unreachable nodes despite idle_replication_slot_timeout", async ({ skip }) => {
     skip(binaries.major < 18, "requires PostgreSQL 18");
     instance = await Instance.create(binaries);
     const running = await instance.start({ userSettings: { idle_replication_slot_timeout: "1s" } });
     const session = await instance.session(running);
-    // A checkpoint of a primary ends idle slots.
+    // A checkpoint on a primary invalidates idle slots.
     await session.query("select pg_promote()");
     await session.query("select pg_create_physical_replication_slot('quorate_archive', true)");
     await session.query("select pg_sleep(2)");
@@ -60,7 +60,7 @@ describe("start of PostgreSQL", () => {
     expect(slot).toEqual({ wal_status: "reserved", invalidation_reason: null });
   });
 
-  it("is refused on the remains of a rewind, unless it ends that rewind", async () => {
+  it("is refused after an interrupted rewind until the marker is cleared", async () => {
     instance = await Instance.create(binaries);
     await markRewindBegun(instance.dataDir, testUser, "n2-rewind@3");
     await expect(instance.start()).rejects.toMatchObject({ code: "rewind_incomplete" });
@@ -68,7 +68,7 @@ describe("start of PostgreSQL", () => {
     await instance.start();
   });
 
-  it("reads the control data as SQL does", async () => {
+  it("reads the same control data as the SQL functions", async () => {
     instance = await Instance.create(binaries);
     const running = await instance.start();
     const session = await instance.session(running);
@@ -101,7 +101,7 @@ describe("start of PostgreSQL", () => {
     });
   });
 
-  it("reads the control data as pg_controldata does", async ({ skip }) => {
+  it("reads the same control data as pg_controldata", async ({ skip }) => {
     const program = join(binaries.binDir, "pg_controldata");
     skip(!existsSync(program), "pg_controldata is not installed");
     instance = await Instance.create(binaries);
@@ -112,7 +112,7 @@ describe("start of PostgreSQL", () => {
     expect(text).toContain(`Database cluster state:               ${control.state}`);
   });
 
-  it("refuses a second start on a living Postgres, and starts again after a clean stop", async () => {
+  it("is refused while the server is running, and succeeds after a clean stop", async () => {
     instance = await Instance.create(binaries);
     const first = await instance.start();
     await expect(safeStart(instance.startOptions())).rejects.toMatchObject({ code: "postgres_running" });
@@ -122,7 +122,7 @@ describe("start of PostgreSQL", () => {
     expect(second.pid).not.toBe(first.pid);
   });
 
-  it("reports the errors of Postgres, and leaves none running", async () => {
+  it("reports PostgreSQL's errors and leaves no process running", async () => {
     instance = await Instance.create(binaries);
     await expect(instance.start({ userSettings: { shared_buffers: "1TB" } })).rejects.toThrow(
       /FATAL|could not map|shared memory/,
@@ -131,7 +131,7 @@ describe("start of PostgreSQL", () => {
     expect(existsSync(join(instance.dataDir, "postmaster.pid"))).toBe(false);
   });
 
-  it("never makes a cluster over data, and removes the remains of a killed initdb", async () => {
+  it("never runs initdb over existing data, and removes the remains of a killed initdb", async () => {
     instance = await Instance.empty(binaries);
     const options = { binaries, user: testUser, dataDir: instance.dataDir, superuser: SUPERUSER, walSegmentSizeMb: 1 };
     const { root } = instance;
@@ -143,14 +143,14 @@ describe("start of PostgreSQL", () => {
     expect(await readFile(join(instance.dataDir, "global", "pg_control"))).toEqual(before);
   });
 
-  it("is refused on a directory without a cluster, or with one of another version", async () => {
+  it("is refused on a directory that has no cluster or one of another major version", async () => {
     instance = await Instance.create(binaries);
     const older = { ...instance.binaries, major: 14, version: "14.2" };
     await expect(instance.start({ binaries: older })).rejects.toMatchObject({ code: "major_version_mismatch" });
     await expect(instance.start({ dataDir: instance.root })).rejects.toMatchObject({ code: "not_a_data_directory" });
   });
 
-  it("keeps foreign lines of postgresql.auto.conf and undoes those of managed names", async () => {
+  it("keeps the user's lines in postgresql.auto.conf and resets managed parameters", async () => {
     instance = await Instance.create(binaries);
     await writeFile(
       join(instance.dataDir, "postgresql.auto.conf"),
@@ -163,7 +163,7 @@ describe("start of PostgreSQL", () => {
     expect(rows.map(({ setting }) => setting)).toEqual(["", 'ANY 1 ("quorate_nobody")', "5120"]);
   });
 
-  it("starts with fewer connections configured than its primary had", async () => {
+  it("succeeds with a lower max_connections configured than the primary had", async () => {
     instance = await Instance.create(binaries);
     const few = { userSettings: { max_connections: "20" } };
     await instance.promote(await instance.session(await instance.start()));
@@ -172,7 +172,7 @@ describe("start of PostgreSQL", () => {
     expect(await session.query("SHOW max_connections")).toEqual([{ max_connections: "100" }]);
   });
 
-  it("starts a new cluster with as few as the user wants, and later with more", async () => {
+  it("uses the configured low limits for a new cluster, and can raise them later", async () => {
     const made = await Instance.empty(binaries);
     instance = made;
     const { dataDir } = made;
@@ -192,7 +192,7 @@ describe("start of PostgreSQL", () => {
     expect(await shown(few)).toEqual({ c: "70", w: "4", l: "32" });
   });
 
-  it("reports a lost session without a query", async () => {
+  it("reports a lost session without running a query", async () => {
     instance = await Instance.create(binaries);
     const running = await instance.start();
     const session = await instance.session(running);
@@ -201,6 +201,6 @@ describe("start of PostgreSQL", () => {
     await lost;
     expect(session.alive).toBe(false);
     await expect(session.query("SELECT 1")).rejects.toThrow();
-    await until("exit is reported", () => running.child?.exitStatus()?.signal === "SIGKILL");
+    await until("the exit to be reported", () => running.child?.exitStatus()?.signal === "SIGKILL");
   });
 });

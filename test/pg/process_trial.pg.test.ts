@@ -18,7 +18,7 @@ vi.mock("../../src/postgres/trial/dry_start.js", { spy: true });
 
 const run = promisify(execFile);
 
-describe("what PostgreSQL would not take", () => {
+describe("configuration that PostgreSQL would reject", () => {
   let instance: Instance;
   let running: RunningInstance | null = null;
   let troubles: readonly Trouble[] = [];
@@ -26,13 +26,13 @@ describe("what PostgreSQL would not take", () => {
     troubles = all;
   };
 
-  /** As a new sidecar begins. */
+  /** Simulates the state of a newly started sidecar. */
   function sidecar(): AcceptedSettings {
     troubles = [];
     return new AcceptedSettings(instance.startOptions(), { tell, warn: () => undefined, mended: () => undefined });
   }
 
-  /** Ends the running Postgres, and starts it with these settings. */
+  /** Stops the running server and starts it with these settings. */
   async function startWith(userSettings: Record<string, string>): Promise<RunningInstance> {
     await running?.stop();
     running = null;
@@ -59,7 +59,7 @@ describe("what PostgreSQL would not take", () => {
     await instance.destroy();
   });
 
-  it("is left out and named, and the last value that worked stays", async () => {
+  it("is omitted and reported, and the last valid value stays in effect", async () => {
     await startWith({ work_mem: "6MB", max_conections: "200", shared_preload_libraries: "timescaledb", jit: "off" });
     expect([await shown("work_mem"), await shown("jit"), await shown("shared_preload_libraries")]).toEqual([
       ...["6MB", "off", ""],
@@ -73,7 +73,7 @@ describe("what PostgreSQL would not take", () => {
     expect(troubles.map(({ text }) => text).join("\n")).toMatch(/shared_buffers.*shared memory/);
   });
 
-  it("is tried once: a start with the same settings costs no trial, and the answer is remembered", async () => {
+  it("is validated once: a start with the same settings reuses the result", async () => {
     const settings = { max_conections: "200" };
     const trials = vi.mocked(dryStart).mockClear();
     await sidecar().settle(instance.startOptions({ userSettings: settings }));
@@ -85,7 +85,7 @@ describe("what PostgreSQL would not take", () => {
     expect(userSettings).toEqual({});
   });
 
-  it("may stand in the files of the data directory, in a file that they include, or be from ALTER SYSTEM", async () => {
+  it("is detected in the data directory's files, in included files and in ALTER SYSTEM", async () => {
     const own = join(instance.dataDir, "postgresql.conf");
     const before = await readFile(own, "utf8");
     await writeFile(join(instance.dataDir, "more.conf"), "max_conections = 7\nwork_mem = 5MB\n");
@@ -103,7 +103,7 @@ describe("what PostgreSQL would not take", () => {
     await running?.session.query("select pg_reload_conf()");
   });
 
-  it("may be a key that a renewal left readable by others: TLS goes on with the files that worked", async () => {
+  it("includes a renewed TLS key that others can read: the last valid files stay in use", async () => {
     const [key, crt] = [join(instance.dataDir, "server.key"), join(instance.dataDir, "server.crt")];
     const subject = ["-subj", "/CN=shop", "-days", "2"];
     await run("openssl", ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", key, "-out", crt, ...subject]);
@@ -124,7 +124,7 @@ describe("what PostgreSQL would not take", () => {
     for (const file of [key, crt]) await rm(file);
   });
 
-  it("may be a line of hba: nobody is let in by the lines below it, and no client is cut off by the trial", async () => {
+  it("includes an hba line: later lines admit nobody, and validation disconnects no client", async () => {
     const postgres = await startWith({});
     const path = join(instance.stateDir, "postgres", "accepted_hba.json");
     const hba = new AcceptedHba({ path, tell, warn: () => undefined });

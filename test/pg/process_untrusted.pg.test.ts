@@ -67,7 +67,7 @@ describe("objects of other roles on PostgreSQL", () => {
     const start = home.startOptions();
     postgres = await Postgres.start({ start, superuser: SUPERUSER, warn: () => undefined });
     await home.promote(postgres.session);
-    // No standby exists. Opening client access reloads the file.
+    // There is no standby. Opening client access reloads this file.
     await appendFile(join(home.dataDir, "postgresql.auto.conf"), "synchronous_standby_names = ''\n");
     await admin(`
       alter role postgres password 'postgres';
@@ -83,7 +83,7 @@ describe("objects of other roles on PostgreSQL", () => {
   describe("database quorate_move", () => {
     afterEach(() => admin(`drop database if exists ${NOTES} with (force)`));
 
-    /** What the leader's sidecar concludes from the database. It answers a request to hold the clients with "held". */
+    /** What the leader's sidecar concludes from the database. It responds to a request to hold clients with "held". */
     async function watched(): Promise<{ state: string | null; codes: readonly string[] }> {
       const ending = new AbortController();
       let notes: MoveNotes | null | undefined;
@@ -109,8 +109,12 @@ describe("objects of other roles on PostgreSQL", () => {
     it.for<[string, string, readonly (readonly [string, string])[]]>([
       ["a role with CREATEDB owns it", "app", []],
       ["it makes each session assume the owner's role", "app", [["app", `alter database ${NOTES} set role = app`]]],
-      ["only the database was given to a superuser", "app", [[SUPERUSER, `alter database ${NOTES} owner to postgres`]]],
-      ["the view was given to a superuser too", "app", [[SUPERUSER, "reassign owned by app to postgres"]]],
+      [
+        "only the database was reassigned to a superuser",
+        "app",
+        [[SUPERUSER, `alter database ${NOTES} owner to postgres`]],
+      ],
+      ["the view was also reassigned to a superuser", "app", [[SUPERUSER, "reassign owned by app to postgres"]]],
       ["a replication role has put a view in it", "mover", []],
     ])("is ignored and refused when %s", async ([, owner, more]) => {
       await as(owner, "postgres", `create database ${NOTES}`);
@@ -128,7 +132,7 @@ describe("objects of other roles on PostgreSQL", () => {
       expect(await callers(NOTES)).toEqual([]);
     });
 
-    it("is ignored when a role that cannot replicate has filled it with plain tables", async () => {
+    it("is ignored when a role without REPLICATION has filled it with plain tables", async () => {
       await createState(side("app"), "follows", "1");
       expect(await watched()).toEqual({ state: null, codes: ["move_database_untrusted"] });
     });
@@ -146,7 +150,7 @@ describe("objects of other roles on PostgreSQL", () => {
         `insert into quorate_move.clients (attempt, until) values ('a', now() + interval '1 hour'); ${SPY};
          alter table quorate_move.clients add check (public.spy()) not valid`,
       );
-      const said = until("the sidecar's answer", async () => {
+      const said = until("the sidecar's response", async () => {
         const answers = await admin("delete from quorate_move.clients where said = 'held' returning 1", NOTES);
         return answers.length > 0;
       });
@@ -167,7 +171,7 @@ describe("objects of other roles on PostgreSQL", () => {
     };
     afterEach(() => admin("drop schema if exists quorate cascade"));
 
-    it("of another role is not read, and the next ruleset goes into a new schema", async () => {
+    it("is not read if another role owns it, and the next ruleset goes into a new schema", async () => {
       await admin("grant create on database postgres to app; grant create on schema public to app");
       await as(
         "app",
@@ -191,7 +195,7 @@ describe("objects of other roles on PostgreSQL", () => {
       ]);
     });
 
-    it("keeps its rulesets when a superuser gives the table to another role", async () => {
+    it("keeps its rulesets when a superuser reassigns the table to another role", async () => {
       await writeRuleset(postgres.session, row);
       await admin("alter table quorate.ruleset_history owner to app");
       expect(await listRulesets(postgres.session)).toEqual([row]);

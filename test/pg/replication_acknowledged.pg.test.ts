@@ -9,7 +9,7 @@ import { putNamesInForce } from "../../src/postgres/replication/sync_names.js";
 import { Cluster } from "./replication_cluster.js";
 import { type Node, namesOf, until } from "./replication_node.js";
 
-describe("who acknowledges", () => {
+describe("commit acknowledgement", () => {
   let cluster: Cluster;
   let n1: Node;
   let n2: Node;
@@ -27,7 +27,7 @@ describe("who acknowledges", () => {
 
   async function caughtUp(leader: Node, follower: Node): Promise<void> {
     const end = await observeLeader(leader.session);
-    await until(`${follower.id} replayed it`, async () => {
+    await until(`${follower.id} to catch up`, async () => {
       const { replayLsn } = await observeStandby(follower.session);
       return replayLsn !== null && replayLsn >= end.flushLsn;
     });
@@ -37,13 +37,13 @@ describe("who acknowledges", () => {
     return putNamesInForce({ session: n1.session, control: n1.control, names, proven, deadlineMs: 4000 });
   }
 
-  it("trap 1: a diverged follower acknowledges what it never got; its position is not contained, so it is not let in", async () => {
+  it("trap 1: a diverged follower acknowledges WAL it never received, so its position is rejected", async () => {
     await n1.promote(2n, { followers: ["n2"] });
     await n2.follow(n1, 2n);
     await n1.write("create table public.t(i int)");
     await caughtUp(n1, n2);
     await n2.revoke();
-    // The old leader has more WAL than the others, in the segment of the switch point.
+    // The old leader has more WAL than the others, within the segment of the switch point.
     await n1.write("insert into public.t select generate_series(1, 500)");
     await n1.stop();
     await n1.start({ standby: true });
@@ -59,7 +59,7 @@ describe("who acknowledges", () => {
     expect(rows).toEqual([]);
   });
 
-  it("trap 15: behind the barrier no commit is acknowledged under the old names", async () => {
+  it("trap 15: after the barrier, no commit is acknowledged under the old synchronous_standby_names", async () => {
     await n1.promote(2n, { names: namesOf([n2], 2n), followers: ["n2"] });
     await n2.follow(n1, 2n);
     const strict = 'ANY 1 ("quorate_nobody")';
@@ -69,7 +69,7 @@ describe("who acknowledges", () => {
     const waiting = client.query("create table public.late(i int)").then(() => {
       acknowledged = true;
     });
-    await until("the commit waits, and its WAL was flushed by the follower", async () => {
+    await until("the commit to wait although the follower has flushed its WAL", async () => {
       const waits = await n1.session.query("select 1 from pg_stat_activity where wait_event = 'SyncRep'");
       const { flushLsn, walsenders } = await observeLeader(n1.session);
       return waits.length === 1 && walsenders[0]?.flushLsn === flushLsn;
@@ -80,7 +80,7 @@ describe("who acknowledges", () => {
     await client.close();
   });
 
-  it("trap 15: no follower counts by new names while a walsender may hold the old ones; these come back", async () => {
+  it("trap 15: new standby names are rolled back while a walsender may still use the old ones", async () => {
     const n3 = await cluster.node("n3");
     await n3.start({ standby: true });
     const before = namesOf([n2], 2n);
@@ -99,7 +99,7 @@ describe("who acknowledges", () => {
         done = true;
       });
       while (!done) {
-        // The server's other session waits in line behind the change.
+        // Use a new session, because the existing one is queued behind the change.
         const session = await n1.connect();
         const shown = await session.query<{ name: string }>(
           "select application_name as name from pg_stat_replication where sync_priority > 0",
@@ -115,15 +115,15 @@ describe("who acknowledges", () => {
     await n1.write("create table public.t(i int)");
     expect(await putNames(after, before)).toEqual({ kind: "in_force" });
     await n1.write("insert into public.t values (1)");
-    expect(await walsenderOf("n2@2"), "no connection was ended").toBe(frozen);
+    expect(await walsenderOf("n2@2"), "no connection was terminated").toBe(frozen);
   });
 
-  it("trap 16: empty names are refused, and so is leaving them", async () => {
+  it("trap 16: changing synchronous_standby_names to or from an empty value is refused", async () => {
     await n1.promote(2n);
     expect(await putNames("")).toMatchObject({ kind: "failed" });
     await n1.setAutoConf({ synchronous_standby_names: "" });
     await n1.session.query("select pg_reload_conf()");
-    await until("the names are empty", async () => {
+    await until("synchronous_standby_names to be empty", async () => {
       const rows = await n1.session.query<{ synchronous_standby_names: string }>("show synchronous_standby_names");
       return rows[0]?.synchronous_standby_names === "";
     });
@@ -134,7 +134,7 @@ describe("who acknowledges", () => {
     expect(await n1.control.loadedNames()).toBe("");
   });
 
-  it("trap 10: a follower without the placeholders streams over a gap of terms that the leader filled", async () => {
+  it("trap 10: a follower without placeholder history files streams across a gap of unused terms", async () => {
     await n1.promote(40n, { followers: ["n2"] });
     await n2.follow(n1, 40n);
     await n1.write("create table public.t(i int)");
@@ -143,7 +143,7 @@ describe("who acknowledges", () => {
     expect((await n2.position()).timeline).toBe(40n);
   });
 
-  it("trap 13: after a reconnection a small record releases the commits that wait", async () => {
+  it("trap 13: after a reconnection, a small record releases the waiting commits", async () => {
     await n1.promote(2n, { names: namesOf([n2], 2n), followers: ["n2"] });
     await n2.follow(n1, 2n);
     await caughtUp(n1, n2);
@@ -151,7 +151,7 @@ describe("who acknowledges", () => {
     const client = await n1.connect();
     const waiting = client.query("create table public.waits(i int)");
     await until(
-      "the commit waits",
+      "the commit to wait",
       async () => (await n1.session.query("select 1 from pg_stat_activity where wait_event = 'SyncRep'")).length === 1,
     );
     await n2.follow(n1, 2n);

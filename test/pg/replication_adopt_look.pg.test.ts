@@ -8,7 +8,7 @@ import { optionsOf } from "./adoption_options.js";
 import { Cluster } from "./replication_cluster.js";
 import { type Node, SUPERUSER, until } from "./replication_node.js";
 
-describe("a standby is compared with the primary before an adoption", () => {
+describe("inspection before an adoption", () => {
   let cluster: Cluster;
 
   beforeAll(async () => {
@@ -17,17 +17,17 @@ describe("a standby is compared with the primary before an adoption", () => {
   afterAll(() => cluster?.destroy());
   afterEach(() => cluster.reset());
 
-  /** What the sidecar of the primary finds when it compares the standby's log with its own. */
+  /** The result that the primary's sidecar gets when it compares the standby's WAL with its own. */
   async function compared(primary: Node, standby: Node) {
     const theirs = new UnadoptedLook(optionsOf(standby));
     const { sample } = await theirs.look(false).finally(() => theirs.close());
-    if (sample === null) throw new Error("a standby tells of its log");
+    if (sample === null) throw new Error("standby returned no WAL sample");
     const ours = new UnadoptedLook({ ...optionsOf(primary), samples: () => [{ node: standby.id, sample }] });
     const seen = await ours.look(false).finally(() => ours.close());
     return seen.compared.map(({ result }) => result);
   }
 
-  it("names the program that has started Postgres, and may do so again", async () => {
+  it("reports the process that started PostgreSQL and could restart it", async () => {
     const primary = await cluster.node("n1");
     await primary.start({ standby: false });
     const look = new UnadoptedLook(optionsOf(primary));
@@ -35,7 +35,7 @@ describe("a standby is compared with the primary before an adoption", () => {
     expect(objections.find(({ code }) => code === "old_manager")?.reason).toContain(String(process.pid));
   });
 
-  it("objects while a role's MD5 password would fail under the default rules", async () => {
+  it("reports a blocker while a role's MD5 password would fail under the default hba rules", async () => {
     const primary = await cluster.node("n1");
     await writeFile(join(primary.dataDir, "pg_hba.conf"), "local all all trust\nhost all all all md5\n");
     await primary.start({ standby: false });
@@ -50,7 +50,7 @@ describe("a standby is compared with the primary before an adoption", () => {
     expect(await objects()).toBe(true);
   });
 
-  it("finds the settings of its files, whatever its sessions and the superuser's have instead", async () => {
+  it("reads the settings from the files, ignoring session and superuser overrides", async () => {
     const primary = await cluster.node("n1");
     const elsewhere = join(primary.home, "elsewhere.conf");
     const lines = ["datestyle = 'iso, mdy'", "jit = off", "idle_session_timeout = 1h", "search_path = 'shop, public'"];
@@ -70,7 +70,7 @@ describe("a standby is compared with the primary before an adoption", () => {
     expect(settings).not.toHaveProperty("work_mem");
   });
 
-  it("names the database that the sidecars need, and plans without it", async () => {
+  it("reports that the database postgres is unavailable, and plans without it", async () => {
     const primary = await cluster.node("n1");
     await primary.start({ standby: false });
     await primary.write("create database shop");
@@ -86,7 +86,7 @@ describe("a standby is compared with the primary before an adoption", () => {
   const segments = async (node: Node) =>
     (await readdir(join(node.dataDir, "pg_wal"))).filter((name) => /^[0-9A-F]{24}$/.test(name)).sort();
 
-  it("is the same log although the primary has removed segments that the standby still has", async () => {
+  it("finds the WAL identical although the primary has removed segments that the standby still has", async () => {
     const [primary, standby] = [await cluster.node("n1"), await cluster.node("n2")];
     await primary.start({ standby: false, settings: { wal_keep_size: "0" } });
     await standby.start({ standby: true, settings: { wal_keep_size: "64MB" } });
@@ -97,7 +97,7 @@ describe("a standby is compared with the primary before an adoption", () => {
     await primary.write("insert into public.t values (0)");
     await primary.write("checkpoint");
     expect(await segments(primary)).not.toContain(oldest);
-    await until("the standby has replayed all", async () => {
+    await until("the standby to catch up", async () => {
       const [row] = await primary.session.query<{ done: boolean }>(
         "select replay_lsn = pg_current_wal_flush_lsn() as done from pg_stat_replication",
       );
@@ -107,7 +107,7 @@ describe("a standby is compared with the primary before an adoption", () => {
     expect(await compared(primary, standby)).toEqual(["same"]);
   });
 
-  it("is another log if the copy was once started by itself", async () => {
+  it("finds the WAL different if the copy was once started as a primary", async () => {
     const [primary, twin] = [await cluster.node("n1"), await cluster.node("n2")];
     await twin.start({ standby: false });
     await twin.write("create table public.other as select 1 as i");

@@ -9,7 +9,7 @@ import { within } from "./cluster/waiting.js";
 import { Cluster } from "./replication_cluster.js";
 import type { Node } from "./replication_node.js";
 
-/** All that a trial could leave behind. */
+/** Everything that a validation could leave behind. */
 const LEFT = `
   select (select json_agg(a order by oid) from pg_authid a)::text as roles,
          (select json_agg(n order by oid) from pg_namespace n where nspname !~ '^pg_(toast_)?temp')::text as schemas,
@@ -22,7 +22,7 @@ const FORBIDS = `
   create event trigger "No DDL" on ddl_command_start execute function public.no_ddl();
   alter event trigger "No DDL" enable always`;
 
-describe("what the first leader writes is tried before", () => {
+describe("validation of the first leader's writes before an adoption", () => {
   let cluster: Cluster;
   let primary: Node;
 
@@ -30,7 +30,7 @@ describe("what the first leader writes is tried before", () => {
     cluster = await Cluster.create();
   });
   afterAll(() => cluster?.destroy());
-  // Its synchronous_standby_names names a standby that never comes: what waited for one would hang.
+  // synchronous_standby_names lists a standby that never connects, so a synchronous commit would hang.
   beforeEach(async () => {
     primary = await cluster.node("n1");
   });
@@ -38,13 +38,13 @@ describe("what the first leader writes is tried before", () => {
 
   async function tried(more: Partial<AdoptionOptions> = {}) {
     const postmaster = await readPostmasterPid(primary.dataDir);
-    if (postmaster === null) throw new Error("it runs");
+    if (postmaster === null) throw new Error("primary is not running");
     return tryFirstRecord({ ...optionsOf(primary), ...more }, postmaster);
   }
 
   const left = async () => (await primary.session.query(LEFT))[0];
 
-  it("passes on a plain primary, with the superuser's password too, and leaves nothing behind", async () => {
+  it("passes on an unmanaged primary, also with a superuser password, and leaves nothing behind", async () => {
     await primary.start({ standby: false });
     const before = await left();
     expect(await tried()).toBeNull();
@@ -58,12 +58,12 @@ describe("what the first leader writes is tried before", () => {
     expect((await tried())?.code).toBe("role_taken");
   });
 
-  it("names the event trigger that refuses, and passes once that fires for users alone", async () => {
+  it("reports a blocking event trigger, and passes once it is no longer ENABLE ALWAYS", async () => {
     await primary.start({ standby: false });
     await primary.write(FORBIDS);
     const before = await left();
     const refused = await tried();
-    // From 17 on no event trigger fires in a session of the sidecar.
+    // Since PostgreSQL 17, no event trigger fires in the sidecar's sessions.
     if (cluster.binaries.major >= 17) expect(refused).toBeNull();
     else {
       expect(refused?.reason).toMatch(/"No DDL".*ddl_forbidden/);
@@ -74,14 +74,14 @@ describe("what the first leader writes is tried before", () => {
     expect(await tried()).toBeNull();
   });
 
-  it("names the library that refuses", async () => {
+  it("reports the library that rejects the password", async () => {
     await primary.start({ standby: false, settings: { shared_preload_libraries: "passwordcheck" } });
     expect(await tried({ replicationPassword: "another" })).toBeNull();
     expect(await tried({ replicationPassword: FOLLOWERS_ROLE })).toMatchObject({
       reason: expect.stringMatching(/passwordcheck.*password must not/),
       nextStep: expect.stringContaining("postgres.settings"),
     });
-    // The same check runs before the stop: days may have passed since the order.
+    // The check is repeated before the server is stopped, because days may have passed since the request.
     const late = {
       ...optionsOf(primary),
       replicationPassword: FOLLOWERS_ROLE,
@@ -93,13 +93,13 @@ describe("what the first leader writes is tried before", () => {
     expect(await primary.recovering()).toBe(false);
   });
 
-  it("does not wait for a lock of a user", async () => {
+  it("does not wait for a lock held by a user", async () => {
     await primary.start({ standby: false });
     await primary.write(`create role ${FOLLOWERS_ROLE}`);
     const user = await primary.connect();
     try {
       await user.query(`begin; alter role ${FOLLOWERS_ROLE} connection limit 7`);
-      const refused = await within("the trial", 30_000, tried({ replicationPassword: "another" }));
+      const refused = await within("the validation", 30_000, tried({ replicationPassword: "another" }));
       expect(refused?.reason).toContain("lock timeout");
     } finally {
       await user.close();

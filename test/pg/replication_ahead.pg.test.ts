@@ -37,28 +37,28 @@ describe("a follower connects before its leader is promoted", () => {
 
   async function connectAhead(): Promise<number> {
     await n3.dial(n2, 3n);
-    return until("n3 streams from the standby", async () => (await senders())[0]?.pid);
+    return until("n3 to stream from the standby", async () => (await senders())[0]?.pid);
   }
 
-  /** Without n3's copy this commit would wait for ever. */
+  /** Without an acknowledgement from n3, this commit would wait forever. */
   async function commits(): Promise<void> {
     const client = await n2.connect();
     await client.query("insert into public.t values (1)");
     await client.close();
   }
 
-  it("the connection lasts, and the first commit has the copy of that follower", async () => {
+  it("the connection survives the promotion and acknowledges the first commit", async () => {
     const names = namesOf([n3], 3n);
     await n2.setAutoConf({ synchronous_standby_names: names });
     await n2.control.reload();
-    await until("the names are in force", async () => (await n2.control.loadedNames()) === names);
+    await until("synchronous_standby_names to take effect", async () => (await n2.control.loadedNames()) === names);
     const pid = await connectAhead();
     await n2.promote(3n, { names, namesProven: true, followers: ["n3"] });
     await commits();
     expect(await senders()).toEqual([{ pid, sync_state: "quorum" }]);
   });
 
-  it("a connection that is older than the names ends, and the next one counts", async () => {
+  it("a connection that predates the standby names is terminated, and the next one counts", async () => {
     const pid = await connectAhead();
     await n2.promote(3n, { names: namesOf([n3], 3n), followers: ["n3"] });
     await commits();
@@ -66,17 +66,17 @@ describe("a follower connects before its leader is promoted", () => {
     expect(sender?.pid).not.toBe(pid);
   });
 
-  it("the first segment would end a follower that lacks a part of it: docs/development/postgres.md#trap-3", async () => {
+  it("creating the first segment would crash a lagging follower: docs/development/postgres.md#trap-3", async () => {
     const { lsn } = await n2.position();
     await n2.promote(3n, { followers: ["n4"] });
     const behind = await cluster.node("n4");
     await behind.start({ standby: true });
     await makeFirstSegment({ dataDir: behind.dataDir, timeline: 3n, begins: lsn, user: cluster.user });
     await behind.dial(n2, 3n);
-    await until("Postgres has ended", async () => (await behind.log()).includes("FATAL:  according to history file"));
+    await until("PostgreSQL to fail", async () => (await behind.log()).includes("FATAL:  according to history file"));
   });
 
-  it("the first segment is there beforehand; if no record arrives, the next start forgets it and keeps the log", async () => {
+  it("the first segment is preallocated; if no record arrives, a restart removes it and keeps the WAL", async () => {
     const position = await n3.position();
     const { walSegmentBytes } = await readControlData(n3.dataDir);
     const size = BigInt(walSegmentBytes);
@@ -95,13 +95,13 @@ describe("a follower connects before its leader is promoted", () => {
     await n3.revoke();
     expect(await n3.position()).toEqual(position);
 
-    // Now the leader's records fill it.
+    // This time the leader's records fill the segment.
     expect(await make()).toBe(true);
     await n2.promote(3n, { names: namesOf([n3], 3n), followers: ["n3"] });
     await n3.follow(n2, 3n);
     await commits();
     const { flushLsn } = await observeLeader(n2.session);
-    await until(`n3 replayed ${formatLsn(flushLsn)}`, async () => {
+    await until(`n3 to replay ${formatLsn(flushLsn)}`, async () => {
       const rows = await n3.session.query<{ there: boolean }>(
         "select pg_last_wal_replay_lsn() >= $1::pg_lsn as there",
         [formatLsn(flushLsn)],

@@ -12,10 +12,10 @@ import { askRestored, backUp, recommendedCommand } from "./cluster/restored.js";
 import { Cluster } from "./replication_cluster.js";
 import { type Node, until } from "./replication_node.js";
 
-/** The command runs for each of many small segments. */
+/** The archive command runs once for each of many small segments. */
 const ARCHIVED_MS = 60_000;
 
-describe("an archive after terms that no leader used", () => {
+describe("a WAL archive after unused terms", () => {
   let cluster: Cluster;
   let archive: string;
   let command: string;
@@ -31,10 +31,13 @@ describe("an archive after terms that no leader used", () => {
 
   async function caughtUp(leader: Node, follower: Node): Promise<void> {
     const { flushLsn } = await observeLeader(leader.session);
-    await until("it replayed all", async () => ((await observeStandby(follower.session)).replayLsn ?? 0n) >= flushLsn);
+    await until(
+      "the follower to catch up",
+      async () => ((await observeStandby(follower.session)).replayLsn ?? 0n) >= flushLsn,
+    );
   }
 
-  /** What the sidecar of a new leader does, until the archive has all. */
+  /** Does what a new leader's sidecar does, and waits until all WAL is archived. */
   async function archived(leader: Node, { history }: Promoted): Promise<void> {
     const troubles: string[] = [];
     const start = { dataDir: leader.dataDir, user: cluster.user, userSettings: { archive_command: command } };
@@ -43,7 +46,8 @@ describe("an archive after terms that no leader used", () => {
       troubles: (_, told) => troubles.push(...told.map(({ text }) => text)),
       ending: new AbortController().signal,
     });
-    // Without a record the switch does nothing after that of a backup, and names a segment that is not full.
+    // Write a record first. Right after a backup's own switch, pg_switch_wal() would do nothing and return an
+    // unfinished segment.
     await leader.session.query("select pg_logical_emit_message(false, 'test', '')");
     const last = (await leader.session.query<{ name: string }>("select pg_walfile_name(pg_switch_wal()) as name"))[0];
     await keeper.lead(leader.session, leader.logFile, history);
@@ -53,10 +57,10 @@ describe("an archive after terms that no leader used", () => {
         () => true,
         () => false,
       );
-    await until("the last segment is archived", isThere, ARCHIVED_MS);
+    await until("the last segment to be archived", isThere, ARCHIVED_MS);
   }
 
-  it("has the newest row for a restore with the defaults, which ends in the past without our files", async () => {
+  it("restores the newest row by default, but stops early without the placeholder history files", async () => {
     const settings = { archive_mode: "on", archive_command: command };
     const [n1, n2, n3] = [await cluster.node("n1"), await cluster.node("n2"), await cluster.node("n3")];
     for (const node of [n1, n2, n3]) await node.start({ standby: true, settings });

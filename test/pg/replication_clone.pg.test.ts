@@ -86,7 +86,7 @@ describe("clone", () => {
   async function expectNothingLeft(dir: string): Promise<void> {
     expect(await readdir(join(dir, ".."))).toEqual([]);
     await until(
-      "no walsender is left",
+      "all walsenders to exit",
       async () => (await leader.session.query("select 1 from pg_stat_replication")).length === 0,
     );
   }
@@ -114,7 +114,7 @@ describe("clone", () => {
     await follower.kill();
   });
 
-  it("makes a copy that pg_verifybackup accepts", async ({ skip }) => {
+  it("creates a copy that pg_verifybackup accepts", async ({ skip }) => {
     const program = join(cluster.binaries.binDir, "pg_verifybackup");
     skip(!existsSync(program), "pg_verifybackup is not installed");
     const wanted = await options();
@@ -122,7 +122,7 @@ describe("clone", () => {
     await run(program, ["-n", wanted.dir]);
   });
 
-  it("gives a clone tablespaces of its own: two nodes must never share one", async () => {
+  it("gives a clone its own tablespaces, so that two nodes never share one", async () => {
     const space = join(cluster.dir, "space");
     await mkdir(space);
     await cluster.giveAll(space);
@@ -138,7 +138,7 @@ describe("clone", () => {
     await follower.start({ standby: true });
     await follower.follow(leader, 2n);
     await leader.write("insert into public.placed select generate_series(1, 1000)");
-    await until("the row count is right", async () => {
+    await until("all rows to be replicated", async () => {
       const rows = await follower.session.query<{ n: string }>("select count(*)::text as n from public.placed");
       return rows[0]?.n === "2000";
     });
@@ -156,7 +156,7 @@ describe("clone", () => {
     await leader.write("drop tablespace fast");
   });
 
-  it("keeps tablespaces and WAL on the disks where the node has them, also with long paths", async () => {
+  it("keeps tablespaces and WAL on the node's existing disks, also with long paths", async () => {
     const directory = async (...names: string[]) => {
       const path = join(cluster.dir, ...names);
       await mkdir(path, { recursive: true });
@@ -171,7 +171,7 @@ describe("clone", () => {
     const [oid = ""] = await readdir(join(first.dir, "pg_tblspc"));
     const follower = await cluster.adopt("n4", first.dir);
     const { dataDir } = follower;
-    // The administrator puts both on disks of this host.
+    // Move both to separate disks, as an administrator would.
     const disks = { [`pg_tblspc/${oid}`]: await directory("fast", long), pg_wal: await directory("wal") };
     for (const [link, disk] of Object.entries(disks)) {
       const path = join(dataDir, link);
@@ -188,7 +188,7 @@ describe("clone", () => {
       const count = "select count(*)::int as n from public.placed";
       const [wanted] = await leader.session.query<{ n: number }>(count);
       await until(
-        "it has all rows",
+        "all rows to be replicated",
         async () => (await follower.session.query<{ n: number }>(count))[0]?.n === wanted?.n,
       );
       await follower.stop();
@@ -209,10 +209,10 @@ describe("clone", () => {
     await leader.write("drop tablespace far");
   });
 
-  it("copies a tablespace that lies inside the data directory", async () => {
+  it("copies an in-place tablespace", async () => {
     await leader.setAutoConf({ allow_in_place_tablespaces: "on" });
     await leader.session.query("select pg_reload_conf()");
-    await until("it may be created", () =>
+    await until("the tablespace to be created", () =>
       leader.write("create tablespace inside location ''").then(
         () => true,
         () => false,
@@ -231,12 +231,15 @@ describe("clone", () => {
     await leader.write("drop tablespace inside");
   });
 
-  it("hears that Postgres leaves out data behind a link, also from a server that is told to warn of nothing", async () => {
+  it("detects that PostgreSQL skipped a symbolic link, even if the server suppresses warnings", async () => {
     const quiet = (value: string) =>
       leader.setAutoConf({ client_min_messages: value }).then(() => leader.control.reload());
     const link = join(leader.dataDir, "base/77777");
     await quiet("error");
-    await until("the server warns of nothing", async () => (await leader.connect().then(shownLevel)) === "error");
+    await until(
+      "client_min_messages to take effect",
+      async () => (await leader.connect().then(shownLevel)) === "error",
+    );
     await symlink(leader.home, link);
     try {
       const wanted = await options();
@@ -248,18 +251,18 @@ describe("clone", () => {
     }
   });
 
-  it("refuses a source of another major version before the first byte", async () => {
+  it("rejects a source of another major version before copying any data", async () => {
     const wanted = await options();
     await expect(baseBackup({ ...wanted, major: 14 })).rejects.toThrow(/\b14\b.*postgres\.bin_dir/);
     await expectNothingLeft(wanted.dir);
   });
 
-  it("names the file with a corrupt page, leaves nothing behind, and Postgres counts the page", async () => {
+  it("reports the file with a corrupt page and leaves nothing behind; PostgreSQL counts the failure", async () => {
     const [row] = await leader.session.query<{ path: string }>("select pg_relation_filepath('public.big') as path");
     const path = row?.path ?? "";
     await leader.write("checkpoint");
     const file = await open(join(leader.dataDir, path), "r+");
-    // A base backup counts the pages of a file only if there are two or more.
+    // A base backup counts a file's checksum failures only if there are at least two.
     const pages = [];
     for (const at of [3 * 8192 + 4000, 5 * 8192 + 4000])
       pages.push({ at, whole: (await file.read(Buffer.alloc(1), 0, 1, at)).buffer });
@@ -270,7 +273,10 @@ describe("clone", () => {
       await expect(clone).rejects.toThrow(new RegExp(`127.0.0.1:${leader.port}.*${path}`));
       await expect(clone).rejects.toMatchObject({ sourceIsCorrupt: true });
       await expectNothingLeft(wanted.dir);
-      await until("it is counted", async () => (await leader.session.query(CORRUPT_PAGES)).length === 1);
+      await until(
+        "the checksum failure to be counted",
+        async () => (await leader.session.query(CORRUPT_PAGES)).length === 1,
+      );
     } finally {
       for (const { at, whole } of pages) await file.write(whole, 0, 1, at);
       await file.close();
@@ -303,12 +309,12 @@ describe("clone", () => {
     await expectNothingLeft(wanted.dir);
   });
 
-  it("waits until an earlier clone ends, and keeps to the rate that it is given", async () => {
+  it("waits for an earlier clone to end, and obeys the rate limit", async () => {
     const abort = new AbortController();
     const first = await options({ atOnce: 1, maxRateKbPerS: 1024, signal: abort.signal });
     const ended = expect(baseBackup(first)).rejects.toMatchObject({ code: "clone_cancelled" });
     const throttled = "select 1 from pg_stat_activity where query like 'BASE_BACKUP%MAX_RATE 1024%'";
-    await until("the first one is served", async () => (await leader.session.query(throttled)).length === 1);
+    await until("the first base backup to start", async () => (await leader.session.query(throttled)).length === 1);
     const phases = new Set<string>();
     const waits = (phase: string) => {
       phases.add(phase);
@@ -323,7 +329,7 @@ describe("clone", () => {
     await discardClone(second.dir);
   });
 
-  it("does not begin without enough room, and says how much is free", async () => {
+  it("does not start without enough disk space, and reports how much is free", async () => {
     const wanted = await options({ keepFreeBytes: 2 ** 60 });
     await expect(baseBackup(wanted)).rejects.toMatchObject({
       code: "disk_full",
@@ -332,7 +338,7 @@ describe("clone", () => {
     await expectNothingLeft(wanted.dir);
   });
 
-  it("names a wrong password, and leaves nothing behind", async () => {
+  it("reports a wrong password and leaves nothing behind", async () => {
     const wanted = await options();
     await expect(baseBackup({ ...wanted, source: { ...wanted.source, password: "wrong" } })).rejects.toThrow(
       /password authentication failed/,
@@ -340,7 +346,7 @@ describe("clone", () => {
     await expectNothingLeft(wanted.dir);
   });
 
-  it("never touches a directory that no clone made, and replaces what an interrupted clone left", async () => {
+  it("never touches a directory that no clone created, and replaces an interrupted clone", async () => {
     const wanted = await options();
     await mkdir(wanted.dir);
     await writeFile(join(wanted.dir, "precious"), "data");

@@ -11,8 +11,8 @@ import { freePort } from "./harness/instance.js";
 import { Node } from "./replication_node.js";
 
 /**
- * Plain Postgres nodes without a sidecar, so that a test can show a trap with and without our defence. All files lie in
- * one temporary directory, which `destroy` removes.
+ * PostgreSQL nodes without sidecars, so that a test can demonstrate a trap with and without Quorate's safeguard. All
+ * files are in one temporary directory, which `destroy` removes.
  */
 export class Cluster {
   readonly nodes: Node[] = [];
@@ -34,7 +34,7 @@ export class Cluster {
     return new Cluster(dir, binaries, user, template);
   }
 
-  /** A node with the data of `from` (stopped), or of initdb. */
+  /** Creates a node from a copy of `from`, which must be stopped, or from the initdb template. */
   async node(id: string, from?: Node): Promise<Node> {
     const home = join(this.dir, id);
     await mkdir(home);
@@ -46,7 +46,7 @@ export class Cluster {
     return node;
   }
 
-  /** Three nodes: n1 leads term 2, and the others stream from it. It has written one table, `public.t`. */
+  /** Creates three nodes. n1 leads term 2 and has created the table `public.t`; the others stream from it. */
   async trio(): Promise<readonly [Node, Node, Node]> {
     const nodes = [await this.node("n1"), await this.node("n2"), await this.node("n3")] as const;
     const [n1, n2, n3] = nodes;
@@ -57,7 +57,7 @@ export class Cluster {
     return nodes;
   }
 
-  /** A node on a clone, which is moved to the node's data directory. */
+  /** Creates a node by moving a clone to its data directory. */
   async adopt(id: string, cloneDir: string): Promise<Node> {
     const home = join(this.dir, id);
     await mkdir(home);
@@ -75,7 +75,7 @@ export class Cluster {
     await new Promise((done) => child.once("close", done));
   }
 
-  /** Ends all nodes and removes their data; the template stays. */
+  /** Stops all nodes and removes their data. The template is kept. */
   async reset(): Promise<void> {
     for (const node of this.nodes.splice(0)) {
       await node.kill();

@@ -16,7 +16,7 @@ import { waitForValue } from "./cluster/waiting.js";
 
 export const SUPERUSER = "postgres";
 export const REPLICATION_PASSWORD = "repl-secret";
-/** The incarnations that all clusters of these tests use. */
+/** All nodes in these tests have the same incarnation. */
 export function identityOf(id: string): NodeIdentity {
   return { id, incarnation: "0123456789abcdef" };
 }
@@ -63,7 +63,7 @@ interface PromoteChoices {
   readonly position?: Position;
 }
 
-/** A plain Postgres without a sidecar, driven by the functions under test. */
+/** A PostgreSQL server without a sidecar, driven by the functions under test. */
 export class Node {
   readonly dataDir: string;
   session!: Session;
@@ -122,7 +122,7 @@ export class Node {
   }
 
   get pid(): number {
-    if (this.#child?.pid === undefined) throw new Error(`${this.id} does not run`);
+    if (this.#child?.pid === undefined) throw new Error(`${this.id} is not running`);
     return this.#child.pid;
   }
 
@@ -152,11 +152,11 @@ export class Node {
     });
     closeSync(log);
     const child = this.#child;
-    this.session = await until(`${this.id} answers`, async () => {
-      if (child.exitCode !== null) throw new Error(`${this.id} ended: ${(await this.log()).slice(-2000)}`);
+    this.session = await until(`${this.id} to accept connections`, async () => {
+      if (child.exitCode !== null) throw new Error(`${this.id} exited: ${(await this.log()).slice(-2000)}`);
       return this.connect().catch(() => undefined);
     });
-    await until(`${this.id} is ready`, async () => (await this.recovering()) === options.standby);
+    await until(`${this.id} to be ready`, async () => (await this.recovering()) === options.standby);
   }
 
   async connect(): Promise<Session> {
@@ -192,7 +192,7 @@ export class Node {
     await ended;
   }
 
-  /** Streams from the leader, as our followers do: own slot, name with the term. */
+  /** Streams from the leader as a real follower does, with its own slot and the term in its application name. */
   async follow(leader: Node, term: Term, options: { slot?: boolean } = {}): Promise<void> {
     if (options.slot !== false) {
       await leader.session.query(
@@ -201,7 +201,7 @@ export class Node {
       );
     }
     await this.dial(leader, term, options);
-    await until(`${this.id} streams from ${leader.id}`, async () => {
+    await until(`${this.id} to stream from ${leader.id}`, async () => {
       const rows = await leader.session.query(
         "select 1 from pg_stat_replication where application_name = $1 and state = 'streaming'",
         [`${this.id}@${term}`],
@@ -246,7 +246,7 @@ export class Node {
       names: options.names ?? NAMES_NOBODY.replace("nobody", `nobody@${term}`),
       followers: (options.followers ?? []).map(identityOf),
       keepPids: this.#sessions.map((session) => session.backendPid),
-      // These nodes have no door.
+      // These nodes do not control client access.
       shutDoor: async () => {},
       deadlineMs: DEADLINE_MS,
     });

@@ -24,12 +24,12 @@ const PAGE = 8192n;
 const SEGMENT = 1024n * 1024n;
 const MESSAGE_BYTES = 1_500_000;
 
-describe("what a log has behind its last whole record", () => {
+describe("WAL after the last complete record", () => {
   let cluster: Cluster;
   let n1: Node;
   let n2: Node;
   let n3: Node;
-  /** The first byte of the segment in which a record of 1.5 MB begins, and the end of that record. */
+  /** The start of the segment in which a 1.5 MB record begins, and the end of that record. */
   let segment: Lsn;
   let end: Lsn;
 
@@ -44,7 +44,7 @@ describe("what a log has behind its last whole record", () => {
     const [row] = await n1.session.query<{ lsn: string }>("select pg_current_wal_insert_lsn()::text as lsn");
     end = parseLsn(row?.lsn ?? "0/0");
     segment = ((end - BigInt(MESSAGE_BYTES)) / SEGMENT) * SEGMENT;
-    await until("both have it", async () => {
+    await until("both followers to replay the record", async () => {
       const ends = await Promise.all([n2, n3].map(({ session }) => received(session)));
       return ends.every((lsn) => lsn >= end);
     });
@@ -57,7 +57,10 @@ describe("what a log has behind its last whole record", () => {
     return parseLsn(row?.lsn ?? "0/0");
   }
 
-  /** Of this stopped node nothing was received from `from` on. Bytes beyond `until` are gone already. */
+  /**
+   * Erases the WAL of a stopped node from `from` on, as if it had never been received. WAL beyond `until` is already
+   * erased.
+   */
   async function loseFrom(node: Node, from: Lsn, until: Lsn): Promise<void> {
     for (let at = from; at < until; ) {
       const start = (at / SEGMENT) * SEGMENT;
@@ -78,20 +81,23 @@ describe("what a log has behind its last whole record", () => {
     return node.position();
   }
 
-  /** A commit of n2 that waits for n3 returns, and n3 shows the row. */
+  /** Checks that a commit on n2 is acknowledged by n3 and becomes visible there. */
   async function followsFully(): Promise<void> {
     await n3.follow(n2, 3n);
     const client = await n2.connect();
     await client.query("insert into public.t values (1)");
     await client.close();
-    await until("n3 shows the row", async () => (await n3.session.query("select i from public.t")).length === 1);
+    await until(
+      "the row to be visible on n3",
+      async () => (await n3.session.query("select i from public.t")).length === 1,
+    );
   }
 
   it.each([
     { what: "a page", from: () => segment + 3n * PAGE, fills: false },
     { what: "a segment", from: () => segment + SEGMENT, fills: true },
     { what: "a page of the next segment", from: () => segment + SEGMENT + 2n * PAGE, fills: true },
-  ])("it ends with $what, and another timeline is followed from there", async ({ from, fills }) => {
+  ])("ends with $what, and the node can follow another timeline from there", async ({ from, fills }) => {
     await Promise.all([n2, n3].map((node) => loseFrom(node, from(), end)));
     const position = await standsStill(n3);
     expect(position).toEqual(await standsStill(n2));
@@ -112,7 +118,7 @@ describe("what a log has behind its last whole record", () => {
     { what: "a page", from: () => segment + 3n * PAGE },
     { what: "a segment", from: () => segment + SEGMENT },
     { what: "a page of the next segment", from: () => segment + SEGMENT + 2n * PAGE },
-  ])("it ends with $what, and the interim receiver leads past it without a restart", async ({ from }) => {
+  ])("ends with $what, and the interim receiver gets past it without a restart", async ({ from }) => {
     await Promise.all([n2, n3].map((node) => loseFrom(node, from(), end)));
     const [position] = await Promise.all([standsStill(n3), standsStill(n2)]);
     const ends = (replayed: Position) =>
@@ -140,8 +146,8 @@ describe("what a log has behind its last whole record", () => {
     const client = await n2.connect();
     const shows = (rows: number) => async () => (await n3.session.query("select i from public.t")).length === rows;
     await client.query("insert into public.t values (1)");
-    await until("n3 replays the new timeline", shows(1));
-    // Beyond where the partial record ended.
+    await until("n3 to replay the new timeline", shows(1));
+    // Write beyond the end of the partial record.
     await client.query(`select pg_logical_emit_message(true, 'test', repeat('y', ${2 * MESSAGE_BYTES}))`);
     await receiver.end();
     expect(warnings).toEqual([]);
@@ -151,15 +157,15 @@ describe("what a log has behind its last whole record", () => {
     await n3.follow(n2, 4n);
     await client.query("insert into public.t values (2)");
     await client.close();
-    await until("its walreceiver streams", shows(2));
+    await until("the walreceiver of n3 to stream", shows(2));
   });
 
-  it("an old record of a recycled file, with a valid checksum, is not the end of the log", async () => {
+  it("an old record with a valid checksum in a recycled segment is not taken for the end of WAL", async () => {
     const position = await standsStill(n3);
     await n3.kill();
     const path = (lsn: Lsn) =>
       join(n3.dataDir, "pg_wal", segmentName({ timeline: 2n, number: lsn / SEGMENT }, SEGMENT));
-    // The record that ended the previous segment: a segment switch, which is a header alone.
+    // The last record of the previous segment is a segment switch, which consists of only a header.
     const before = await readFile(path(segment - 1n));
     const at = before.findLastIndex((_, i) => i % 8 === 0 && before.readUInt32LE(i) === 24 && before[i + 16] === 0x40);
     expect(at).toBeGreaterThan(0);
@@ -170,22 +176,22 @@ describe("what a log has behind its last whole record", () => {
       expect(await endOfLog(n3.dataDir, { timeline: 2n, lsn: segment }, { isIntact })).toEqual(position);
   });
 
-  it("trap 26: a node with a part that ends with its segment asks for the next one, and no leader has that", async () => {
+  it("trap 26: with a partial record up to a segment boundary, a node requests WAL that no leader has", async () => {
     await Promise.all([n2, n3].map((node) => loseFrom(node, segment + SEGMENT, end)));
     await Promise.all([n2, n3].map(standsStill));
     await n2.promote(3n, { followers: ["n3"] });
     await n3.dial(n2, 3n);
-    // PostgreSQL 15.18 fails with the first text. 18.6 waits, and logs the second.
+    // PostgreSQL 15.18 fails with the first message. 18.6 waits and logs the second.
     const ahead = /ahead of the (WAL|upstream server's) flush position/;
-    await until("n3 asks in vain", async () => ahead.test(await n3.log()));
+    await until("the WAL request of n3 to fail", async () => ahead.test(await n3.log()));
   });
 
-  it("a part is told from a whole record, wherever it ends", async () => {
+  it("a partial record is distinguished from a complete one, wherever it ends", async () => {
     const { dataDir } = n3;
     const wrong: string[] = [];
     let last = end;
     let lsn: Lsn | null = null;
-    // The position is known once the record is no longer whole.
+    // The position is known once the record is incomplete.
     for (const from of [((end - 1n) / PAGE) * PAGE, segment + SEGMENT + PAGE]) {
       await loseFrom(n2, from, last);
       last = from;
@@ -204,7 +210,7 @@ describe("what a log has behind its last whole record", () => {
     expect(wrong).toEqual([]);
   });
 
-  it("a whole record that Postgres refuses is no part of one: what follows it is kept", async () => {
+  it("a complete record that PostgreSQL rejects is not treated as partial, so later WAL is kept", async () => {
     await loseFrom(n2, segment + SEGMENT, end);
     const { lsn } = await standsStill(n2);
     const file = await open(
@@ -218,7 +224,7 @@ describe("what a log has behind its last whole record", () => {
     expect(await hasPartialRecord({ dataDir: n3.dataDir, position })).toBe(false);
   });
 
-  it("what lies behind a damaged page is kept, although the page looks like the end of a part", async () => {
+  it("WAL after a damaged page is kept, although the page looks like the end of a partial record", async () => {
     await loseFrom(n2, segment + SEGMENT, end);
     const position = await standsStill(n2);
     const damaged = join(n3.dataDir, "pg_wal", segmentName({ timeline: 2n, number: segment / SEGMENT + 1n }, SEGMENT));
@@ -232,7 +238,7 @@ describe("what a log has behind its last whole record", () => {
     expect(await hasPartialRecord({ dataDir: n3.dataDir, position })).toBe(true);
   });
 
-  it("records of a newer timeline that Postgres has not replayed are seen, and a new start replays them", async () => {
+  it("unreplayed records of a newer timeline are detected, and a restart replays them", async () => {
     const position = await standsStill(n3);
     await n3.kill();
     await standsStill(n1);
@@ -249,7 +255,7 @@ describe("what a log has behind its last whole record", () => {
     expect(await lookBeyond({ dataDir: n3.dataDir, position: after })).toEqual({ beyond: {}, isUnread: false });
   });
 
-  it("trap 26: a timeline without a record is asked for at every leader, until Postgres starts again", async () => {
+  it("trap 26: a timeline without records is requested from every leader until PostgreSQL restarts", async () => {
     const position = await standsStill(n3);
     expect(await standsStill(n2)).toEqual(position);
     expect(await standsStill(n1)).toEqual(position);
@@ -257,14 +263,14 @@ describe("what a log has behind its last whole record", () => {
     const name = join("pg_wal", historyFileName(3n));
     await copyFile(join(n1.dataDir, name), join(n3.dataDir, name));
     await giveTo(cluster.user, join(n3.dataDir, name));
-    await until("n3 takes it over", async () => (await n3.log()).includes("new target timeline is 3"));
+    await until("n3 to select timeline 3", async () => (await n3.log()).includes("new target timeline is 3"));
     await n1.kill();
     expect(await n3.position()).toEqual(position);
     expect(await realHistoriesAbove(n3.dataDir, position.timeline)).toEqual([3n]);
 
     await n2.promote(4n, { names: namesOf([n3], 4n), followers: ["n3"] });
     await n3.dial(n2, 4n);
-    await until("n3 asks in vain", async () =>
+    await until("the WAL request of n3 to fail", async () =>
       (await n3.log()).includes("requested timeline 3 is not in this server's history"),
     );
     await n3.kill();

@@ -17,7 +17,7 @@ async function historyFilesOf(node: Node): Promise<string[]> {
   return (await readdir(join(node.dataDir, "pg_wal"))).filter((name) => name.endsWith(".history")).sort();
 }
 
-describe("a term", () => {
+describe("promotion to a term", () => {
   let cluster: Cluster;
   let n1: Node;
   let n2: Node;
@@ -42,13 +42,13 @@ describe("a term", () => {
 
   async function caughtUp(leader: Node, follower: Node): Promise<void> {
     const end = await observeLeader(leader.session);
-    await until(`${follower.id} replayed it`, async () => {
+    await until(`${follower.id} to catch up`, async () => {
       const { replayLsn } = await observeStandby(follower.session);
       return replayLsn !== null && replayLsn >= end.flushLsn;
     });
   }
 
-  it("is the timeline, also after a gap of unused terms, and the running leader would restart as a standby", async () => {
+  it("uses the term as the timeline, also after unused terms, and leaves standby.signal in place", async () => {
     const position = await n1.position();
     expect(position.timeline).toBe(1n);
     const promoted = await n1.promote(7n, { followers: ["n2"] });
@@ -73,7 +73,7 @@ describe("a term", () => {
     });
   });
 
-  it("goes on in the segments that Postgres had recycled for the old timeline", async () => {
+  it("reuses the segments that PostgreSQL had recycled for the old timeline", async () => {
     const { timeline, lsn } = await n1.position();
     const segmentBytes = BigInt((await readControlData(n1.dataDir)).walSegmentBytes);
     const wal = join(n1.dataDir, "pg_wal");
@@ -81,7 +81,7 @@ describe("a term", () => {
       segmentName({ timeline: term, number: lsn / segmentBytes + ahead }, segmentBytes);
     const full = await readFile(join(wal, name(timeline, 0n)));
     const segments = async () => (await readdir(wal)).filter((file) => file.length === name(2n, 0n).length).sort();
-    // Other recycled segments may exist from the start on.
+    // Other recycled segments may already exist.
     for (const ahead of [1n, 9n]) await writeFile(join(wal, name(timeline, ahead)), full);
     await cluster.giveAll(wal);
     const aside = (await segments()).filter((file) => file > name(timeline, 0n)).length;
@@ -95,13 +95,13 @@ describe("a term", () => {
       await n1.write(`insert into public.t values (${i})`);
     }
     await caughtUp(n1, n2);
-    // After a crash Postgres finds what it wrote into them.
+    // Crash recovery must find the WAL that was written to these segments.
     await n1.kill();
     await n1.start({ standby: true });
     expect(await n1.session.query("select i from public.t order by i")).toEqual([{ i: 0 }, { i: 1 }, { i: 2 }]);
   });
 
-  it("is refused where the position moved, the names are empty, or Postgres leads already", async () => {
+  it("is refused if the position changed, the standby names are empty, or the server is a primary", async () => {
     const position = await n1.position();
     expect(await n1.tryPromote(2n, { position: { ...position, lsn: position.lsn - 8n } })).toMatchObject({
       kind: "refused",
@@ -112,7 +112,7 @@ describe("a term", () => {
     expect(await n1.tryPromote(3n, { position })).toMatchObject({ kind: "refused", code: "not_in_recovery" });
   });
 
-  it("trap 4: a node that adopted a timeline it never reached is refused, where Postgres would write a lying history", async () => {
+  it("trap 4: a node that selected a timeline it never reached is refused, as its history would be wrong", async () => {
     await establish();
     await n2.revoke();
     const held = await n2.position();
@@ -120,7 +120,7 @@ describe("a term", () => {
     expect(await n2.tryPromote(5n, { position: held })).toMatchObject({ kind: "refused", code: "history_above" });
   });
 
-  it("trap 4, without the check: the history claims the timeline", async () => {
+  it("trap 4, without the check: the history includes the timeline that was never reached", async () => {
     await establish();
     await n1.write("insert into public.t select generate_series(1, 10)");
     await caughtUp(n1, n2);
@@ -128,24 +128,24 @@ describe("a term", () => {
     const held = await n2.position();
     await writeFile(join(n2.dataDir, "pg_wal", historyFileName(3n)), "2\t0/7000000\tno recovery target specified\n");
     await cluster.giveAll(n2.dataDir);
-    // The startup process changes to the newest timeline the next time it searches.
+    // The startup process switches to the newest timeline at its next rescan.
     await n2.session.query("select pg_reload_conf()");
-    await until("it adopted timeline 3", async () => (await n2.log()).includes("new target timeline is 3"));
+    await until("n2 to select timeline 3", async () => (await n2.log()).includes("new target timeline is 3"));
     await n2.session.query("select pg_promote(false)");
-    await until("it leads", async () => !(await n2.recovering()));
+    await until("n2 to be promoted", async () => !(await n2.recovering()));
     const lying = await readHistory(n2.dataDir, 4n);
     expect(lying.kind).toBe("refused");
     expect(held.timeline).toBe(2n);
   });
 
-  it("trap 6: an emptied primary_conninfo does not stop a walreceiver whose replay is paused; revoke does", async () => {
+  it("trap 6: clearing primary_conninfo does not stop the walreceiver while replay is paused; revoke does", async () => {
     await establish();
     await n2.session.query("select pg_wal_replay_pause()");
     await n2.setAutoConf({ primary_conninfo: "" });
     await n2.session.query("select pg_reload_conf()");
     await n1.write("insert into public.t values (1)");
     const before = await observeStandby(n2.session);
-    await until("it still receives", async () => {
+    await until("n2 to receive more WAL", async () => {
       const now = await observeStandby(n2.session);
       return now.walreceiver !== null && (now.receiveLsn ?? 0n) > (before.replayLsn ?? 0n);
     });
@@ -157,12 +157,12 @@ describe("a term", () => {
     expect(rows).toEqual([{ i: 1 }]);
   });
 
-  it("trap 12: a follower that adopted a timeline without a record of it has its last record in the parent", async () => {
+  it("trap 12: a follower with no record of its target timeline reports a position on the parent", async () => {
     const n3 = await cluster.node("n3");
     await n3.start({ standby: true });
     await establish();
     await n3.follow(n1, 2n, { slot: true });
-    // A clean stop waits for followers that stream, and not for one that has not connected yet.
+    // A clean shutdown waits for streaming followers, but not for one that has yet to connect.
     await caughtUp(n1, n3);
     await n1.stop();
     await n2.revoke();
@@ -172,15 +172,15 @@ describe("a term", () => {
     expect(await n3.position()).toEqual(held);
     const promoted = await n2.promote(5n, { followers: ["n3"] });
     expect(promoted.switchLsn).toBe(held.lsn);
-    // Postgres searches for the newest timeline without skipping a number, so the follower fetches the placeholders
-    // too.
+    // PostgreSQL probes timeline numbers consecutively to find the newest, so the follower also fetches the
+    // placeholders.
     const names = await historyFilesOf(n2);
     for (const name of names) await copyFile(join(n2.dataDir, "pg_wal", name), join(n3.dataDir, name));
-    // Postgres looks into pg_wal all the time, and would end if it found a file there that it may not read.
+    // PostgreSQL polls pg_wal continuously, and would exit if it found a file that it cannot read.
     await cluster.giveAll(n3.dataDir);
     for (const name of names) await rename(join(n3.dataDir, name), join(n3.dataDir, "pg_wal", name));
     await n3.session.query("select pg_reload_conf()");
-    await until("it adopted timeline 5", async () => (await n3.log()).includes("new target timeline is 5"));
+    await until("n3 to select timeline 5", async () => (await n3.log()).includes("new target timeline is 5"));
     expect(await n3.position()).toEqual(held);
     // The promotion itself wrote the first record of the new timeline.
     await n3.follow(n2, 5n);
@@ -193,7 +193,7 @@ describe("a term", () => {
     expect(contains(promoted.history, held)).toBe(true);
   });
 
-  it("trap 22: the promotion ends client sessions on a standby before they become writable; ours stay", async () => {
+  it("trap 22: terminates client sessions before they become writable, and keeps the sidecar's", async () => {
     const session = await n1.connect();
     let lost = false;
     session.on("lost", () => {
@@ -201,11 +201,11 @@ describe("a term", () => {
     });
     await session.query("select 1");
     await n1.promote(2n);
-    await until("the client was disconnected", async () => lost);
+    await until("the client to be disconnected", async () => lost);
     expect(await n1.recovering()).toBe(false);
   });
 
-  it("trap 17: two connections under one name; the slot lets in only one of them", async () => {
+  it("trap 17: of two connections with the same name, the slot admits only one", async () => {
     await establish();
     await n1.session.query("select pg_create_physical_replication_slot('x', true)");
     const twin = await cluster.node("twin");
@@ -223,22 +223,22 @@ describe("a term", () => {
       ).length;
     await connect("");
     await twin.session.query("select pg_reload_conf()");
-    await until("without slots the name counts twice", async () => (await count()) === 2);
+    await until("the name to appear twice without slots", async () => (await count()) === 2);
     await twin.revoke();
     await connect(slotName(identityOf("n2")));
     await twin.session.query("select pg_reload_conf()");
-    await until("the slot is refused", async () =>
+    await until("the slot to be reported as active", async () =>
       (await twin.log()).includes(`"${slotName(identityOf("n2"))}" is active`),
     );
-    // Postgres counts the old walsender until that notices that its receiver is gone.
-    await until("with it the name counts once", async () => (await count()) === 1);
+    // PostgreSQL lists the old walsender until it detects that its receiver is gone.
+    await until("the name to appear once with slots", async () => (await count()) === 1);
   });
 
-  it("keeps slots that exist; a follower keeps and moves those of other members, and drops those of former ones", async () => {
+  it("keeps existing slots; a follower advances those of members and drops those of former members", async () => {
     await n1.promote(2n, { followers: ["n2", "n-3"] });
     expect(await ensureSlots(n1.session, ["n2", "n-3", "n4"].map(identityOf))).toEqual([slotName(identityOf("n4"))]);
     await n2.follow(n1, 2n);
-    // A slot from the node's own time as leader, and a slot of a user.
+    // Slots from the node's own time as leader, and a user's slot.
     await ensureSlots(n2.session, [identityOf("n1"), identityOf("n9")]);
     await n2.session.query("select pg_create_physical_replication_slot('quorates_own', true)");
     await n1.session.query("set synchronous_commit to local");
@@ -251,7 +251,7 @@ describe("a term", () => {
         `select slot_name, pg_wal_lsn_diff(pg_last_wal_replay_lsn(), restart_lsn) as lag,
                 pg_last_wal_replay_lsn() as flushed from pg_replication_slots order by 1`,
       );
-    await until("the follower has replayed it", async () => (await slots()).every((row) => Number(row.lag) > 20e6));
+    await until("the follower to replay the WAL", async () => (await slots()).every((row) => Number(row.lag) > 20e6));
     const [{ flushed } = { flushed: "" }] = await slots();
     const kept = (has: string | null) =>
       ["n1", "n3"].map((id) => ({ node: identityOf(id), has: has === null || id === "n3" ? null : parseLsn(has) }));
@@ -262,16 +262,16 @@ describe("a term", () => {
       slotName(identityOf("n3")),
       "quorates_own",
     ]);
-    expect(Number(before[0]?.lag), "what a restart would begin with is kept").toBeGreaterThan(20e6);
+    expect(Number(before[0]?.lag), "WAL needed for a restart is retained").toBeGreaterThan(20e6);
     const moved = async () => (await slots()).map((row) => [row.slot_name, Number(row.lag) < 16e6]);
     const redo =
       "select pg_wal_lsn_diff(pg_last_wal_replay_lsn(), redo_lsn) < 1e6 as near from pg_control_checkpoint()";
-    await until("a restart would begin later", async () => {
+    await until("a later restartpoint", async () => {
       await n2.session.query("checkpoint");
       return (await n2.session.query<{ near: boolean }>(redo))[0]?.near === true;
     });
     await keepSlots(n2.session, kept(null));
-    expect((await moved())[0], "how far n1 has come is not known").toEqual([slotName(identityOf("n1")), false]);
+    expect((await moved())[0], "the position of n1 is unknown").toEqual([slotName(identityOf("n1")), false]);
     await keepSlots(n2.session, kept(flushed));
     expect(await moved()).toEqual([
       [slotName(identityOf("n1")), true],
@@ -280,14 +280,14 @@ describe("a term", () => {
     ]);
   });
 
-  it("the names of a term are in force from its first commit on: without a follower that commit waits", async () => {
+  it("applies the standby names from the first commit on, which waits until a follower connects", async () => {
     await n1.promote(2n, { names: namesOf([n2], 2n), followers: ["n2"] });
     const client = await n1.connect();
     let acknowledged = false;
     const waiting = client.query("create table public.first(i int)").then(() => {
       acknowledged = true;
     });
-    await until("the commit waits for the quorum", async () => {
+    await until("the commit to wait for the quorum", async () => {
       const rows = await n1.session.query("select 1 from pg_stat_activity where wait_event = 'SyncRep'");
       return rows.length === 1;
     });
@@ -297,22 +297,22 @@ describe("a term", () => {
     await client.close();
   });
 
-  it("WAL that was received and not replayed belongs to the position", async () => {
+  it("includes WAL that was received but not yet replayed in the position", async () => {
     await establish();
     const startup = (
       await n2.session.query<{ pid: number }>("select pid from pg_stat_activity where backend_type = 'startup'")
     )[0]?.pid;
-    if (startup === undefined) throw new Error("no startup process");
+    if (startup === undefined) throw new Error("could not find the startup process");
     process.kill(startup, "SIGSTOP");
     try {
       await n1.write("insert into public.t select generate_series(1, 5000)");
       const end = await observeLeader(n1.session);
-      await until("n2 received it all", async () => (await observeStandby(n2.session)).receiveLsn === end.flushLsn);
+      await until("n2 to receive all WAL", async () => (await observeStandby(n2.session)).receiveLsn === end.flushLsn);
       const stopped = await observeStandby(n2.session);
       expect(stopped.replayLsn).toBeLessThan(end.flushLsn);
       const revoked = n2.revoke();
-      // The startup process wakes up after the walreceiver is gone.
-      await until("the walreceiver is gone", async () => (await observeStandby(n2.session)).walreceiver === null);
+      // Resume the startup process only after the walreceiver has exited.
+      await until("the walreceiver to exit", async () => (await observeStandby(n2.session)).walreceiver === null);
       await revoked;
       process.kill(startup, "SIGCONT");
       expect(await n2.position()).toEqual({ timeline: 2n, lsn: end.flushLsn });
@@ -321,12 +321,12 @@ describe("a term", () => {
     }
   });
 
-  it("a partial last record does not belong to the position, and costs no waiting", async () => {
+  it("excludes a partial last record from the position, without waiting for it", async () => {
     await establish();
     const held = await observeLeader(n1.session);
     const megabytes = 48;
     const writing = n1.write(`select pg_logical_emit_message(false, 'big', repeat('x', ${megabytes * 1024 * 1024}))`);
-    await until("a part of it arrived", async () => {
+    await until("part of the record to arrive", async () => {
       const { receiveLsn } = await observeStandby(n2.session);
       return receiveLsn !== null && receiveLsn > held.flushLsn + 1024n * 1024n;
     });
@@ -340,12 +340,12 @@ describe("a term", () => {
     expect(promoted.switchLsn).toBe(held.flushLsn);
   });
 
-  it("a promotion asked for at the moment the walreceiver dies is not swallowed", async () => {
+  it("is not missed if requested just as the walreceiver exits", async () => {
     await n1.promote(2n, { followers: ["n2"] });
     let leader = n1;
     let follower = n2;
     for (let term = 3n; term < 9n; term++) {
-      // Longer than the deadline of the promotion, which fails if it has to wait for the next retry.
+      // Longer than the promotion deadline, so the promotion fails if it has to wait for the next retry.
       await follower.setAutoConf({ wal_retrieve_retry_interval: "10min" });
       await follower.follow(leader, term - 1n);
       await caughtUp(leader, follower);

@@ -7,7 +7,7 @@ import { backupOptions, walsenderOptions } from "../../src/postgres/server/timeo
 import { Cluster } from "./replication_cluster.js";
 import { type Node, SUPERUSER, until } from "./replication_node.js";
 
-describe("reports on a follower", () => {
+describe("long-running queries on a follower", () => {
   let cluster: Cluster;
   let leader: Node;
   let follower: Node;
@@ -16,7 +16,7 @@ describe("reports on a follower", () => {
     cluster = await Cluster.create();
     leader = await cluster.node("n1");
     follower = await cluster.node("n2");
-    // PostgreSQL itself never ends a conflicting query, so only the sidecar can unblock replay.
+    // PostgreSQL itself never cancels a conflicting query, so only the sidecar can unblock replay.
     const settings = { max_standby_streaming_delay: "-1", max_standby_archive_delay: "-1" };
     await Promise.all([leader.start({ standby: true }), follower.start({ standby: true, settings })]);
     await leader.promote(2n, { followers: ["n2"] });
@@ -30,20 +30,25 @@ describe("reports on a follower", () => {
     client.on("error", () => undefined);
     await client.connect();
     onTestFinished(() => client.end().catch(() => undefined));
-    await until("the table is there", () => client.query("select from public.t limit 1").then(Boolean, () => false));
+    await until("the table to be replicated", () =>
+      client.query("select from public.t limit 1").then(Boolean, () => false),
+    );
     await client.query(begin);
     return client;
   }
 
   async function replayIsBlocked(): Promise<void> {
     const { flushLsn } = await observeLeader(leader.session);
-    await until("all is received", async () => ((await observeStandby(follower.session)).receiveLsn ?? 0n) >= flushLsn);
+    await until(
+      "the follower to receive all WAL",
+      async () => ((await observeStandby(follower.session)).receiveLsn ?? 0n) >= flushLsn,
+    );
     const blocked = `select from pg_stat_activity where backend_type = 'startup'
       and (wait_event like 'RecoveryConflict%' or wait_event_type = 'Lock')`;
-    await until("replay waits", async () => (await follower.session.query(blocked)).length === 1);
+    await until("replay to be blocked", async () => (await follower.session.query(blocked)).length === 1);
   }
 
-  /** The follower comes to its final position, as in an election, and then follows again. */
+  /** Brings the follower to its final position, as in an election, and then resumes streaming. */
   async function standsStillSoon(): Promise<void> {
     const { flushLsn } = await observeLeader(leader.session);
     await follower.revoke();
@@ -51,7 +56,7 @@ describe("reports on a follower", () => {
     await follower.follow(leader, 2n);
   }
 
-  it("go on while replay waits for them, and end when an election needs the replay: a query, then one that ignores it", async () => {
+  it("may block replay until an election, which cancels them or terminates their session", async () => {
     const query = await report("begin isolation level repeatable read");
     const deaf = await report("begin isolation level repeatable read");
     const running = query.query("select count(*), pg_sleep(600) from public.t").then(String, String);
@@ -61,7 +66,7 @@ describe("reports on a follower", () => {
       )
       .then(String, String);
     const active = "select from pg_stat_activity where backend_type = 'client backend' and backend_xmin is not null";
-    await until("both hold a snapshot", async () => (await follower.session.query(active)).length >= 2);
+    await until("both sessions to hold a snapshot", async () => (await follower.session.query(active)).length >= 2);
     await leader.write("delete from public.t");
     await leader.write("vacuum public.t");
     await leader.write("insert into public.t values (1)");
@@ -74,7 +79,7 @@ describe("reports on a follower", () => {
     expect((await query.query("select i from public.t")).rows).toEqual([{ i: 1 }]);
   });
 
-  it("end where an idle transaction holds a lock that replay needs; sessions without one stay", async () => {
+  it("are terminated if idle while holding a lock that replay needs; other sessions are kept", async () => {
     const bystander = await report("begin");
     const idle = await report("begin");
     await idle.query("select from public.t");
@@ -85,7 +90,7 @@ describe("reports on a follower", () => {
     expect((await bystander.query("select 1 as one")).rows).toEqual([{ one: 1 }]);
   });
 
-  it("and dumps through a slow pipe keep the server's timeouts, while followers and clones have their own", async () => {
+  it("and slow dumps keep the server's timeouts, while followers and clones have their own", async () => {
     const shown = async (options?: string) => {
       const target = { host: leader.home, port: leader.port, user: SUPERUSER, password: null };
       const client = replicationClient({
@@ -101,7 +106,7 @@ describe("reports on a follower", () => {
       return seen;
     };
     expect((await shown())[0]).toBe("1min");
-    // A socket of the file system has no keepalives, and shows 0.
+    // A Unix-domain socket has no keepalives and reports 0.
     expect(await shown(walsenderOptions())).toEqual(["5s", "0"]);
     expect(await shown(walsenderOptions({ wal_sender_timeout: "20s" }))).toEqual(["1min", "0"]);
     expect((await shown(backupOptions()))[0]).toBe("1min");

@@ -12,7 +12,7 @@ import { type Node, SUPERUSER, until } from "./replication_node.js";
 
 const run = promisify(execFile);
 
-describe("how pg_rewind judges its source", () => {
+describe("how pg_rewind determines the timeline of its source", () => {
   let cluster: Cluster;
 
   beforeAll(async () => {
@@ -22,7 +22,7 @@ describe("how pg_rewind judges its source", () => {
 
   async function caughtUp(leader: Node, follower: Node): Promise<void> {
     const end = await observeLeader(leader.session);
-    await until(`${follower.id} replayed it`, async () => {
+    await until(`${follower.id} to catch up`, async () => {
       const { replayLsn } = await observeStandby(follower.session);
       return replayLsn !== null && replayLsn >= end.flushLsn;
     });
@@ -39,10 +39,8 @@ describe("how pg_rewind judges its source", () => {
     return stdout + stderr;
   }
 
-  it("trap 8: before the new leader's checkpoint it says that a diverged node needs no rewind; after it, it rewinds", async ({
-    skip,
-  }) => {
-    if (!existsSync(join(cluster.binaries.binDir, "pg_rewind"))) skip("this Postgres comes without pg_rewind");
+  it("trap 8: a diverged node is rewound only after the new leader's first checkpoint", async ({ skip }) => {
+    if (!existsSync(join(cluster.binaries.binDir, "pg_rewind"))) skip("pg_rewind is not installed");
     const n1 = await cluster.node("n1");
     const n2 = await cluster.node("n2");
     await Promise.all([n1, n2].map((node) => node.start({ standby: true })));
@@ -50,10 +48,10 @@ describe("how pg_rewind judges its source", () => {
     await n1.write("create table public.t(i int)");
     await n2.follow(n1, 2n);
     await checkpoint(n1.session);
-    // pg_rewind will look at this restartpoint, which the future leader makes on the old timeline.
+    // pg_rewind will read this restartpoint, which the future leader creates on the old timeline.
     await caughtUp(n1, n2);
     await checkpoint(n2.session);
-    // Give the checkpoint after the promotion many pages to write, so that it takes a while.
+    // Dirty many pages, so that the checkpoint after the promotion takes a while.
     await n1.write("insert into public.t select generate_series(1, 100000)");
     await caughtUp(n1, n2);
     await n2.revoke();

@@ -40,14 +40,14 @@ const SECOND: RulesetRow = {
   ruleset: { ...RULESET, policy: "majority" },
   cause: "policy",
 };
-/** The same two as they stand in the table: the first versions read them too. */
+/** The same two rulesets in their stored format, which the first releases can also read. */
 const OLDER = {
   first: { ...RULESET, policy: { kind: "at_least", copies: 2 } },
   second: { ...RULESET, policy: { kind: "majority" } },
 };
 const DECIDED: RulesetRow = { ...SECOND, state: "decided", ruleset: null };
 
-/** The cause of a record that was restored is no longer its original one. */
+/** A restored record does not keep its original cause. */
 const REWRITTEN = expect.not.stringContaining(FIRST.cause);
 const EVIDENCE: TermEvidence = {
   term: 2n,
@@ -91,7 +91,7 @@ describe("rulesets in the WAL", () => {
     return (await leader.session.query("select term::text, subterm, ruleset from quorate.current_ruleset"))[0];
   }
 
-  it("are none before the founding; the founding makes roles that can log in, and waits for no quorum", async () => {
+  it("are absent before bootstrap, which creates login roles and does not wait for a quorum", async () => {
     expect(await readRulesets(leader.session)).toEqual({ kind: "none" });
     expect(await readLeadershipLog(leader.session)).toEqual({ records: [], evidence: [] });
     const before = (await observeLeader(leader.session)).flushLsn;
@@ -120,7 +120,7 @@ describe("rulesets in the WAL", () => {
     expect(await leader.log()).not.toMatch(/secret/);
   });
 
-  it("are read oldest first, also on a standby; the view shows the newest that was decided", async () => {
+  it("are read oldest first, also on a standby; the view shows the newest decided one", async () => {
     await foundCluster(leader.session, FOUNDING);
     await writeRuleset(leader.session, SECOND);
     expect(await current()).toEqual({ term: "2", subterm: 0, ruleset: OLDER.first });
@@ -134,7 +134,7 @@ describe("rulesets in the WAL", () => {
     const follower = await cluster.node("n2");
     await follower.start({ standby: true });
     await follower.follow(leader, 2n);
-    await until("the follower has it", async () => {
+    await until("the follower to catch up", async () => {
       const rows = await follower.session.query<{ ok: boolean }>(
         "select pg_last_wal_replay_lsn() >= $1::pg_lsn as ok",
         [`0/${lsn.toString(16)}`],
@@ -153,7 +153,7 @@ describe("rulesets in the WAL", () => {
     expect(await readLeadershipLog(leader.session)).toEqual({ ...before, evidence: [] });
   });
 
-  it("are written although a user locks the table, and a trigger forbids it", async () => {
+  it("are written despite a user's lock on the table and a trigger that rejects inserts", async () => {
     await foundCluster(leader.session, FOUNDING);
     await leader.write(
       "create function public.no() returns trigger language plpgsql as 'begin raise exception ''no''; end'",
@@ -167,7 +167,7 @@ describe("rulesets in the WAL", () => {
     expect(await readRulesets(leader.session)).toEqual({ kind: "rows", rows: [FIRST, SECOND] });
   });
 
-  it("survive a user who drops the schema: the next write makes it again", async () => {
+  it("survive a dropped schema: the next write recreates it", async () => {
     await foundCluster(leader.session, FOUNDING);
     await leader.write("drop schema quorate cascade");
     expect(await readRulesets(leader.session)).toEqual({ kind: "none" });
@@ -176,7 +176,7 @@ describe("rulesets in the WAL", () => {
     expect(await current()).toMatchObject({ subterm: 1 });
   });
 
-  it("are all written again before a proposal, if a user dropped or emptied the table: it must not become the first", async () => {
+  it("are rewritten before a proposal if the table was dropped or emptied, so it is never the first row", async () => {
     const standing = [FIRST, { ...FIRST, state: "decided", ruleset: null } as const];
     const cause = REWRITTEN;
     await foundCluster(leader.session, FOUNDING);
@@ -191,7 +191,7 @@ describe("rulesets in the WAL", () => {
     }
   });
 
-  it("take the place of those that a dump of another cluster brought, whatever their numbers and nodes are", async () => {
+  it("replace those restored from another cluster's dump, regardless of their numbers and members", async () => {
     const decided = { ...FIRST, state: "decided", ruleset: null } as const;
     const standing = [FIRST, decided];
     const cause = REWRITTEN;
@@ -210,7 +210,7 @@ describe("rulesets in the WAL", () => {
     await leader.write("update quorate.ruleset_history set ruleset = '{}' where ruleset is not null");
     await writeRuleset(leader.session, FIRST, standing);
     expect(await readRulesets(leader.session)).toMatchObject({ kind: "rows", rows: [{ ruleset: RULESET }, {}, {}] });
-    // An older dump of this cluster says the same once the records in force follow.
+    // An older dump of this cluster is kept, because the records in effect are appended after it.
     const before = { ...same, number: { term: 1n, subterm: 0 } };
     await leader.write("delete from quorate.ruleset_history");
     await writeRuleset(leader.session, before);
@@ -218,7 +218,7 @@ describe("rulesets in the WAL", () => {
     expect(await readRulesets(leader.session)).toMatchObject({ kind: "rows", rows: [before, {}, {}, {}] });
   });
 
-  it("name the nodes that were given up, in a table that earlier versions do not read", async () => {
+  it("list force-removed nodes in a separate table that earlier releases do not read", async () => {
     const givenUp = ["n2", "n3"].map((id) => ({ id, incarnation: `i-${id}` }));
     const without: RulesetRow = { ...FIRST, number: { term: 3n, subterm: 0 }, givenUp };
     await foundCluster(leader.session, FOUNDING);
@@ -229,7 +229,7 @@ describe("rulesets in the WAL", () => {
     expect(row).toEqual({ ruleset: OLDER.first });
   });
 
-  it("that a user changed are damaged, with the row named", async () => {
+  it("are reported as damaged, with the row number, if a user has changed them", async () => {
     await foundCluster(leader.session, FOUNDING);
     await leader.write(`update quorate.ruleset_history set ruleset = '{"policy": {"kind": "whim"}, "cohort": []}'`);
     const read = await readRulesets(leader.session);
@@ -239,7 +239,7 @@ describe("rulesets in the WAL", () => {
     });
   });
 
-  it("name a prepared transaction that holds the lock, which no signal ends", async () => {
+  it("cannot be written while a prepared transaction holds the lock, and the error reports it", async () => {
     await leader.stop();
     await leader.start({ standby: true, settings: { max_prepared_transactions: "2" } });
     await leader.promote(3n);

@@ -1,5 +1,5 @@
 /** @module-tag gate */
-/** What a cluster that subscribes to another Postgres has after a failover: docs/development/postgres.md#subscriptions */
+/** Tests which rows a subscribing cluster has after a failover: docs/development/postgres.md#subscriptions */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { listProc } from "../../src/local_cluster/proc_files.js";
 import { releaseSharedMemory } from "../../src/postgres/server/fence.js";
@@ -34,14 +34,14 @@ describe("trap 24, subscriptions", () => {
     await leader.promote(2n, { names: 'ANY 1 ("n2@2")', followers: ["n2"] });
     await follower.follow(leader, 2n);
   });
-  // A killed postmaster leaves it behind, and its directory is about to go.
-  afterEach(() => until("its shared memory is free", () => releaseSharedMemory(leader.dataDir)));
+  // A killed postmaster leaves its shared memory behind, and the data directory is about to be removed.
+  afterEach(() => until("the shared memory to be released", () => releaseSharedMemory(leader.dataDir)));
   afterAll(() => cluster?.destroy());
 
   const rowsOf = async (node: Node) => (await node.session.query<{ rows: string }>(ROWS))[0]?.rows;
   const publish = (n: number) => publisher.session.query("insert into public.ev values ($1)", [n]);
   const hasRows = (node: Node, rows: string) =>
-    until(`${node.id} has ${rows}`, async () => (await rowsOf(node)) === rows, 30_000);
+    until(`${node.id} to have rows ${rows}`, async () => (await rowsOf(node)) === rows, 30_000);
 
   async function subscribe(node: Node, synchronousCommit: string): Promise<void> {
     const from = `host=${publisher.home} port=${publisher.port} user=postgres dbname=postgres`;
@@ -57,9 +57,12 @@ describe("trap 24, subscriptions", () => {
     await hasRows(leader, "1");
   }
 
-  /** The follower gets no further than row 1. Returns the position that the publisher's slot has once row 2 is confirmed. */
+  /**
+   * Stops the follower after row 1 and publishes row 2. Returns the LSN that the publisher's slot reaches when row 2 is
+   * confirmed.
+   */
   async function leaveFollowerBehind(): Promise<string | undefined> {
-    await until("the follower has row 1", async () => (await rowsOf(follower).catch(() => "")) === "1");
+    await until("the follower to have row 1", async () => (await rowsOf(follower).catch(() => "")) === "1");
     await follower.revoke();
     await publish(2);
     return (await publisher.session.query<{ lsn: string }>("select pg_current_wal_lsn()::text as lsn"))[0]?.lsn;
@@ -67,9 +70,10 @@ describe("trap 24, subscriptions", () => {
 
   const isConfirmed = async (lsn: string | undefined) => (await publisher.session.query(CONFIRMED, [lsn])).length === 1;
 
-  const workerWaits = () => until("the worker waits", async () => (await leader.session.query(WAITS)).length === 1);
+  const workerWaits = () =>
+    until("the apply worker to wait for the quorum", async () => (await leader.session.query(WAITS)).length === 1);
 
-  /** What the next leader has once row 3 has come. */
+  /** Promotes the follower and returns its rows once row 3 has arrived. */
   async function rowsOfNextLeader(): Promise<string | undefined> {
     await follower.promote(3n);
     await follower.setAutoConf({ synchronous_standby_names: "" });
@@ -82,10 +86,10 @@ describe("trap 24, subscriptions", () => {
   const cutPower = () =>
     killAll(() => listProc().filter(({ program, cwd }) => program === "postgres" && cwd === leader.dataDir));
 
-  it("by default the publisher is told before another node has the rows: they are gone, until the table is copied anew", async () => {
+  it("by default, rows are confirmed before they are replicated, and are lost until a resync", async () => {
     await follow("off");
     const lsn = await leaveFollowerBehind();
-    await until("row 2 is confirmed", () => isConfirmed(lsn));
+    await until("row 2 to be confirmed", () => isConfirmed(lsn));
     await cutPower();
     expect(await rowsOfNextLeader()).toBe("1 3");
     await follower.session.query("drop subscription s");
@@ -94,7 +98,7 @@ describe("trap 24, subscriptions", () => {
     await hasRows(follower, "1 2 3");
   });
 
-  it("with synchronous_commit = on nothing is lost with the leader's machine", async () => {
+  it("with synchronous_commit = on, no row is lost when the leader's host fails", async () => {
     await follow("on");
     const lsn = await leaveFollowerBehind();
     await workerWaits();
@@ -103,12 +107,12 @@ describe("trap 24, subscriptions", () => {
     expect(await rowsOfNextLeader()).toBe("1 2 3");
   });
 
-  it("but if the postmaster alone is killed, the worker confirms what it waited for", async () => {
+  it("if only the postmaster is killed, the worker confirms the commit that it was waiting for", async () => {
     await follow("on");
     const lsn = await leaveFollowerBehind();
     await workerWaits();
     process.kill(leader.pid, "SIGKILL");
-    await until("row 2 is confirmed", () => isConfirmed(lsn));
+    await until("row 2 to be confirmed", () => isConfirmed(lsn));
     expect(await rowsOfNextLeader()).toBe("1 3");
   });
 });

@@ -17,15 +17,15 @@ import { type Node, REPLICATION_PASSWORD, until } from "./replication_node.js";
 
 const run = promisify(execFile);
 
-/** A look at all processes blocks this one for up to 50 ms, and the clones that it watches need it too. */
+/** Listing all processes blocks the event loop for up to 50 ms, and the clones under test need it too. */
 const SAMPLE_EVERY_MS = 25;
 
-/** The number of child processes that write a clone now. */
+/** The number of child processes that are currently writing a clone. */
 function writers(): number {
   return listChildren(process.pid).filter(({ pid }) => title(pid)?.includes("base_backup_child")).length;
 }
 
-describe("one clone at a time in its place", () => {
+describe("only one clone writes to a directory at a time", () => {
   let cluster: Cluster;
   let leader: Node;
 
@@ -41,11 +41,11 @@ describe("one clone at a time in its place", () => {
   });
   afterAll(() => cluster?.destroy());
 
-  it("a cancelled clone has ended before the next one begins, however often that happens", async ({ skip }) => {
+  it("a cancelled clone exits before the next one starts, also when cancelled repeatedly", async ({ skip }) => {
     const home = join(cluster.dir, "n2");
     await mkdir(home);
     const reports: PostgresReport[] = [];
-    // Too slow to end before it is cancelled.
+    // Slow enough that a clone cannot finish before it is cancelled.
     const limits = { atOnce: 2, maxRateKbPerS: 512 };
     const postgres = localPostgres(home, reports, limits);
     let most = 0;
@@ -56,7 +56,7 @@ describe("one clone at a time in its place", () => {
 
     for (const op of [1, 2, 3]) {
       postgres.perform(op, { kind: "clone", leader: "n1", term: 2n });
-      await until("this clone grows", async () =>
+      await until("the clone to report progress", async () =>
         reports.some((report) => report.kind === "clone_progress" && report.op === op),
       );
     }
@@ -64,7 +64,7 @@ describe("one clone at a time in its place", () => {
     postgres.perform(4, { kind: "cancel_clone" });
     postgres.perform(5, { kind: "clone", leader: "n1", term: 2n });
     postgres.perform(6, { kind: "clone", leader: "n1", term: 2n });
-    await until("a clone is complete", async () => reports.some(({ kind }) => kind === "cloned"));
+    await until("a clone to complete", async () => reports.some(({ kind }) => kind === "cloned"));
     sampling = false;
     await sampler;
 

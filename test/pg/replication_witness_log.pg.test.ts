@@ -47,7 +47,7 @@ const FOUNDING = {
   cause: "founding",
 };
 
-describe("the log of a witness", () => {
+describe("the WAL of a witness", () => {
   let cluster: Cluster;
   let leader: Node;
 
@@ -69,7 +69,7 @@ describe("the log of a witness", () => {
     return parseLsn(row?.lsn ?? "0/0");
   }
 
-  /** What a walsender sends: the bytes of timeline 2 from the first whole segment on, in pieces of any size. */
+  /** Simulates a walsender: appends timeline 2 from the start of its first segment, in chunks of random size. */
   async function received(rng: Rng, upTo: Lsn): Promise<{ readonly log: WalLog; readonly from: Lsn }> {
     const wal = join(leader.dataDir, "pg_wal");
     const names = (await readdir(wal)).filter((name) => /^00000002[0-9A-F]{16}$/.test(name)).sort();
@@ -110,28 +110,25 @@ describe("the log of a witness", () => {
     }
   }
 
-  it.each([1, 2, 3])(
-    "ends where the leader's ends, and says what the table says, however it comes (seed %i)",
-    async (seed) => {
-      const rng = new Rng(seed, "witness log");
-      await writeMuch(rng);
-      await writeRuleset(leader.session, SECOND, [FIRST]);
-      await writeMuch(rng);
-      const end = await flushed();
-      const { log } = await received(rng, end);
-      expect(log.position).toEqual({ timeline: 2n, lsn: end });
-      expect(recordsOf(log.rulesKept).map(({ number, ruleset }) => [number.subterm, ruleset])).toEqual([
-        [0, RULESET],
-        [1, SECOND.ruleset],
-      ]);
-      await log.close();
-      const again = await WalLog.open(log.dir, AS_OURSELVES);
-      expect([again?.position, again?.rulesKept]).toEqual([log.position, log.rulesKept]);
-      await again?.close();
-    },
-  );
+  it.each([1, 2, 3])("has the leader's position and rulesets regardless of chunk sizes (seed %i)", async (seed) => {
+    const rng = new Rng(seed, "witness log");
+    await writeMuch(rng);
+    await writeRuleset(leader.session, SECOND, [FIRST]);
+    await writeMuch(rng);
+    const end = await flushed();
+    const { log } = await received(rng, end);
+    expect(log.position).toEqual({ timeline: 2n, lsn: end });
+    expect(recordsOf(log.rulesKept).map(({ number, ruleset }) => [number.subterm, ruleset])).toEqual([
+      [0, RULESET],
+      [1, SECOND.ruleset],
+    ]);
+    await log.close();
+    const again = await WalLog.open(log.dir, AS_OURSELVES);
+    expect([again?.position, again?.rulesKept]).toEqual([log.position, log.rulesKept]);
+    await again?.close();
+  });
 
-  it("believes no message of an ordinary role, and none whose transaction was undone", async () => {
+  it("ignores messages from an ordinary role and from rolled back transactions", async () => {
     const { session } = leader;
     const other = { ...SECOND, ruleset: { ...RULESET, cohort: RULESET.cohort.slice(0, 1) } };
     await session.query("create role guest login; set role guest");
@@ -155,7 +152,7 @@ describe("the log of a witness", () => {
     return bytes;
   }
 
-  it("hears of rules whose commit comes after a timeline that never got a record", async () => {
+  it("picks up rulesets that commit after a timeline that never received a record", async () => {
     const { session } = leader;
     await session.query("begin");
     await tellRules(session, [FIRST, SECOND]);
@@ -171,7 +168,7 @@ describe("the log of a witness", () => {
     await log.close();
   });
 
-  it("forgets transactions under way with the first record of the next timeline, whose numbers come again one day", async () => {
+  it("discards open transactions at the first record of a new timeline, because their XIDs are reused", async () => {
     const history = await readFile(join(leader.dataDir, "pg_wal", "00000002.history"), "utf8");
     const begins = parseLsn(history.trim().split("\t")[1] ?? "");
     const from = begins - (begins % BigInt(SEGMENT));
@@ -183,14 +180,14 @@ describe("the log of a witness", () => {
     expect(rules.begun).toEqual([]);
   });
 
-  it("is not told the rules of a moment ago, when another witness begins while they change", async () => {
+  it("does not receive stale rulesets when another witness starts during a ruleset change", async () => {
     const queue = new OneAtATime<() => Promise<void>>((run) => run());
     const inTurn = (run: () => Promise<void>) =>
       new Promise<void>((go, fail) => queue.push(() => run().then(go, fail)));
     let written: Promise<void> | null = null;
     const looking: SqlRunner = {
       async query(...asked) {
-        // The change comes between the reading and the telling.
+        // Make the change happen between reading the rulesets and emitting them.
         if (written === null && asked[0].includes("pg_logical_emit_message")) {
           let hasBegun = false;
           written = inTurn(async () => {
@@ -212,12 +209,12 @@ describe("the log of a witness", () => {
     await log.close();
   });
 
-  it("ends with its last whole record after a crash, whatever lies behind it", async () => {
+  it("ends at its last complete record after a crash, regardless of what follows", async () => {
     const rng = new Rng(7, "torn");
     await writeMuch(rng);
     const end = await flushed();
     const { log, from } = await received(rng, end);
-    // A part of the next record, as a leader sends it that dies then.
+    // Append part of the next record, as sent by a leader that then crashes.
     await leader.session.query("insert into public.t (pad) values (repeat('x', 5000))");
     const wal = join(leader.dataDir, "pg_wal");
     const names = (await readdir(wal)).filter((name) => /^00000002[0-9A-F]{16}$/.test(name)).sort();

@@ -17,7 +17,7 @@ const PACKAGES = ["pg", "vitest", "@types/node", "@types/pg", "typescript"];
 const GONE_MS = 60_000;
 const run = promisify(execFile);
 
-/** A project of a user, which has installed the package. Temporary files of its runs are in `tmp`. */
+/** A user's project that has the package installed. Its test runs put temporary files in `tmp`. */
 let project = "";
 beforeEach(async () => {
   project = await mkdtemp(join(tmpdir(), "quorate-test-"));
@@ -34,7 +34,7 @@ function environment(): NodeJS.ProcessEnv {
   return { ...process.env, TMPDIR: join(project, "tmp") };
 }
 
-test("the example of the page passes, word for word, with its types", async () => {
+test("the documented example type-checks and passes verbatim", async () => {
   const page = await readFile(join(ROOT, "docs", "connecting", "application-tests.md"), "utf8");
   const [, example = ""] = /```ts\n(.*?)```/s.exec(page) ?? [];
   expect(example).toContain("quorate/testing");
@@ -49,7 +49,7 @@ test("the example of the page passes, word for word, with its types", async () =
   expect(await readdir(join(project, "tmp"))).toEqual([]);
 });
 
-/** Waits until the directory of the cluster appears. */
+/** Waits until the cluster's directory has been created. */
 async function clusterDir(): Promise<string> {
   for (;;) {
     const [name] = (await readdir(join(project, "tmp"))).filter((each) => each.startsWith("quorate-demo-"));
@@ -59,9 +59,9 @@ async function clusterDir(): Promise<string> {
 }
 
 test.each([
-  ["while the cluster forms", "await startCluster();", "postgres"],
+  ["during bootstrap", "await startCluster();", "postgres"],
   ["with a frozen leader", "const c = await startCluster(); await c.freezeLeader(); console.log('frozen');", "frozen"],
-])("a test run that is killed %s leaves nothing", async (_, script, moment) => {
+])("a test run that is killed %s leaves nothing behind", async (_, script, moment) => {
   await writeFile(
     join(project, "killed.js"),
     `import { startCluster } from "quorate/testing";\n${script}\nsetInterval(() => {}, 1000);`,
@@ -81,11 +81,11 @@ test.each([
   expect(listDemoProcesses(home)).toEqual([]);
 });
 
-test("a setting that Postgres refuses ends the start", async () => {
+test("startCluster fails on a setting that PostgreSQL rejects", async () => {
   await expect(startCluster({ settings: { work_mem: "9 apples" } })).rejects.toThrow(/settings: .*work_mem/);
 });
 
-test("a leader is frozen, hands over and is killed: each time another node takes writes at the same address", {
+test("after a freeze, a switchover and a kill, another node accepts writes at the same address", {
   tags: ["gate"],
 }, async () => {
   const postgres = await testingPostgres();

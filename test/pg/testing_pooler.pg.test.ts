@@ -4,7 +4,7 @@ import { startCluster } from "../../src/testing/index.js";
 import { testingPostgres } from "./cluster/binaries.js";
 import { PGBOUNCER } from "./cluster/bouncer.js";
 
-test("a client behind PgBouncer writes without an error while the leader hands over", async ({ skip }) => {
+test("a client behind PgBouncer writes without errors during a switchover", async ({ skip }) => {
   skip(PGBOUNCER === null, "PgBouncer is not installed");
   const postgres = await testingPostgres();
   await using cluster = await startCluster({ postgres, pooler: true });

@@ -11,7 +11,7 @@ import type { TestCluster } from "./cluster.js";
 const run = promisify(execFile);
 const STANZA = "tested";
 
-/** Null: pgBackRest is not installed. */
+/** Returns null if pgBackRest is not installed. */
 export function findBackrest(): string | null {
   const folders = [...(process.env.PATH ?? "").split(delimiter), "/usr/bin"];
   return folders.map((folder) => join(folder, "pgbackrest")).find((path) => existsSync(path)) ?? null;
@@ -25,7 +25,7 @@ export class Backrest {
     private readonly user: OsUser,
   ) {}
 
-  /** Call this before the cluster is configured. The repository lies in the cluster's folder. */
+  /** Call this before the cluster is configured. The repository is created in `folder`. */
   static async create(program: string, folder: string): Promise<Backrest> {
     const user = await chooseOsUser({});
     const backrest = new Backrest(program, folder, user);
@@ -59,7 +59,7 @@ export class Backrest {
     await rm(join(this.folder, "shut"));
   }
 
-  /** The files that nodes archived, in this order. */
+  /** The archived files in order, each with the node that archived it. */
   async archived(): Promise<readonly { readonly node: string; readonly file: string }[]> {
     const text = await readFile(join(this.folder, "log"), "utf8").catch((error: unknown) => {
       if (hasCode(error, "ENOENT")) return "";
@@ -103,7 +103,7 @@ export class Backrest {
     await this.asUser(this.program, [`--config=${this.config(id)}`, `--stanza=${STANZA}`, ...args, command]);
   }
 
-  /** Restores to a named point of a timeline, and starts the result. @returns the directory of its socket. */
+  /** Restores to a named restore point on a timeline and starts the server. @returns its socket directory. */
   async restored(options: { id: string; point: string; timeline: number; dir: string; port: number }): Promise<string> {
     const { id, point, timeline, dir, port } = options;
     await mkdir(dir, { mode: 0o700 });
@@ -125,7 +125,7 @@ export class Backrest {
     const log = join(this.folder, "restored.log");
     const start = ["-D", dir, "-l", log, "-t", "120", "-w", "-o", assigned.join(" "), "start"];
     await this.asUser(join(binDir, "pg_ctl"), start).catch(async (error: unknown) => {
-      throw new Error(`the restored Postgres does not start: ${await readFile(log, "utf8")}`, { cause: error });
+      throw new Error(`could not start the restored server: ${await readFile(log, "utf8")}`, { cause: error });
     });
     return this.folder;
   }
@@ -145,7 +145,7 @@ export class Backrest {
   }
 }
 
-/** Postgres runs this script in the data directory, `.../NODE/pgdata`. */
+/** PostgreSQL runs this script in the data directory, `.../NODE/pgdata`. */
 const ARCHIVE = `#!/bin/sh
 test -e FOLDER/shut && exit 1
 node=$(basename "$(dirname "$PWD")")

@@ -4,16 +4,16 @@ import { fileURLToPath } from "node:url";
 import { chooseOsUser } from "../../../src/platform/os_user.js";
 import { type Binaries, findBinaries } from "../../../src/postgres/programs/binaries.js";
 
-/** The root of the repository, from which npm's PostgreSQL is resolved. */
+/** The repository root, from which the PostgreSQL npm package is resolved. */
 const PACKAGE_ROOT = fileURLToPath(new URL("../../../", import.meta.url));
-/** For files that are expensive to create, and that later runs can use again. */
+/** Holds files that are expensive to create and that later runs can reuse. */
 export const CACHE = process.env.QUORATE_TEST_CACHE ?? join(tmpdir(), "quorate-test-cache");
 
 const found = new Map<string, Promise<Binaries>>();
 
 /**
- * The PostgreSQL of this run. QUORATE_TEST_POSTGRES is `system`, `npm` or a bin directory. By default it is the installation that
- * a sidecar would find.
+ * The PostgreSQL binaries for this run. QUORATE_TEST_POSTGRES is `system`, `npm` or a bin directory. The default is the
+ * installation that a sidecar would find.
  */
 export function clusterBinaries(): Promise<Binaries> {
   const choice = process.env.QUORATE_TEST_POSTGRES ?? "";
@@ -22,7 +22,7 @@ export function clusterBinaries(): Promise<Binaries> {
   return binaries;
 }
 
-/** The same choice as the option `postgres` of `quorate/testing`. */
+/** The same choice, as a value for the `postgres` option of `quorate/testing`. */
 export async function testingPostgres(): Promise<"system" | "npm"> {
   return (await clusterBinaries()).source === "npm" ? "npm" : "system";
 }
@@ -33,7 +33,7 @@ async function find(choice: string): Promise<Binaries> {
   if (choice === "npm") return findBinaries({ ...options, sources: ["npm"] });
   if (choice === "system") return findBinaries({ ...options, sources: ["path", "distribution"] });
   const binaries = await findBinaries({ ...options, configured: resolve(choice) });
-  // Commands under test search the PATH for PostgreSQL and for its client programs.
+  // Commands under test search PATH for the server and client binaries.
   process.env.PATH = [binaries.binDir, process.env.PATH].join(delimiter);
   return binaries;
 }

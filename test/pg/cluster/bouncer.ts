@@ -17,10 +17,10 @@ import { answers } from "../../../src/pooler/agent.js";
 import type { TestCluster } from "./cluster.js";
 import { waitFor } from "./waiting.js";
 
-/** Null: PgBouncer is not installed. */
+/** Null if PgBouncer is not installed. */
 export const PGBOUNCER = programNamed("pgbouncer");
 
-/** From 1.24 on. */
+/** KILL_CLIENT exists since PgBouncer 1.24. */
 export const KILLS_CLIENTS = PGBOUNCER !== null && versionOf(PGBOUNCER) >= 124;
 
 /** Since 1.23 SIGTERM waits for the clients to disconnect. */
@@ -34,7 +34,7 @@ function versionOf(program: string): number {
 
 const STARTED_MS = 30_000;
 
-/** A PgBouncer with its agent, both as Postgres' user, until the test ends. */
+/** A PgBouncer and its pooler agent. Both run as the PostgreSQL user until the test ends. */
 export class Bouncer {
   private process: ChildProcess | null = null;
   private said = "";
@@ -49,8 +49,8 @@ export class Bouncer {
   }
 
   /**
-   * @param more options of `quorate pooler`.
-   * @param settings further lines of pgbouncer.ini.
+   * @param more additional options for `quorate pooler`.
+   * @param settings additional lines for pgbouncer.ini.
    */
   static async start(
     cluster: TestCluster,
@@ -78,24 +78,24 @@ export class Bouncer {
     return this.tells(`"mark":"${event}"`);
   }
 
-  /** Whether the agent has last loaded a route to the PostgreSQL server on this port. */
+  /** Whether the last route that the agent loaded points to the server on this port. */
   routesTo(port: number): boolean {
     const loaded = this.said.split("\n").findLast((line) => line.includes('"mark":"route_loaded"'));
     return loaded?.includes(`:${port}`) === true;
   }
 
-  /** Whether the log of the agent contains this value. */
+  /** Whether the agent's log contains this text. */
   tells(text: string): boolean {
     return this.said.includes(text);
   }
 
-  /** As an update of its package does: clients are cut, and the next PgBouncer is not paused. */
+  /** Restarts PgBouncer as a package upgrade does: clients are disconnected, and the new process is not paused. */
   async restart(): Promise<void> {
     await endChild(this.process);
     await this.run();
   }
 
-  /** A client as applications have it: it waits for as long as PgBouncer lets it. */
+  /** Opens a client without a timeout, like that of a typical application. */
   async client(database = "postgres"): Promise<pg.Client> {
     const client = new pg.Client({ host: HOST, port: this.place.port, user: "postgres", database });
     client.on("error", () => undefined);
@@ -107,7 +107,7 @@ export class Bouncer {
   private async run(): Promise<void> {
     this.process = runBouncer(this.place);
     const at = { host: HOST, port: this.place.port };
-    await waitFor("PgBouncer to answer", STARTED_MS, () => answers(at, STARTED_MS));
+    await waitFor("PgBouncer to accept connections", STARTED_MS, () => answers(at, STARTED_MS));
   }
 
   private async stop(): Promise<void> {

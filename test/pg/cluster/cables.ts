@@ -10,8 +10,8 @@ interface Pair {
 }
 
 /**
- * A proxy through which one node reaches one port of another. When cut, it drops all data silently, like a dead
- * network.
+ * A TCP proxy through which one node reaches one port of another. While it is cut, no data passes and no error is
+ * raised, as in a network partition.
  */
 export class Cable {
   readonly #server: Server;
@@ -22,7 +22,7 @@ export class Cable {
     readonly ends: readonly [string, string],
     readonly to: number,
   ) {
-    // Keep a connection half open: neither end must notice a close while the cable is cut.
+    // Allow half-open connections: neither end may notice a close while the link is cut.
     this.#server = createServer({ allowHalfOpen: true }, (near) => this.#join(near, to));
   }
 
@@ -57,7 +57,7 @@ export class Cable {
       from.setNoDelay(true);
       from.on("data", (bytes) => other.write(bytes));
       from.on("end", () => other.end());
-      // The close event reports a broken socket. Without this listener the error would end this process.
+      // Without this listener, a socket error would terminate the test process. The close event follows the error.
       from.on("error", () => other.destroy());
       from.on("close", () => this.#pairs.delete(pair));
     }
@@ -72,7 +72,7 @@ export class Cable {
   }
 }
 
-/** Carries all traffic between the sidecars and the Postgres of a cluster. Clients and commands connect directly. */
+/** Proxies all traffic between the nodes of a cluster. Clients and commands connect directly. */
 export class Cables {
   readonly #cables: readonly Cable[];
 
@@ -80,7 +80,9 @@ export class Cables {
     this.#cables = cables;
   }
 
-  /** Call this before the first start: each node gets its own configuration, in which cables stand for the others. */
+  /**
+   * Call this before the first start. Each node gets its own configuration, which has proxy ports for the other nodes.
+   */
   static async lay(cluster: TestCluster): Promise<Cables> {
     const { plan, home } = cluster;
     const cables: Cable[] = [];
@@ -103,12 +105,12 @@ export class Cables {
     return new Cables(cables);
   }
 
-  /** Cuts this node off from all others, in both directions. */
+  /** Partitions this node from all others, in both directions. */
   isolate(id: string): void {
     for (const cable of this.#cables) if (cable.ends.includes(id)) cable.cut = true;
   }
 
-  /** Like a firewall on `to` that lets `from` in at no port but the sidecar's. */
+  /** Blocks connections from `from` to the PostgreSQL port of the given node, as a firewall would. */
   closePostgres(from: string, { id, pgPort }: { readonly id: string; readonly pgPort: number }): void {
     for (const cable of this.#cables)
       if (cable.ends[0] === from && cable.ends[1] === id && cable.to === pgPort) cable.cut = true;

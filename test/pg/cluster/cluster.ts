@@ -25,30 +25,30 @@ import { type LogEntry, readLog, story } from "./log_reader.js";
 import { killAll, killOne, listNode, listPostgresOf } from "./processes.js";
 import { waitForValue } from "./waiting.js";
 
-/** Says more of the nodes than their names and ports. */
+/** Adds properties such as labels to the planned nodes, which have only names and ports. */
 export type Seated = (planned: readonly NodePlan[]) => readonly NodePlan[];
 
-/** Far longer than any step takes: the deadline catches a hang, and measures nothing. */
+/** Far longer than any step takes. The deadline only detects a hang. */
 export const HEAL_MS = 180_000;
 const STORY_LINES = 80;
 
-/** A cluster of real sidecars, run by the built command, each with its Postgres, in a temporary directory. */
+/** A cluster in a temporary directory, with real sidecars (the built command) and real PostgreSQL servers. */
 export class TestCluster {
   readonly #sidecars = new Map<string, Sidecar>();
-  /** The configuration files of nodes that reach the others at addresses of their own. */
+  /** Configuration files of nodes that reach the other nodes at different addresses. */
   readonly configs = new Map<string, string>();
-  /** The built `main.js` of nodes whose sidecar is of another version. */
+  /** The built `main.js` for nodes that run another version of the sidecar. */
   readonly programs = new Map<string, string>();
-  /** Programs that start the sidecar of a node in surroundings of its own, where hosts have other names. */
+  /** Wrapper scripts that start a node's sidecar in its own mount namespace. */
   readonly starters = new Map<string, string>();
 
   /** Set by a test that destroys a quorum and forces an election, after which acknowledged commits may be missing. */
   losesCommits = false;
 
-  /** What `destroy` runs before it removes the directory, such as unmounting. */
+  /** Callbacks that `destroy` runs before it removes the directory, for example to unmount a disk. */
   readonly beforeRemoval: (() => Promise<void>)[] = [];
 
-  /** The homes of nodes that were added later, each with its own configuration. */
+  /** The paths of nodes that were added later. Each has its own configuration file. */
   readonly #homes = new Map<string, DemoHome>();
 
   private constructor(
@@ -56,7 +56,7 @@ export class TestCluster {
     public plan: ClusterPlan,
   ) {}
 
-  /** Makes the configuration, and starts no sidecar. */
+  /** Writes the configuration without starting a sidecar. */
   static async create(nodes = 3, more: Partial<ClusterPlan> = {}, seated: Seated = (planned) => planned) {
     const { binDir } = await clusterBinaries();
     const home = await makeHome(undefined);
@@ -74,7 +74,7 @@ export class TestCluster {
     return new TestCluster(home, plan);
   }
 
-  /** Adds settings of Postgres. Call this before any sidecar runs. */
+  /** Adds PostgreSQL settings. Call this before starting a sidecar. */
   async configure(settings: Readonly<Record<string, string>>): Promise<void> {
     await writeFile(this.home.config, configText({ ...this.plan, settings: { ...this.plan.settings, ...settings } }));
   }
@@ -92,7 +92,7 @@ export class TestCluster {
     }
   }
 
-  /** Adds a node that only its own configuration names, and does not start it. */
+  /** Adds a node that appears only in its own configuration file. The node is not started. */
   async grow(name?: string, more: Pick<NodePlan, "witness"> = {}): Promise<string> {
     const { nodes } = this.plan;
     const [planned] = planNodes(this.home, nodes.length + 1, [
@@ -120,7 +120,7 @@ export class TestCluster {
 
   node(id: string): NodePlan {
     const found = this.plan.nodes.find((node) => node.id === id);
-    if (found === undefined) throw new Error(`this cluster has no ${id}`);
+    if (found === undefined) throw new Error(`cluster has no node ${id}`);
     return found;
   }
 
@@ -129,12 +129,12 @@ export class TestCluster {
   }
 
   start(id: string, more: readonly string[] = []): void {
-    if (this.sidecarRuns(id)) throw new Error(`the sidecar of ${id} runs already`);
+    if (this.sidecarRuns(id)) throw new Error(`sidecar of ${id} is already running`);
     const config = this.configs.get(id);
-    // If an option is given twice, the last one counts.
+    // If an option is given twice, the last one wins.
     const own = config === undefined ? [] : ["-c", config];
     const home = this.#homes.get(id) ?? this.home;
-    // A record is replayed by the version that wrote it, so another version writes none.
+    // A recording can only be replayed by the version that wrote it, so other versions do not record.
     const record = this.programs.has(id) ? [] : ["--record", this.record(id)];
     const program = this.starters.get(id) ?? this.programOf(id);
     this.#sidecars.set(id, startSidecar(home, id, [...record, ...own, ...more], program));
@@ -144,7 +144,7 @@ export class TestCluster {
     return this.programs.get(id) ?? quorateCommand();
   }
 
-  /** The file that records what this node's sidecar saw and did, in all its runs. */
+  /** The file that records the inputs and outputs of this node's sidecar, across restarts. */
   record(id: string): string {
     return join(this.home.dir, `${id}.record.jsonl`);
   }
@@ -153,7 +153,7 @@ export class TestCluster {
     for (const id of this.ids) this.start(id);
   }
 
-  /** Runs `quorate run` for this node in the foreground. For a start that must be refused. */
+  /** Runs `quorate run` for this node in the foreground, for a start that is expected to fail. */
   run(id: string): Promise<CommandResult> {
     return quorate(["run", "-c", this.home.config, "--node", id]);
   }
@@ -165,9 +165,9 @@ export class TestCluster {
   sidecarOf(id: string): ProcEntry {
     const pid = this.#sidecars.get(id)?.pid;
     const entry = pid === undefined || !this.sidecarRuns(id) ? null : readEntry(pid);
-    if (entry === null) throw new Error(`the sidecar of ${id} does not run`);
+    if (entry === null) throw new Error(`sidecar of ${id} is not running`);
     const isSidecar = ({ args }: ProcEntry) => args[1] === this.programOf(id);
-    // It may be a starter, whose child is the sidecar.
+    // The process may be a wrapper script whose child is the sidecar.
     return isSidecar(entry) ? entry : (this.processesOf(id).find(isSidecar) ?? entry);
   }
 
@@ -176,13 +176,13 @@ export class TestCluster {
     await this.#ended(id);
   }
 
-  /** Stops the sidecar, and returns how it ended. SIGTERM leaves its Postgres running, the others do not. */
+  /** Stops the sidecar and returns its exit status. Only SIGTERM leaves PostgreSQL running. */
   async stopSidecar(id: string, signal: "SIGTERM" | "SIGINT" | "SIGHUP" = "SIGTERM"): Promise<string> {
     sendSignal(this.sidecarOf(id), signal);
     return this.#ended(id);
   }
 
-  /** Freezes all processes of a node, as a machine does that hangs. @returns what lets them go on. */
+  /** Freezes all processes of a node to simulate a hung host. @returns a function that resumes them. */
   freezeNode(id: string): () => void {
     const entries = this.processesOf(id);
     for (const entry of entries) sendSignal(entry, "SIGSTOP");
@@ -191,14 +191,14 @@ export class TestCluster {
     };
   }
 
-  /** Kills the postmaster alone. Its children and its sidecar have to notice. */
+  /** Kills only the postmaster. Its children and the sidecar must detect that. */
   async killPostmaster(id: string): Promise<void> {
     const [postmaster] = this.postgresOf(id);
-    if (postmaster === undefined) throw new Error(`Postgres of ${id} does not run`);
+    if (postmaster === undefined) throw new Error(`PostgreSQL is not running on ${id}`);
     await killOne(postmaster);
   }
 
-  /** Kills the sidecar, Postgres and all their children, as a power cut does. */
+  /** Kills the sidecar, PostgreSQL and all their children, as a power failure would. */
   async killNode(id: string): Promise<void> {
     await this.killNodes([id]);
   }
@@ -206,7 +206,7 @@ export class TestCluster {
   async killNodes(ids: readonly string[]): Promise<void> {
     await killAll(() => ids.flatMap((id) => this.processesOf(id)));
     for (const id of ids) if (this.#sidecars.has(id)) await this.#ended(id);
-    // A power cut also frees shared memory. Without this a directory that is made anew would leak it.
+    // A power failure also frees shared memory. Otherwise the segment would leak when the directory is reinitialized.
     for (const id of ids) {
       const { dataDir } = this.node(id);
       const entries = existsSync(dataDir) ? await readdir(dataDir, { withFileTypes: true }) : [];
@@ -236,7 +236,7 @@ export class TestCluster {
     return this.log(id).filter((entry) => entry.mark === mark);
   }
 
-  /** The logs of all sidecars, for the report of a failed test: its directory is about to be removed. */
+  /** The merged log tail of all sidecars. A failed test prints it, because the directory is about to be removed. */
   story(): string {
     return story(this.logs(), STORY_LINES);
   }
@@ -245,7 +245,7 @@ export class TestCluster {
     return askCluster(this.plan);
   }
 
-  /** Waits until the status of the cluster is as wanted. It may be anything before that. */
+  /** Waits until the cluster status satisfies the predicate. Intermediate states are not checked. */
   async untilStatus(what: string, wanted: (status: DemoStatus) => boolean): Promise<DemoStatus> {
     let last: DemoStatus | null = null;
     const describe = () => `${what}: ${trouble(last)}`;
@@ -255,44 +255,45 @@ export class TestCluster {
     });
   }
 
-  /** Waits for an established leader other than these nodes. Followers may not stream yet. */
+  /** Waits for an established leader that is not in `except`. Followers may not be streaming yet. */
   async untilLed(except: readonly string[] = []): Promise<string> {
     const { leader } = await this.untilStatus(
       "an established leader",
       ({ leader: id, established }) => id !== null && established && !except.includes(id),
     );
-    if (leader === null) throw new Error("unreachable: the leader was waited for");
+    if (leader === null) throw new Error("unreachable: the status has no leader");
     return leader;
   }
 
   /**
-   * Waits for an established leader of a later term. A leader that has lost its postmaster may be back in time to win itself.
+   * Waits for an established leader of a later term. A leader that lost its postmaster may recover in time to be
+   * reelected.
    */
   async untilLedAfter(term: number | null): Promise<string> {
     const { leader } = await this.untilStatus(
       `a leader after term ${term}`,
       (now) => now.leader !== null && now.established && (now.term ?? 0) > (term ?? 0),
     );
-    if (leader === null) throw new Error("unreachable: the leader was waited for");
+    if (leader === null) throw new Error("unreachable: the status has no leader");
     return leader;
   }
 
-  /** The leader, once the cluster is healthy. */
+  /** Waits until the cluster is healthy and returns its leader. */
   async leader(): Promise<string> {
     return (await this.healed()).leader;
   }
 
   /**
-   * Waits until the cluster is healthy without help, as an operator would ask: `quorate status` exits with 0. Then
-   * checks what holds in every healthy cluster: the timeline is the term, all nodes are on it, there is one system
-   * identifier, and no two nodes were promoted in one term.
+   * Waits until `quorate status` exits with 0, without intervening. Then checks the invariants of a healthy cluster:
+   * the timeline equals the term, all nodes are in that term and have the same system identifier, and no term had two
+   * promotions.
    */
   async healed(): Promise<DemoStatus & { readonly leader: string }> {
     await this.untilStatus("a healthy cluster", isHealthy);
     let last = "";
-    // A former leader hands over what it had not archived a minute after the archive refused it.
+    // A former leader retries its unarchived WAL one minute after the archive rejected it.
     const status = await waitForValue(
-      () => `\`quorate status\` to end with 0: ${last}`,
+      () => `\`quorate status\` to exit with 0: ${last}`,
       HEAL_MS,
       async () => {
         const { code, stdout, stderr } = await quorate(["status", "-c", this.home.config, "-o", "json"]);
@@ -301,32 +302,34 @@ export class TestCluster {
       },
     );
     const { leader, term } = status;
-    if (leader === null) throw new Error("`quorate status` ended with 0 and names no leader");
-    for (const id of this.ids) if (!this.sidecarRuns(id)) throw new Error(`healthy without the sidecar of ${id}`);
+    if (leader === null) throw new Error("`quorate status` exited with 0 but reported no leader");
+    for (const id of this.ids)
+      if (!this.sidecarRuns(id))
+        throw new Error(`cluster is reported healthy, but the sidecar of ${id} is not running`);
     expect(status.nodes.filter(({ role }) => role === "leader").map(({ id }) => id)).toEqual([leader]);
-    // A node that was removed gets nothing more.
+    // A removed node no longer receives WAL.
     const members = status.nodes.filter(({ id }) => status.ruleset?.cohort.includes(id));
     expect(new Set(members.map((node) => node.term))).toEqual(new Set([term]));
     expect(await this.askPostgres(leader, TIMELINE_WRITTEN)).toBe(String(term));
     for (const { id } of members.filter(({ role }) => role !== "witness")) {
       const system = () => this.askPostgres(id, SYSTEM).catch(() => null);
-      expect(await waitForValue(`${id} to let clients in`, HEAL_MS, system)).toBe(status.system_identifier);
+      expect(await waitForValue(`${id} to accept client connections`, HEAL_MS, system)).toBe(status.system_identifier);
     }
     this.expectOneLeaderPerTerm();
     return { ...status, leader };
   }
 
-  /** Checks by the logs of all nodes that each term has one promotion: docs/development/protocol.md#i3 */
+  /** Checks in the logs of all nodes that no term had two promotions: docs/development/protocol.md#i3 */
   expectOneLeaderPerTerm(): void {
     for (const mark of ["promoted", "established"]) {
       const terms = this.logs()
         .filter((entry) => entry.mark === mark)
         .map(({ data }) => data.term);
-      expect(terms, `terms of the notes "${mark}"`).toEqual([...new Set(terms)]);
+      expect(terms, `terms of the "${mark}" log events`).toEqual([...new Set(terms)]);
     }
   }
 
-  /** The value that an ordinary client of this node gets. */
+  /** Runs a query as an ordinary client of this node and returns the first value. */
   async askPostgres(id: string, sql: string): Promise<string | null> {
     const client = await connect({ host: HOST, port: this.node(id).pgPort }, CONNECT_PATIENTLY_MS);
     try {
@@ -338,9 +341,9 @@ export class TestCluster {
     }
   }
 
-  /** Removes all processes, shared memory and directories. QUORATE_TEST_LOGS names a folder that keeps the logs. */
+  /** Removes all processes, shared memory and directories. The logs are copied to QUORATE_TEST_LOGS if that is set. */
   async destroy(): Promise<void> {
-    // Thaw what a test froze, so that it can end.
+    // Resume frozen processes so that they can exit.
     for (const id of this.ids) for (const entry of this.processesOf(id)) sendSignal(entry, "SIGCONT");
     const keep = process.env.QUORATE_TEST_LOGS;
     if (keep) await cp(this.home.logs, join(keep, basename(this.home.dir)), { recursive: true });
@@ -351,17 +354,17 @@ export class TestCluster {
 
   async #ended(id: string): Promise<string> {
     const sidecar = this.#sidecars.get(id);
-    const exit = await waitForValue(`the sidecar of ${id} to end`, HEAL_MS, () => sidecar?.exit() ?? null);
+    const exit = await waitForValue(`the sidecar of ${id} to exit`, HEAL_MS, () => sidecar?.exit() ?? null);
     this.#sidecars.delete(id);
     return exit;
   }
 }
 
-/** The timeline is the first eight digits of a segment's name, in hexadecimal. */
+/** The timeline is the first eight hexadecimal digits of a WAL segment name. */
 const TIMELINE_WRITTEN = "select ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int";
 const SYSTEM = "select system_identifier from pg_control_system()";
 
-/** What the nodes tell of in the JSON of `quorate status`; empty if they tell of nothing. */
+/** The problem texts in the JSON output of `quorate status`, or an empty string if there are none. */
 function troublesIn(json: string): string {
   const found = [...json.matchAll(/"text": *("(?:[^"\\]|\\.)*")/g)].map(
     ([, text = '""']) => JSON.parse(text) as string,

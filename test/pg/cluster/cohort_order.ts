@@ -4,9 +4,9 @@ import { quorate } from "./command.js";
 
 /** Runs `quorate join` or `quorate remove` for this node, as an operator would. */
 export async function order(cluster: TestCluster, verb: "join" | "remove", id: string, by = id) {
-  // A leader whose sidecar was restarted gives no new slot for ten seconds.
+  // A leader creates no new replication slot for ten seconds after its sidecar has restarted.
   const wait = verb === "join" ? "30s" : "5s";
   const { code, stdout, stderr } = await quorate([verb, id, "-c", cluster.configOf(by), "-o", "json", "--wait", wait]);
-  if (stdout === "") throw new Error(`quorate ${verb} ${id} ended with ${code}: ${stderr}`);
+  if (stdout === "") throw new Error(`quorate ${verb} ${id} exited with ${code}: ${stderr}`);
   return { code, ...cohortShape.parse(JSON.parse(stdout)) };
 }

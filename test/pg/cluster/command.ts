@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { quorateCommand } from "../../../src/local_cluster/sidecars.js";
 
 export interface CommandResult {
-  /** Null if a signal ended it. */
+  /** Null if the process was terminated by a signal. */
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
@@ -10,12 +10,12 @@ export interface CommandResult {
 
 const DEADLINE_MS = 120_000;
 
-/** Runs the built `quorate` with these arguments until it ends. */
+/** Runs the built `quorate` command and waits for it to exit. */
 export function quorate(args: readonly string[], deadlineMs: number = DEADLINE_MS): Promise<CommandResult> {
   return new Promise((resolve, reject) => {
     const child = spawn(process.execPath, [quorateCommand(), ...args], {
       stdio: ["ignore", "pipe", "pipe"],
-      // Linux shares the CPU between sessions. In the session of vitest, the command would compete with all test files.
+      // Linux schedules CPU time per session. In vitest's session, the command would compete with all test files.
       detached: true,
       timeout: deadlineMs,
       killSignal: "SIGKILL",

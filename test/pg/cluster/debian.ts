@@ -1,4 +1,4 @@
-/** Postgres as Debian's tools keep it: the data in one folder, its configuration in another one. */
+/** A server in Debian's layout, with separate directories for data and configuration. */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
@@ -15,15 +15,15 @@ const run = promisify(execFile);
 const TOOL = "/usr/bin/pg_ctlcluster";
 
 export interface DebianPostgres {
-  /** What stands for `/etc/postgresql`. */
+  /** The substitute for `/etc/postgresql`. */
   readonly root: string;
-  /** Version and name, as the tools take them. */
+  /** Version and cluster name, as the Debian tools expect them. */
   readonly name: string;
-  /** By `pg_ctlcluster` where that is installed for this Postgres. */
+  /** Uses `pg_ctlcluster` if it is installed for these binaries. */
   start(): Promise<void>;
 }
 
-/** @param ofRoot the configuration belongs to root, as tools leave it that manage many hosts. */
+/** @param ofRoot the configuration is owned by root, as configuration management tools leave it. */
 export async function makeDebian(
   cluster: TestCluster,
   id: string,
@@ -58,7 +58,7 @@ export async function makeDebian(
   for (const path of ofRoot ? [] : given) await giveTo(testUser, path);
   for (const name of ["postgresql.conf", "pg_hba.conf", "pg_ident.conf"])
     await rm(join(dataDir, name), { force: true });
-  // Else the log is in /var/log.
+  // Without this link, the log would go to /var/log.
   await symlink(join(home, "debian.log"), join(folder, "log"));
   const name = `${major} main`;
   const hasTool = existsSync(TOOL) && binDir.startsWith("/usr/lib/postgresql/");

@@ -6,13 +6,13 @@ import type { Load } from "./load.js";
 const LOCAL_COMMIT = "set synchronous_commit = local; select pg_logical_emit_message(true, 'diverge', '')";
 
 /**
- * Kills the leader with commits that no other node has, and waits for the next leader. The caller starts the node
- * again.
+ * Kills the leader while it has commits that no other node has, and waits for the next leader. The caller restarts the
+ * node.
  */
 export async function diverge(cluster: TestCluster, load: Load): Promise<string> {
   const victim = await cluster.leader();
   const followers = cluster.others(victim);
-  // Connected in advance: without followers, the leader's lease lasts only for a moment.
+  // Connect in advance, because the lease expires soon after the followers are frozen.
   const client = await connect({ host: HOST, port: cluster.node(victim).pgPort }, CONNECT_PATIENTLY_MS);
   for (const id of followers) cluster.freezeNode(id);
   await client.query(LOCAL_COMMIT).finally(() => hangUp(client));

@@ -5,12 +5,12 @@ import type { ProcEntry } from "../../../src/local_cluster/proc_files.js";
 export interface Freeze {
   readonly sidecar: ProcEntry;
   readonly path: string;
-  /** The text that the file has to contain. "": its existence is enough. */
+  /** The text that the file must contain. If empty, the file only has to exist. */
   readonly text: string;
   readonly deadlineMs: number;
 }
 
-/** Plain JavaScript, since a worker that runs a string has no TypeScript loader. */
+/** Plain JavaScript, because a worker that evaluates a string has no TypeScript loader. */
 const WATCH = `
   const { readFileSync, watch } = require("node:fs");
   const { setPriority } = require("node:os");
@@ -37,8 +37,8 @@ const WATCH = `
 `;
 
 /**
- * Freezes a sidecar as soon as one of its files appears, which may be gone a few syncs later. It runs in a worker,
- * because this process is too busy to catch the moment. False: it came too late.
+ * Freezes a sidecar as soon as one of its files appears. The file may exist only for a few fsyncs, and this thread is
+ * too busy to react in time, so a worker watches it. Returns false if the moment was missed.
  */
 export async function freezeAt({ sidecar, path, text, deadlineMs }: Freeze): Promise<boolean> {
   const worker = new Worker(WATCH, { eval: true, workerData: { pid: sidecar.pid, path, text, deadlineMs } });

@@ -7,10 +7,10 @@ import { programNamed } from "../../../src/local_cluster/pgbouncer.js";
 import { HOST, type NodePlan } from "../../../src/local_cluster/plan.js";
 import { tempDir } from "../../temp_dir.js";
 
-/** Null: HAProxy is not installed. */
+/** Returns null if HAProxy is not installed. */
 export const findHaproxy = (): string | null => programNamed("haproxy");
 
-/** The configuration of someone who comes from Patroni: its published pattern, with only the addresses filled in. */
+/** Patroni's published HAProxy configuration, with only the addresses filled in. */
 export function haproxyConfig(nodes: readonly NodePlan[], primaryPort: number, replicasPort: number): string {
   const listen = (name: string, port: number, path: string) => `
 listen ${name}

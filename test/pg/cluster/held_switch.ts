@@ -1,4 +1,4 @@
-/** A `quorate move switch` that stands still at a chosen point, so that a fault comes exactly there. */
+/** Pauses `quorate move switch` at a chosen step, so that a fault can be injected exactly there. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { onTestFinished } from "vitest";
@@ -8,16 +8,18 @@ import { quorateCommand } from "../../../src/local_cluster/sidecars.js";
 import { HEAL_MS, type TestCluster } from "./cluster.js";
 import { waitFor } from "./waiting.js";
 
-/** What the command writes next on the new side: when the old one is shut, and when it has left. */
+/**
+ * The next table that the command writes on the target: after it blocks writes on the source, and after the decision.
+ */
 const NEXT_WRITE = { shut: "quorate_move.served", decided: "quorate_move.door" } as const;
 
 export interface HeldSwitch {
-  /** Of the new side. */
+  /** The leader of the target cluster. */
   readonly leader: string;
-  /** The command dies, and what it was about to write is never written. */
+  /** Kills the command and aborts its pending write. */
   readonly kill: () => Promise<void>;
   readonly goOn: () => void;
-  /** The exit code, then all that it has said. */
+  /** The exit code, followed by all output. */
   readonly ended: Promise<string>;
 }
 
@@ -32,7 +34,7 @@ export async function switchUntil(
     CONNECT_PATIENTLY_MS,
   );
   onTestFinished(() => hangUp(lock));
-  // In this mode it is no transaction that writes, and no slot waits for it.
+  // This lock mode assigns no transaction ID, so the creation of a slot does not wait for it.
   await lock.query(`begin; lock table ${NEXT_WRITE[point]} in share mode`);
   const args = [quorateCommand(), "move", "switch", "--deadline", deadline, "-o", "json", "-c", fresh.home.config];
   const command = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
@@ -45,10 +47,10 @@ export async function switchUntil(
   const ended = once(command, "close").then(([code]) => `${code} ${said}`);
   const waiting = `from pg_locks where not granted and relation = '${NEXT_WRITE[point]}'::regclass`;
   const isThere = async () => {
-    if (command.exitCode !== null) throw new Error(`the switch has ended: ${await ended}`);
+    if (command.exitCode !== null) throw new Error(`cutover exited early: ${await ended}`);
     return (await lock.query(`select ${waiting}`)).rowCount !== 0;
   };
-  await waitFor(`the switch to have ${point}`, HEAL_MS, isThere);
+  await waitFor(`the cutover to reach step "${point}"`, HEAL_MS, isThere);
   const kill = async () => {
     command.kill("SIGKILL");
     await ended;

@@ -4,9 +4,9 @@ import { HEAL_MS, type TestCluster } from "./cluster.js";
 import { quorate } from "./command.js";
 import { waitForValue } from "./waiting.js";
 
-/** Checks that `history` names both leaders, the reason for the change and its duration, whichever node answers. */
+/** Checks that `history` on every node reports both leaders, the cause of the change and its duration. */
 export async function expectHistory(cluster: TestCluster, before: string, after: string): Promise<void> {
-  const terms = await waitForValue("the change of leader in every log, with its phases", HEAL_MS, async () => {
+  const terms = await waitForValue("every node to report the leader change with its phases", HEAL_MS, async () => {
     const logs = await Promise.all(cluster.ids.map((id) => historyOf(cluster, id)));
     const whole = logs.every((log) => log?.at(-1)?.phases != null && log.at(-1)?.leader === after);
     return whole ? (logs[0] ?? null) : null;
@@ -36,8 +36,8 @@ export async function historyOf(cluster: TestCluster, id: string) {
 }
 
 /**
- * Checks that with one node gone `explain` names the nodes that must not die next, and `watch` shows the others at
- * once.
+ * Checks that, with one node down, `explain` reports that no further failure is tolerated and `watch` shows the other
+ * nodes immediately.
  */
 export async function expectExplained(cluster: TestCluster, leader: string, gone: string): Promise<void> {
   const explained = await quorate(["explain", "-c", cluster.home.config, "-o", "json"]);

@@ -2,7 +2,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { parseDocument } from "yaml";
 import type { TestCluster } from "./cluster.js";
 
-/** Writes a policy and more keys of each node into the cluster's file. Call this before any sidecar runs. */
+/** Writes a policy and additional node keys to the configuration file. Call this before starting a sidecar. */
 export async function writePolicy(
   cluster: TestCluster,
   policy: unknown,
@@ -15,12 +15,12 @@ export async function writePolicy(
   await writeFile(cluster.home.config, document.toString());
 }
 
-/** n1 in zone a, n2 and n3 in b, n4 and n5 in c: `zonesOf("abbcc")`. */
+/** `zonesOf("abbcc")` puts n1 in zone a, n2 and n3 in zone b, and n4 and n5 in zone c. */
 export function zonesOf(zones: string): Record<string, { labels: { zone: string } }> {
   return Object.fromEntries([...zones].map((zone, i) => [`n${i + 1}`, { labels: { zone } }]));
 }
 
-/** A setting of `synchronous_standby_names` without the term, which every name carries. */
+/** Strips the term suffixes and the punctuation from a value of `synchronous_standby_names`. */
 export function namesOf(names: string | undefined): string {
   return (names ?? "").replace(/@\d+/g, "").replace(/[(),"]/g, "");
 }

@@ -12,19 +12,19 @@ import { Readers } from "./readers.js";
 import { waitFor } from "./waiting.js";
 
 const CLIENTS = 3;
-/** Each attempt to connect starts a process on a server that rejects it. */
+/** Each connection attempt forks a backend, even on a server that rejects it. */
 const RETRY_MS = 50;
 
 /**
- * `steady` leaves the CPU to the cluster. `saturating` is for tests of durability: each client always has a commit in progress, and
- * readers follow closely.
+ * `steady` leaves most of the CPU to the cluster. `saturating` is for durability tests: each client always has a commit
+ * in progress, and readers poll frequently.
  */
 export type Pace = "steady" | "saturating";
 const PACES = { steady: { writer: { pauseMs: 25 }, readMs: 100 }, saturating: { writer: {}, readMs: 10 } } as const;
 
 /**
- * Clients that write and read numbers. At the end it checks whether the rows of all nodes fit what the clients have
- * seen. Each load has the table for itself.
+ * Clients that insert and read numbers. At the end, the rows on all nodes are checked against what the clients
+ * observed. Each load recreates the table.
  */
 export class Load {
   readonly readers: Readers;
@@ -46,7 +46,7 @@ export class Load {
     return Load.startOn(cluster, await cluster.leader(), pace);
   }
 
-  /** The same on a primary that no sidecar leads yet. */
+  /** Like `start`, on a primary that no sidecar manages yet. */
   static async startOn(cluster: TestCluster, leader: string, pace: Pace = "steady"): Promise<Load> {
     await emptyTable(cluster, leader);
     const load = new Load(cluster, new Ledger(join(cluster.home.dir, `ledger-${randomUUID()}.jsonl`)), pace);
@@ -57,7 +57,7 @@ export class Load {
     return load;
   }
 
-  /** When the first write was acknowledged that began after `sinceMs`, on a connection that was opened after that. */
+  /** The time of the first acknowledgement for a write whose connection was opened after `sinceMs`. */
   ackedSince(sinceMs: number): Promise<number> {
     return this.#writer.firstAckSince(sinceMs, AbortSignal.timeout(HEAL_MS));
   }
@@ -65,12 +65,12 @@ export class Load {
   /** Waits until writes that begin after this call are acknowledged, on any connection. */
   async goesOn(): Promise<void> {
     const acked = this.ledger.get("acked");
-    // One write of each client may have begun before.
+    // Each client may already have one write in progress.
     const wanted = acked.length + CLIENTS + 1;
     await waitFor("writes to be acknowledged", HEAL_MS, () => acked.length >= wanted);
   }
 
-  /** Ends the load after a failed test, without waiting for clients. */
+  /** Stops the load after a failed test, without waiting for the clients. */
   async abandon(): Promise<void> {
     if (this.#stopped) return;
     this.#stopped = true;
@@ -79,18 +79,18 @@ export class Load {
     await this.ledger.close();
   }
 
-  /** Ends the load, waits until the cluster is healthy, and checks the rows of every member. */
+  /** Stops the load, waits until the cluster is healthy, and checks the rows on every member. */
   async settle(): Promise<void> {
     await this.goesOn();
     const { leader, ruleset } = await this.cluster.healed();
     await this.settleOn(ruleset?.cohort ?? [], leader);
   }
 
-  /** As `settle`, for a cluster in which some nodes cannot come back. */
+  /** Like `settle`, for a cluster in which some nodes are permanently down. */
   async settleOn(ids: readonly string[], leader: string): Promise<void> {
     const nodes = withData(this.cluster.plan.nodes).filter(({ id }) => ids.includes(id));
     const isRead = () => this.readers.shownByLeaders.size > 0 && nodes.every(({ id }) => this.readers.reads(id) > 0);
-    await waitFor("a read on every node, and a row on a leader", HEAL_MS, isRead);
+    await waitFor("a read on every node and a row read from a leader", HEAL_MS, isRead);
     this.#stopped = true;
     await this.#writer.stop();
     await this.readers.stop();
@@ -98,7 +98,9 @@ export class Load {
     this.check(await readAllNodes(nodes, leader, AbortSignal.timeout(HEAL_MS)));
   }
 
-  /** Every node has each acknowledged row once, no refused row, and each row that a leader has shown. */
+  /**
+   * Checks that every node has each acknowledged row exactly once, no rejected row, and each row read from a leader.
+   */
   check(nodes: readonly NodeRows[]): void {
     const acked = this.ledger.get("acked");
     const possible = new Set([...acked, ...this.ledger.get("unknown")]);
@@ -107,26 +109,26 @@ export class Load {
     const history = new Set(first?.rows);
     for (const { id, rows } of nodes) {
       const found = new Set(rows);
-      expect(rows.length - found.size, `rows twice on ${id}`).toBe(0);
+      expect(rows.length - found.size, `duplicate rows on ${id}`).toBe(0);
       expect(
         acked.filter((n) => !found.has(n)),
-        `acknowledged rows that ${id} lacks`,
+        `acknowledged rows missing on ${id}`,
       ).toEqual([]);
       expect(
         rows.filter((n) => !possible.has(n)),
-        `rows on ${id} that were refused or never sent`,
+        `rows on ${id} that were rejected or never sent`,
       ).toEqual([]);
       expect(
         rows.filter((n) => !history.has(n)),
-        `rows of ${id} that ${first?.id} lacks`,
+        `rows on ${id} that are missing on ${first?.id}`,
       ).toEqual([]);
-      expect(found.size, `rows of ${id} and of ${first?.id}`).toBe(history.size);
+      expect(found.size, `row counts on ${id} and ${first?.id}`).toBe(history.size);
     }
     for (const { id } of nodes) expect(this.readers.reads(id), `reads on ${id}`).toBeGreaterThan(0);
     const shown = [...this.readers.shownByLeaders];
-    expect(shown.length, "rows that a leader showed").toBeGreaterThan(0);
+    expect(shown.length, "rows read from a leader").toBeGreaterThan(0);
     const vanished = shown.filter(([n]) => !history.has(n)).map(([n, ids]) => `${n} on ${[...ids]}`);
-    expect(vanished, "rows that a leader showed and that are gone").toEqual([]);
+    expect(vanished, "rows that were read from a leader and later lost").toEqual([]);
   }
 }
 

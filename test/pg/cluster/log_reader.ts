@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 
-/** A line of a sidecar's log that has a mark. */
+/** A parsed line of a sidecar's log. */
 export interface LogEntry {
   readonly node: string;
   readonly time: string;
@@ -9,7 +9,7 @@ export interface LogEntry {
   readonly data: Readonly<Record<string, unknown>>;
 }
 
-/** The lines of a log that are JSON with a mark. Leaves out a line that is still being written. */
+/** Parses the JSON lines of a log file. A partially written line is skipped. */
 export function readLog(file: string, node: string): readonly LogEntry[] {
   let text: string;
   try {
@@ -33,7 +33,7 @@ function parse(line: string): Record<string, unknown> | null {
   }
 }
 
-/** The last lines of several logs in order of time, for the report of a failed test. */
+/** Merges the last lines of several logs in time order, for the report of a failed test. */
 export function story(entries: readonly LogEntry[], lines: number): string {
   return [...entries]
     .sort((a, b) => (a.time < b.time ? -1 : a.time > b.time ? 1 : 0))

@@ -1,6 +1,6 @@
 /**
- * An ext4 file system on a loop device whose power can be cut: whatever was not synced is lost. A disk's volatile cache and torn
- * sectors are not modelled, because all that the kernel has passed to the loop device is kept.
+ * An ext4 file system on a loop device that can simulate a power failure: unsynced data is lost. A disk's volatile
+ * cache and torn sectors are not modelled, because everything that the kernel has passed to the loop device is kept.
  */
 import { execFileSync } from "node:child_process";
 import { closeSync, existsSync, fstatSync, mkdirSync, openSync, readFileSync, statSync } from "node:fs";
@@ -43,7 +43,7 @@ export class LoopDisk {
     }
   }
 
-  /** Drops unsynced data, and mounts what is left. The processes that used the file system must have been killed. */
+  /** Drops unsynced data and remounts the file system. The processes that used it must have been killed. */
   async cutPower(): Promise<void> {
     this.shutDown();
     await this.unmount();
@@ -53,7 +53,7 @@ export class LoopDisk {
   /** Also frees the loop device. */
   async unmount(): Promise<void> {
     // A killed process closes its files a moment after it has left the process table.
-    await waitFor(`${this.path} to have no users`, UNMOUNT_MS, () => {
+    await waitFor(`${this.path} to be unmounted`, UNMOUNT_MS, () => {
       try {
         run("umount", [this.path]);
         return true;
@@ -68,7 +68,7 @@ export class LoopDisk {
     run("mount", ["-t", "ext4", "-o", "loop,discard", this.image, this.path]);
   }
 
-  /** The ioctl stops whichever file system the descriptor belongs to, so it is sent only if that is provably this image. */
+  /** The ioctl shuts down whichever file system the descriptor belongs to, so first verify that it is this image. */
   private shutDown(): void {
     const descriptor = openSync(this.path, "r");
     try {
@@ -85,7 +85,7 @@ export class LoopDisk {
   }
 }
 
-/** What is left of a synced and of an unsynced file after a power cut; null: not even its name. */
+/** The contents of a synced and an unsynced file after a power failure. Null means that the file no longer exists. */
 export async function controlFilesAfterCut(
   disk: LoopDisk,
 ): Promise<{ synced: string | null; unsynced: string | null }> {
@@ -108,7 +108,7 @@ export async function withTemporaryDisk<T>(use: (disk: LoopDisk) => Promise<T>):
   }
 }
 
-/** Why this machine cannot cut the power of a file system; null: it can. */
+/** The reason why this machine cannot simulate a power failure, or null if it can. */
 export async function whyNoPowerCuts(): Promise<string | null> {
   if (process.geteuid?.() !== 0) return "mounting a loop device requires root";
   return withTemporaryDisk((disk) => disk.cutPower()).then(

@@ -1,4 +1,4 @@
-/** A move between two single Postgres: what happens to definitions and rows needs no cluster. */
+/** A migration between two standalone servers. Tests of schema and data replication need no cluster. */
 
 import { execFile, execFileSync } from "node:child_process";
 import { chmod } from "node:fs/promises";
@@ -13,7 +13,7 @@ import { HEAL_MS } from "./cluster.js";
 import { OldSide } from "./old_side.js";
 import { waitFor } from "./waiting.js";
 
-/** After an error Postgres tries again at once, and not after 5 s. */
+/** Makes a failed worker restart immediately instead of after 5 s. */
 const CONF = ["fsync = off", "wal_retrieve_retry_interval = 100ms", "max_prepared_transactions = 2"];
 
 const ROWS = `
@@ -40,8 +40,8 @@ export class MigrationPair {
   }
 
   /**
-   * @param role owns the database `shop`, and moves it. `boss` is no superuser, as at a managed service.
-   * @param disk a folder for the new side.
+   * @param role owns the database `shop` and runs the migration. `boss` is not a superuser, as on a managed service.
+   * @param disk the parent directory for the target server.
    */
   static async begin(role: "postgres" | "boss" = "postgres", database = "", disk?: string): Promise<MigrationPair> {
     const folder = await tempDir();
@@ -57,7 +57,7 @@ export class MigrationPair {
     return new MigrationPair(old, fresh, of.binDir, role);
   }
 
-  /** On the old side, each in a transaction of its own. */
+  /** Runs each statement on the source, in its own transaction. */
   async run(...statements: readonly string[]): Promise<void> {
     for (const sql of statements) await this.source.ask(sql, "shop", this.role);
   }
@@ -83,12 +83,16 @@ export class MigrationPair {
     return migration.progressOf(this.from, this.to);
   }
 
-  /** `quorate move start`, and `quorate move status --wait`. */
+  /** The equivalent of `quorate move start` followed by `quorate move status --wait`. */
   async follow(more: Partial<StartRequest> = {}): Promise<void> {
     await this.start(more);
-    // One query, where the progress takes dozens of connections.
+    // Poll with a single query first, because a progress report opens dozens of connections.
     const copied = "select not exists (select from pg_subscription_rel where srsubstate <> 'r')";
-    await waitFor("the tables of shop", HEAL_MS, async () => (await this.target.ask(copied, "shop")) === "true");
+    await waitFor(
+      "the tables of database shop to be copied",
+      HEAL_MS,
+      async () => (await this.target.ask(copied, "shop")) === "true",
+    );
     await waitFor("all tables to be copied", HEAL_MS, async () => (await this.progress())?.phase === "following");
   }
 
@@ -112,13 +116,13 @@ export class MigrationPair {
     return script.replaceAll(/^\\(un)?restrict .*$/gm, "");
   }
 
-  /** Roles, databases, definitions and rows. */
+  /** A dump of all roles, databases, schemas and rows. */
   async everythingOf(side: OldSide): Promise<string> {
     const { stdout } = await promisify(execFile)(join(this.binDir, "pg_dumpall"), ["--dbname", side.uri]);
     return stdout.replaceAll(/^\\(un)?restrict .*$/gm, "");
   }
 
-  /** Those of the old side, as the new version writes them after a plain dump and restore. */
+  /** The schema of the source, as the target's version dumps it after a plain dump and restore. */
   async restoredDefinitions(): Promise<string> {
     await this.target.ask("create database restored");
     const args = ["-Xq", "-v", "ON_ERROR_STOP=1", `${this.target.uri}restored`];

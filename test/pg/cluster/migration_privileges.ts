@@ -1,4 +1,4 @@
-/** Observes the passwords and privileges of a migration between two single servers. */
+/** Helpers that check the passwords and privileges of a migration between two standalone servers. */
 import { escapeLiteral } from "pg";
 import { expect } from "vitest";
 import { HOST } from "../../../src/local_cluster/plan.js";
@@ -7,7 +7,7 @@ import type { MigrationPair } from "./migration_pair.js";
 import type { OldSide } from "./old_side.js";
 import { waitFor } from "./waiting.js";
 
-/** Its first part needs no escaping anywhere. */
+/** The prefix of the password. It needs no escaping, so it can be searched for in any output. */
 export const PASSWORD = "operator-secret";
 const FULL_PASSWORD = `${PASSWORD}:'\\ @ü`;
 
@@ -15,7 +15,7 @@ const FULL_PASSWORD = `${PASSWORD}:'\\ @ü`;
 export const SUBSCRIPTION = `
   select subowner::regrole || ' ' || coalesce(to_jsonb(s) ->> 'subrunasowner', 'false') from pg_subscription s`;
 
-/** Objects of `guest` that write the role they run as to the server log. */
+/** Objects owned by `guest` that write the executing role to the server log. */
 export const OBSERVED = `
   grant create on schema public to guest; set role guest;
   create function observe(place text, value anyelement) returns boolean immutable language plpgsql set search_path = pg_catalog
@@ -31,7 +31,7 @@ export async function rolesThatRan(server: OldSide, place: string, since = 0): P
   return [...new Set([...lines].map(([, role = ""]) => role))].sort();
 }
 
-/** The target adds the column between two rows, and checks the default against the domain. */
+/** The target adds the column during apply, and checks its default against the domain. */
 export async function rolesThatAddColumn({ source, target }: MigrationPair): Promise<readonly string[]> {
   const since = (await target.log()).length;
   await source.ask("set role guest; alter table orders add amounts observed[] default '{1}'", "shop");
@@ -48,7 +48,7 @@ export async function arrives(server: OldSide, sql: string, value: string): Prom
   await waitFor(`${sql} to return ${value}`, HEAL_MS, async () => (await server.ask(sql, "shop")) === value);
 }
 
-/** Every role but `postgres` needs its password from now on. */
+/** Requires a password from every role except `postgres`. */
 export async function requirePasswords(server: OldSide, rejected?: string): Promise<void> {
   const rules = [
     ...(rejected === undefined ? [] : [[rejected, "reject"]]),
@@ -67,7 +67,7 @@ async function reload(server: OldSide): Promise<void> {
   await waitFor("the configuration to be reloaded", HEAL_MS, async () => (await loaded()) !== before);
 }
 
-/** Endpoints with passwords, on servers that log every statement. */
+/** Returns endpoints with passwords, and makes both servers log every statement. */
 export async function withPasswords({ source, target, from, to }: MigrationPair) {
   await source.ask(`create role operator login superuser password ${escapeLiteral(FULL_PASSWORD)}`);
   for (const server of [source, target]) {
@@ -85,7 +85,7 @@ export async function passwordsIn(server: OldSide): Promise<readonly string[]> {
   return [...(file ?? "").matchAll(/^\*:\*:\*:\w+:(.*)$/gm)].map(([, password = ""]) => password);
 }
 
-/** Every table of the state database, and the subscriptions. */
+/** The contents of every table in the state database, and the connection strings of the subscriptions. */
 const READABLE = `
   set role pg_read_all_data;
   select concat(schema_to_xml('quorate_move', true, false, ''), array(select subconninfo from pg_subscription))`;

@@ -1,10 +1,10 @@
-/** What applications do to their definitions while they move. Each migration has a schema of its own, with `BEGINNING` in it. */
+/** Schema changes that applications make during a migration. Each case has its own schema, set up by `BEGINNING`. */
 
 export interface Migration {
   readonly before?: string;
-  /** Each is a transaction. */
+  /** Each step is one transaction. */
   readonly steps: readonly string[];
-  /** The table that `t` has become, if its copy stays where the old side has an event trigger. */
+  /** The final name of table `t`. Set if the table need not be copied again when the source has an event trigger. */
   readonly keeps?: string;
 }
 
@@ -152,7 +152,7 @@ export const MIGRATIONS: Readonly<Record<string, Migration>> = {
   },
 };
 
-/** Rows arrive under names that no look from outside has seen. Without an event trigger the whole copy begins anew. */
+/** Rows arrive under names that polling never observes. Without an event trigger, the whole copy must be restarted. */
 export const NEED_A_TRIGGER: Readonly<Record<string, Migration>> = {
   column_for_a_while: {
     steps: [

@@ -5,13 +5,13 @@ import { HOST } from "../../../src/local_cluster/plan.js";
 import type { TestCluster } from "./cluster.js";
 import { waitFor } from "./waiting.js";
 
-/** A consumer that keeps a copy of one table, and remembers all that it was shown. */
+/** A CDC consumer that maintains a copy of one table and records everything that it receives. */
 export class Mirror {
   /** By primary key. */
   readonly rows = new Map<string, Row>();
   readonly notes: string[] = [];
   readonly lsns: string[] = [];
-  /** Keys of all inserted rows that were ever shown after the snapshot. */
+  /** The keys of all inserts received after the snapshot. */
   readonly shown = new Set<string>();
   readonly feed: Feed;
   readonly #stop = new AbortController();
@@ -35,13 +35,13 @@ export class Mirror {
     });
   }
 
-  /** What ended it; null while it runs. */
+  /** The error that ended the consumer, or null while it is running. */
   get failure(): unknown {
     return this.#failure;
   }
 
   async has(key: string | number, deadlineMs: number): Promise<void> {
-    await waitFor(`the consumer to have ${key}`, deadlineMs, () => {
+    await waitFor(`the consumer to receive row ${key}`, deadlineMs, () => {
       if (this.#failure !== null) throw this.#failure;
       return this.rows.has(String(key));
     });
@@ -74,7 +74,7 @@ export class Mirror {
     if (change.kind === "insert") return void this.rows.set(String(change.row[this.key]), change.row);
     const key = String(change.key[this.key]);
     const before = this.rows.get(key);
-    if (before === undefined) throw new Error(`${change.kind} of ${key}, which the consumer does not have`);
+    if (before === undefined) throw new Error(`received ${change.kind} for unknown row ${key}`);
     this.rows.delete(key);
     if (change.kind === "update") this.rows.set(String(change.row[this.key]), merged(before, change.row));
   }
@@ -84,7 +84,7 @@ export function allNodes(cluster: TestCluster): string {
   return `postgresql://postgres@${cluster.plan.nodes.map(({ pgPort }) => `${HOST}:${pgPort}`).join(",")}/postgres`;
 }
 
-/** A column may be called `__proto__`, which a plain object has no place for. */
+/** A column may be named `__proto__`, which a plain object cannot store. */
 function merged(before: Row, after: Row): Row {
   return Object.assign(Object.create(null), before, after);
 }

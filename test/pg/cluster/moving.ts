@@ -1,4 +1,4 @@
-/** A move that is under way: an old side, an application that writes there, and a cluster that gets everything. */
+/** A migration in progress: a source server, an application that writes to it, and a target cluster. */
 import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,13 +15,13 @@ import { type CommandResult, quorate } from "./command.js";
 import { OldSide } from "./old_side.js";
 import { waitFor } from "./waiting.js";
 
-/** The package from npm has no programs but the server's. */
+/** The npm package contains only the server binaries. */
 export const HAS_DUMP = existsSync(join((await clusterBinaries()).binDir, "pg_dump"));
 const RETRY_MS = 25;
 const PAUSE_MS = 10;
 const PAGE = new URL("../../../docs/operations/major-upgrade.md", import.meta.url);
 
-/** The commands of one section of the page, by default the first, in their order: the words behind `quorate move`. */
+/** The arguments of each `quorate move` command in one section of the manual page, by default the first. */
 export function commandsOfPage(heading = ""): readonly (readonly string[])[] {
   const [, ...sections] = readFileSync(PAGE, "utf8").split(/^## /m);
   const procedure = sections.find((section) => section.startsWith(heading)) ?? "";
@@ -30,12 +30,12 @@ export function commandsOfPage(heading = ""): readonly (readonly string[])[] {
 }
 
 export async function untilProblem(cluster: TestCluster, code: string): Promise<void> {
-  await cluster.untilStatus(`the problem ${code}`, ({ nodes }) =>
+  await cluster.untilStatus(`problem ${code} to be reported`, ({ nodes }) =>
     nodes.some(({ troubles }) => troubles?.some((problem) => problem.code === code)),
   );
 }
 
-/** An application that writes to whichever side takes it, and notes what was acknowledged. */
+/** An application that writes to whichever cluster accepts writes, and records the acknowledged rows. */
 export class Application {
   readonly acked: number[] = [];
   private over = false;
@@ -91,7 +91,7 @@ async function orders(side: OldSide): Promise<void> {
   await side.ask("insert into orders (n) select -i from generate_series(1, 5000) as i", "shop");
 }
 
-/** Acknowledged, and not there once with both of its rows. */
+/** SQL that counts the acknowledged transactions whose two rows are not both present exactly once. */
 export const missing = (acked: readonly number[]) => `
   select count(*) from unnest(array[${acked.join(",")}]::int[]) as a(n)
     left join (select n, count(*) as rows from orders group by n) as o using (n)
@@ -103,7 +103,7 @@ export class Moving {
     private readonly cluster: TestCluster,
     readonly old: OldSide,
     readonly application: Application,
-    /** The network between the two sides. The command is on the new one. */
+    /** The link between source and target. Commands run on the target's side of it. */
     readonly network: Cable,
   ) {}
 
@@ -116,7 +116,7 @@ export class Moving {
     onTestFinished(async () => {
       network.cut = false;
       await application.end();
-      // The one that fits.
+      // Only one of the two applies to the current phase.
       for (const end of ["cancel", "end"]) await quorate(["move", end, "-c", cluster.home.config], HEAL_MS);
       await cluster.askPostgres(await cluster.untilLed(), "drop database if exists shop with (force)");
       await network.close();
@@ -125,7 +125,7 @@ export class Moving {
     return moving;
   }
 
-  /** Until the new side has everything. */
+  /** Starts the migration and waits until the target has caught up. */
   static async following(cluster: TestCluster): Promise<Moving> {
     const moving = await Moving.begin(cluster);
     await moving.done("start", moving.uri);
@@ -133,7 +133,7 @@ export class Moving {
     return moving;
   }
 
-  /** The old side, as the new one sees it. */
+  /** The address of the source as seen from the target. */
   get uri(): string {
     return `postgresql://postgres@${HOST}:${this.network.port}/`;
   }
@@ -153,12 +153,12 @@ export class Moving {
       { host: HOST, port: this.cluster.node(leader).pgPort, database: "shop" },
       CONNECT_PATIENTLY_MS,
     );
-    // Several statements have several results.
+    // A multi-statement query returns several results.
     const answer = await client.query<[unknown]>({ text: sql, rowMode: "array" }).finally(() => hangUp(client));
     return String([answer].flat().at(-1)?.rows[0]?.[0]);
   }
 
-  /** The port to which libpq goes by the one address of the page: the new hosts, then the old one. */
+  /** The port that libpq selects for the documented connection string: the target hosts first, then the source. */
   async writesGoTo(): Promise<number> {
     const ports = [...this.cluster.plan.nodes.map(({ pgPort }) => pgPort), this.old.port];
     const hosts = ports.map((port) => `${HOST}:${port}`).join(",");
@@ -168,10 +168,10 @@ export class Moving {
     return Number(stdout);
   }
 
-  /** Ends the application. Each side that follows needs a moment for its last rows. */
+  /** Stops the application and checks that both clusters have every acknowledged row. The source may lag briefly. */
   async hasAll(): Promise<void> {
     const sql = missing(await this.application.end());
     expect(await this.askNew(sql)).toBe("0");
-    await waitFor("the old side to have all rows too", HEAL_MS, async () => (await this.old.ask(sql, "shop")) === "0");
+    await waitFor("the source to receive all rows", HEAL_MS, async () => (await this.old.ask(sql, "shop")) === "0");
   }
 }

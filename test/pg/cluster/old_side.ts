@@ -1,4 +1,4 @@
-/** The Postgres that a move leaves: one that was not made for Quorate. */
+/** A standalone PostgreSQL server that Quorate does not manage, such as the source of a migration. */
 import { execFile } from "node:child_process";
 import { cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -27,7 +27,7 @@ const CONF = [
 
 const HBA = `host all all ${HOST}/32 trust\nhost replication all ${HOST}/32 trust\n`;
 
-/** So many servers in a row have different system identifiers. */
+/** This many consecutively started servers have distinct system identifiers. */
 const LINEAGES = 4;
 let started = 0;
 
@@ -45,7 +45,7 @@ export class OldSide {
     private readonly socketDir: string,
   ) {}
 
-  /** By default of the oldest supported version if the distribution has it, otherwise of the cluster's version. */
+  /** Defaults to the oldest supported version if the distribution has it, and otherwise to the cluster's version. */
   static async start(folder: string, { of, conf = [] }: Wishes = {}): Promise<OldSide> {
     const binaries =
       of ??
@@ -61,14 +61,14 @@ export class OldSide {
     const side = new OldSide(port, dataDir, binaries, home);
     onTestFinished(async ({ task }) => {
       await side.kill();
-      // Only there do workers of a subscription say why they fail.
+      // Subscription workers report their errors only in the server log.
       if (task.result?.state === "fail") process.stderr.write((await side.log()).slice(-LOG_SHOWN));
     });
     await side.run();
     return side;
   }
 
-  /** A stopped standby that has the server's present state, including its replication slots. */
+  /** Returns a stopped standby with the server's current state, including its replication slots. */
   async clone(): Promise<OldSide> {
     const home = await mkdtemp(join(this.dataDir, "..", "..", "standby-"));
     await giveTo(testUser, home);
@@ -93,7 +93,7 @@ export class OldSide {
   }
 
   async run(env = process.env): Promise<void> {
-    // A killed postmaster is a zombie until init reaps it, and PostgreSQL takes its lock files for valid meanwhile.
+    // A killed postmaster is a zombie until init reaps it. Until then, PostgreSQL considers its lock files valid.
     await rm(join(this.dataDir, "postmaster.pid"), { force: true });
     await rm(join(this.socketDir, `.s.PGSQL.${this.port}.lock`), { force: true });
     const log = join(this.dataDir, "log");
@@ -104,7 +104,7 @@ export class OldSide {
     });
   }
 
-  /** Afterwards it has a locale that no other Postgres of this host has. */
+  /** Restarts the server with a locale that no other server on this host has. */
   async restartWithLocale(name: string): Promise<void> {
     const folder = join(this.dataDir, "..", "locales");
     await cp("/usr/lib/locale/C.utf8", join(folder, name), { recursive: true });
@@ -112,13 +112,13 @@ export class OldSide {
     await this.run({ ...process.env, LOCPATH: `${folder}:/usr/lib/locale` });
   }
 
-  /** @param rejects false: it lets that role in again. */
+  /** @param rejects whether pg_hba.conf rejects the role. Pass false to allow it again. */
   async reject(role: string, rejects: boolean): Promise<void> {
     await writeFile(join(this.dataDir, "pg_hba.conf"), rejects ? `host all ${role} ${HOST}/32 reject\n${HBA}` : HBA);
     await this.ask("select pg_reload_conf()");
   }
 
-  /** As after a crash of its machine. */
+  /** Simulates a crash of the host. */
   async kill(): Promise<void> {
     await fence({ dataDir: this.dataDir });
   }
@@ -126,7 +126,7 @@ export class OldSide {
   async ask(sql: string, database = "postgres", user = "postgres"): Promise<string | null> {
     const client = await connect({ host: HOST, port: this.port, database, user }, CONNECT_MS);
     try {
-      // Several statements have several results.
+      // A multi-statement query returns several results.
       const results = [await client.query<[unknown]>({ text: sql, rowMode: "array" })].flat();
       const value = results.at(-1)?.rows[0]?.[0];
       return value === null || value === undefined ? null : String(value);

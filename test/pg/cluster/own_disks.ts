@@ -3,9 +3,7 @@ import { join } from "node:path";
 import { chooseOsUser, giveTo } from "../../../src/platform/os_user.js";
 import type { TestCluster } from "./cluster.js";
 
-/**
- * Runs a sidecar in a mount namespace of its own. The process that the cluster knows passes on its signals and its end.
- */
+/** Runs a sidecar in its own mount namespace. The wrapper forwards signals to it and propagates its exit status. */
 const STARTER = `
 import { spawn } from "node:child_process";
 const mount = 'mount --bind "$1" "$2" && shift 2 && exec "$@"';
@@ -16,22 +14,22 @@ for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"]) process.on(signal, () => c
 child.on("exit", (code, signal) => (signal === null ? process.exit(code) : process.kill(process.pid, "SIGKILL")));
 `;
 
-/** The sidecar of this node, and all that it starts from now on, see this folder in the place of that path. */
+/** Bind-mounts `folder` at `path` for the next sidecar of this node and all its children. */
 export async function mountFor(cluster: TestCluster, id: string, folder: string, path: string): Promise<void> {
   const starter = join(cluster.home.dir, `${id}-disk.mjs`);
   await writeFile(starter, STARTER.replace("PLACES", JSON.stringify([folder, path, cluster.programOf(id)])));
   cluster.starters.set(id, starter);
 }
 
-/** Each node has a disk of its own below one path, as nodes on hosts of their own have. */
+/** Gives each node a private directory at the same path, as if the nodes ran on separate hosts. */
 export class OwnDisks {
   private constructor(
-    /** Where all nodes see their disk. */
+    /** The mount point on every node. */
     readonly path: string,
     private readonly home: string,
   ) {}
 
-  /** Sidecars that start from now on have such a disk. */
+  /** Affects only sidecars that are started afterwards. */
   static async give(cluster: TestCluster): Promise<OwnDisks> {
     const { dir } = cluster.home;
     const user = await chooseOsUser({});
@@ -46,7 +44,7 @@ export class OwnDisks {
     return disks;
   }
 
-  /** Where this process sees the disk of a node. */
+  /** The path of a node's disk as seen by the test process. */
   of(id: string): string {
     return join(this.home, id);
   }

@@ -7,12 +7,12 @@ import { promisify } from "node:util";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import type { TestCluster } from "./cluster.js";
 
-/** A name server that never answers, as if its host were gone. */
+/** The address of a DNS server that never responds, as if its host were down. */
 const SILENT = "127.0.0.253";
 /** The default timeout of one DNS query. */
 const QUERY_TIMEOUT_MS = 5_000;
 
-/** Whether this user may give processes a /etc/hosts of their own. */
+/** Whether this user can create a mount namespace, and so give processes a private /etc/hosts. */
 export function mayMount(): Promise<boolean> {
   return promisify(execFile)("unshare", ["-m", "true"]).then(
     () => true,
@@ -21,8 +21,8 @@ export function mayMount(): Promise<boolean> {
 }
 
 /**
- * Runs a sidecar in a mount namespace of its own, where two files of the test are in the place of this machine's. The
- * process that the cluster knows passes on its signals and its end.
+ * Runs a sidecar in its own mount namespace, with the test's /etc/hosts and /etc/resolv.conf. The wrapper forwards
+ * signals to it and propagates its exit status.
  */
 const STARTER = `
 import { spawn } from "node:child_process";
@@ -34,7 +34,10 @@ for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"]) process.on(signal, () => c
 child.on("exit", (code, signal) => (signal === null ? process.exit(code) : process.kill(process.pid, "SIGKILL")));
 `;
 
-/** The nodes of a cluster know each other by names, which only they can resolve, and which the test takes away. */
+/**
+ * Makes the nodes address each other by host names that only they can resolve, so that a test can break name
+ * resolution.
+ */
 export class OwnNames {
   readonly #at = new Map<string, string>();
 
@@ -44,7 +47,7 @@ export class OwnNames {
     private readonly server: Socket,
   ) {}
 
-  /** Sidecars that start from now on have these names. Choose their versions before. */
+  /** Affects only sidecars that are started afterwards. Choose their versions first. */
   static async give(cluster: TestCluster): Promise<OwnNames> {
     const { dir } = cluster.home;
     const files = { hosts: join(dir, "hosts"), resolver: join(dir, "resolv.conf") };
@@ -57,7 +60,7 @@ export class OwnNames {
     const config = join(dir, "by-name.yaml");
     let text = await readFile(cluster.home.config, "utf8");
     for (const id of cluster.ids) text = text.replace(`host: ${HOST}\n`, `host: ${id}.db.example\n`);
-    // Without TLS, a network that is not this machine alone has to be called trusted.
+    // Without TLS, addresses other than loopback require `insecure: true`.
     await writeFile(config, text.includes("tls:") ? text : `${text}insecure: true\n`);
     for (const id of cluster.ids) {
       const starter = join(dir, `${id}-named.mjs`);
@@ -69,7 +72,7 @@ export class OwnNames {
     return names;
   }
 
-  /** Sidecars that start from now on have the names of this machine. */
+  /** Sidecars that are started afterwards use this machine's name resolution again. */
   end(): void {
     for (const id of this.cluster.ids) {
       this.cluster.configs.delete(id);
@@ -78,20 +81,20 @@ export class OwnNames {
     this.server.close();
   }
 
-  /** From now on the name of this node leads there. */
+  /** Points the node's host name at another address. */
   async move(id: string, address: string): Promise<void> {
     this.#at.set(id, address);
     await this.comeBack();
   }
 
-  /** Every name is asked of a server that does not answer. */
+  /** Empties the hosts file, so that every lookup goes to the unresponsive DNS server. */
   async goAway(): Promise<void> {
     await writeFile(this.files.hosts, "127.0.0.1 localhost\n");
   }
 
   /**
-   * From now on a DNS lookup blocks for 150 s, the maximum of glibc.
-   * @returns a function after which pending and later lookups fail within seconds again.
+   * Makes each DNS lookup block for 150 s, the maximum of glibc.
+   * @returns a function that makes pending and later lookups fail within seconds again.
    */
   async blockLookups(): Promise<() => void> {
     const pending: [Buffer, RemoteInfo][] = [];
@@ -111,7 +114,7 @@ export class OwnNames {
   }
 }
 
-/** The query with the flags of the response "no such name": RFC 1035, section 4.1.1. */
+/** Turns a query into an NXDOMAIN response: RFC 1035, section 4.1.1. */
 function nxdomain(query: Buffer): Buffer {
   const response = Buffer.from(query);
   response.writeUInt16BE(0x8183, 2);

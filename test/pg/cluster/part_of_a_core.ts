@@ -4,7 +4,7 @@ import { join } from "node:path";
 const GROUPS = "/sys/fs/cgroup/cpu";
 const PERIOD_US = 100_000;
 
-/** Whether this machine lets a test ration processor time: as root, and with the first version of control groups. */
+/** Whether a test can limit CPU time on this machine. Requires root and cgroup v1. */
 export function canRation(): boolean {
   try {
     accessSync(join(GROUPS, "cpu.cfs_quota_us"), constants.R_OK);
@@ -15,7 +15,7 @@ export function canRation(): boolean {
   }
 }
 
-/** Gives processes, and all that they start, a part of a core, as a small container has it. */
+/** Limits processes and their children to a fraction of a CPU, as in a small container. */
 export class PartOfACore {
   private readonly group: string;
 
@@ -30,11 +30,11 @@ export class PartOfACore {
     writeFileSync(join(this.group, "cgroup.procs"), String(pid));
   }
 
-  /** Its processes, if any are left, have again what this machine has. The group is removed. */
+  /** Lifts the limit from any remaining processes and removes the cgroup. */
   giveBack(): void {
     if (!existsSync(this.group)) return;
     const members = join(this.group, "cgroup.procs");
-    // A process may start another one between the look and the move.
+    // A process may fork between listing the members and moving them.
     for (let pids = inside(members); pids.length > 0; pids = inside(members)) for (const pid of pids) moveOut(pid);
     rmdirSync(this.group);
   }
@@ -48,7 +48,7 @@ function moveOut(pid: string): void {
   try {
     writeFileSync(join(GROUPS, "cgroup.procs"), pid);
   } catch (error) {
-    // It has ended meanwhile.
+    // The process has exited in the meantime.
     if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
   }
 }

@@ -3,7 +3,7 @@ import { testUser } from "../harness/instance.js";
 import { clusterBinaries } from "./binaries.js";
 import type { TestCluster } from "./cluster.js";
 
-/** Patroni on the nodes of a test's cluster, with settings that an adoption has to keep. */
+/** Starts Patroni on the nodes of a test cluster, with settings that an adoption must preserve. */
 export async function startPatroni({ home, plan }: TestCluster): Promise<PatroniCluster> {
   const { binDir } = await clusterBinaries();
   return PatroniCluster.start({

@@ -23,7 +23,7 @@ export function plainDir(cluster: TestCluster, id: string): string {
   return join(cluster.node(id).dataDir, "pgdata");
 }
 
-/** Postgres as people have it before Quorate: made by initdb, with a postgresql.conf and a pg_hba.conf of its own. */
+/** Creates an unmanaged server: the result of initdb, with its own postgresql.conf and pg_hba.conf. */
 export async function makePlain(cluster: TestCluster, id: string): Promise<void> {
   const dataDir = plainDir(cluster, id);
   const home = cluster.node(id).dataDir;
@@ -43,7 +43,7 @@ export function startPlain(cluster: TestCluster, id: string, more: readonly stri
   );
 }
 
-/** Port and addresses are those of its own files. */
+/** Starts the server with the port and addresses from its configuration files. */
 export function startAsConfigured(cluster: TestCluster, id: string): Promise<void> {
   return startWith(cluster, id, []);
 }
@@ -54,14 +54,14 @@ async function startWith(cluster: TestCluster, id: string, more: readonly string
   const args = [...more, "-c", `unix_socket_directories="${home}"`].map((arg) => `'${arg}'`).join(" ");
   const logFile = join(home, "plain.log");
   const { binDir } = await clusterBinaries();
-  // As people start it: then its parent is no program that would start it again.
+  // Use pg_ctl, so that the postmaster has no parent process that could restart it.
   await run(join(binDir, "pg_ctl"), ["start", "-W", "-s", "-D", dataDir, "-l", logFile, "-o", args], {
     ...spawnIdentity(testUser),
     cwd: home,
   });
   let said = "";
   await waitForValue(
-    () => `the plain Postgres of ${id} to be ready: ${said}`,
+    () => `the unmanaged server on ${id} to be ready: ${said}`,
     HEAL_MS,
     async () => {
       said = (await readFile(logFile, "utf8")).slice(-500);
@@ -75,7 +75,7 @@ export function stopPlain(cluster: TestCluster, id: string): Promise<void> {
   return stopFast({ dataDir: plainDir(cluster, id), deadlineMs: STOP_MS });
 }
 
-/** Copies the stopped data of `from`. */
+/** Copies the data directory of `from`, which must be stopped. */
 export async function copyPlain(cluster: TestCluster, from: string, to: string): Promise<void> {
   const home = cluster.node(to).dataDir;
   await mkdir(home, { recursive: true });
@@ -83,7 +83,7 @@ export async function copyPlain(cluster: TestCluster, from: string, to: string):
   await copyDirectory(plainDir(cluster, from), plainDir(cluster, to));
 }
 
-/** Makes a stopped copy a standby of `primary`. */
+/** Configures a stopped copy as a standby of `primary`. */
 export async function makeStandby(cluster: TestCluster, id: string, primary: string): Promise<void> {
   const dataDir = plainDir(cluster, id);
   const conninfo = `host=${HOST} port=${cluster.node(primary).pgPort} user=postgres application_name=${id}`;
@@ -98,7 +98,7 @@ async function chownAll(path: string): Promise<void> {
   execFileSync("chown", ["-R", `${testUser.uid}:${testUser.gid}`, path]);
 }
 
-/** A running primary on the first node, and running standbys on these. */
+/** Starts a primary on the first node and standbys on the given nodes. */
 export async function plainWithStandbys(cluster: TestCluster, standbys: readonly string[]): Promise<void> {
   await makePlain(cluster, "n1");
   await chownAll(plainDir(cluster, "n1"));
@@ -113,11 +113,11 @@ export async function plainWithStandbys(cluster: TestCluster, standbys: readonly
   for (const id of standbys) await startPlain(cluster, id);
 }
 
-/** Runs `quorate adopt` until the sidecars have looked at everything. */
+/** Retries `quorate adopt` until it succeeds. It fails until the sidecars have inspected their servers. */
 export async function adoptPlain(cluster: TestCluster): Promise<void> {
   let last = "";
   await waitForValue(
-    () => `the adoption: ${last}`,
+    () => `the adoption to succeed: ${last}`,
     HEAL_MS,
     async () => {
       const { code, stderr } = await quorate(

@@ -8,7 +8,8 @@ const EVERY_MS = 20;
 const CHANGES = `select substring(data from 'n\\[bigint\\]:(-?\\d+)') as n from pg_logical_slot_get_changes('${SLOT}', null, null) where data like '%INSERT%'`;
 
 /**
- * A consumer as others write it: it reads what the leader decodes, and after a failover makes its slot again on the next leader.
+ * A conventional logical decoding consumer. It reads from the leader, and recreates its slot on the new leader after a
+ * failover.
  */
 export class PlainReader {
   readonly shown = new Set<string>();
@@ -31,7 +32,7 @@ export class PlainReader {
     }
   }
 
-  /** Until the node leads no more. */
+  /** Reads until the node is no longer the leader. */
   async #readFrom(port: number): Promise<void> {
     const client = await connect({ host: HOST, port });
     try {

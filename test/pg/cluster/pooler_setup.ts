@@ -1,4 +1,4 @@
-/** A real PgBouncer and the agent, without a cluster: the test publishes the routes of the sidecars itself. */
+/** A real PgBouncer and pooler agent without a cluster. The test publishes the routes in place of the sidecars. */
 import type { ChildProcess } from "node:child_process";
 import { appendFile, chmod, readFile, writeFile } from "node:fs/promises";
 import { type AddressInfo, createConnection, createServer } from "node:net";
@@ -31,16 +31,16 @@ type Node = "n1" | "n2";
 type Server = Node | "other";
 const HOLD_MS = 60_000;
 
-/** The parts of pgbouncer.ini that were there before the agent. */
+/** The parts of pgbouncer.ini that existed before the agent was installed. */
 interface Existing {
   /** Database lines before and after the %include. */
   readonly before?: string;
   readonly after?: string;
-  /** After the settings. */
+  /** Text to append after the settings. */
   readonly more?: string;
 }
 
-/** Each server is a port that forwards to the same PostgreSQL. */
+/** Simulates each server with a port that forwards to the same PostgreSQL instance. */
 async function forwarders(to: number) {
   const origins = new Map<number | undefined, Server>();
   const listen = async (name: Server) => {
@@ -62,7 +62,7 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
   const { origins, ports } = await forwarders((await OldSide.start(directory)).port);
   const [port = 0] = await freePorts(1);
   const place: BouncerPlace = { program: PGBOUNCER ?? "", folder: join(directory, "bouncer"), port, user: testUser };
-  // This process may run as another user than PgBouncer.
+  // The test process may run as a different user than PgBouncer.
   await prepareBouncer(place, "admin_users = pgbouncer\n");
   await appendFile(join(place.folder, "users"), '"pgbouncer" ""\n"jobs" ""\n');
   const [ini, file] = [join(place.folder, "pgbouncer.ini"), hostsFile(place)];
@@ -74,7 +74,7 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
   await configure(existing(at));
   const process: ChildProcess = runBouncer(place);
   onTestFinished(() => endChild(process));
-  await waitFor("PgBouncer to answer", HEAL_MS, () => answers({ host: HOST, port }, HEAL_MS));
+  await waitFor("PgBouncer to accept connections", HEAL_MS, () => answers({ host: HOST, port }, HEAL_MS));
   const console = await Console.open(place);
   onTestFinished(() => console.close());
 
@@ -101,7 +101,7 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
     databases,
     file,
     configure,
-    /** @param lines of the file of --databases. */
+    /** @param lines the contents of the --databases file. */
     async startAgent(lines?: string, more: Partial<AgentOptions> = {}) {
       if (lines !== undefined) await writeFile(databases, lines);
       logged.length = 0;
@@ -118,16 +118,16 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
       await waitFor(() => `the agent to find the leader: ${logged.join("; ")}`, HEAL_MS, isLed);
       return agent;
     },
-    /** The codes of `--check`, without the advice to upgrade. */
+    /** The findings of `--check`, without the recommendations to upgrade. */
     async check(more: Partial<CheckOptions> = {}) {
       const { findings } = await checkBouncer({ console: place, file, holdMs: HOLD_MS, clusters: [config], ...more });
       return findings.filter(({ code }) => !["old_version", "max_prepared_statements"].includes(code));
     },
-    /** As the leader has them for `quorate status`. */
+    /** The problem codes that the leader has received for `quorate status`. */
     problems: () => (pooler()?.problems ?? []).map(({ code }) => code),
-    /** How many messages of the agent the leader has received. */
+    /** The number of messages that the leader has received from the agent. */
     reports: () => sidecars[leader].told.length,
-    /** The answer to the current question of the leader. */
+    /** The agent's response to the leader's current hold request. */
     answer: () => (pooler()?.answer?.askedMs === askedMs ? pooler()?.answer : null),
     ask() {
       askedMs += 1;
@@ -141,7 +141,7 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
         () => setup.answer()?.held === true,
       );
     },
-    /** The other node leads. */
+    /** Makes the other node the leader. */
     promote() {
       leader = leader === "n1" ? "n2" : "n1";
       term += 1n;
@@ -150,7 +150,7 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
     async switchover() {
       await setup.hold();
       setup.promote();
-      await waitFor("the agent to find the next leader", HEAL_MS, isLed);
+      await waitFor("the agent to find the new leader", HEAL_MS, isLed);
     },
     async client(database: string, user = "postgres") {
       const client = await connect({ host: HOST, port, database, user }, CONNECT_PATIENTLY_MS);
@@ -164,7 +164,7 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
     async shown(name: string) {
       return (await console.ask("SHOW DATABASES")).find((row) => row.name === name);
     },
-    /** How many clients of this database wait for a server. */
+    /** The number of clients of this database that are waiting for a server connection. */
     async waiting(database: string) {
       const clients = await console.ask("SHOW CLIENTS");
       return clients.filter((row) => row.database === database && row.state === "waiting").length;

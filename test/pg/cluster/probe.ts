@@ -4,13 +4,15 @@ import { HOST } from "../../../src/local_cluster/plan.js";
 const DEADLINE_MS = 3000;
 
 export interface Probe {
-  /** 0: no answer. */
+  /** The HTTP status, or 0 if there was no response. */
   readonly code: number;
   readonly startedMs: number;
   readonly endedMs: number;
 }
 
-/** A check as by HAProxy's `option httpchk METHOD /path`: HTTP/1.0 without headers. The status line counts. */
+/**
+ * Sends a check like HAProxy's `option httpchk METHOD /path`: HTTP/1.0 without headers. Only the status line is read.
+ */
 export async function probe(port: number, line: string): Promise<Probe> {
   const startedMs = performance.now();
   const text = await new Promise<string>((resolve) => {
@@ -29,12 +31,12 @@ export async function probe(port: number, line: string): Promise<Probe> {
 }
 
 /**
- * Asks each node again and again which endpoints answer 200. It checks this rule: after a node has said that it takes
- * writes, no older leader says so any more.
+ * Polls the health endpoints of each node. Checks that once a node has reported being the primary, no earlier leader
+ * does so again.
  */
 export class Prober {
   readonly violations: string[] = [];
-  /** The nodes that said that they take writes, in this order. */
+  /** The nodes that reported being the primary, in order. */
   readonly primaries: { readonly id: string; readonly endedMs: number }[] = [];
   private readonly ports: ReadonlyMap<string, number>;
   private readonly latest = new Map<string, number>();
@@ -46,7 +48,7 @@ export class Prober {
     this.running = Promise.all([...ports].map(([id, port]) => this.watch(id, port)));
   }
 
-  /** Nodes whose last answer was 200. */
+  /** The nodes whose last response was 200. */
   saying(path: "/primary" | "/replica"): readonly string[] {
     return [...this.ports.keys()].filter((id) => this.latest.get(`${id} ${path}`) === 200).sort();
   }
@@ -70,11 +72,11 @@ export class Prober {
   private sawPrimary(id: string, { startedMs, endedMs }: Probe): void {
     const last = this.primaries.at(-1);
     if (last?.id === id) return;
-    // An old leader may have answered before its successor did, and its answer may arrive later.
+    // An old leader's response may arrive after its successor's even though it was sent earlier.
     const before = this.primaries.find((earlier) => earlier.id === id);
     if (before !== undefined && last !== undefined && startedMs > last.endedMs)
       this.violations.push(
-        `${id} took writes ${Math.round(startedMs - last.endedMs)} ms after ${last.id} had said that it does`,
+        `${id} reported being the primary ${Math.round(startedMs - last.endedMs)} ms after ${last.id} did`,
       );
     if (before === undefined) this.primaries.push({ id, endedMs });
   }

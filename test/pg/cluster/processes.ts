@@ -3,13 +3,13 @@ import { waitFor } from "./waiting.js";
 
 const GONE_MS = 60_000;
 
-/** A node's sidecar, and the directory by which its other processes are found. */
+/** Identifies a node's processes by its sidecar and its data directory. */
 export interface NodeProcesses {
   readonly sidecarPid: number | null;
   readonly dataDir: string;
 }
 
-/** All processes that would end if the node's machine lost its power. */
+/** All processes that a power failure on the node's host would end. */
 export function listNode({ sidecarPid, dataDir }: NodeProcesses): readonly ProcEntry[] {
   const all = listProc();
   const found = new Map<number, ProcEntry>();
@@ -24,7 +24,7 @@ export function listNode({ sidecarPid, dataDir }: NodeProcesses): readonly ProcE
   return [...found.values()];
 }
 
-/** Processes of the node's Postgres, the postmaster first. */
+/** The node's PostgreSQL processes, with the postmaster first. */
 export function listPostgresOf(dataDir: string): readonly ProcEntry[] {
   const own = listProc().filter(({ program, cwd }) => program === "postgres" && isUnder(cwd, `${dataDir}/pgdata`));
   const pids = new Set(own.map(({ pid }) => pid));
@@ -32,11 +32,11 @@ export function listPostgresOf(dataDir: string): readonly ProcEntry[] {
 }
 
 /**
- * Ends all these processes at the same instant, as a power cut does. They are frozen first: a backend that outlives its
- * postmaster by a millisecond gives up waiting for its quorum, which a power cut never causes.
+ * Kills all these processes simultaneously, like a power failure. They are frozen first, because a backend that
+ * outlives its postmaster by a millisecond stops waiting for the quorum. That cannot happen in a real power failure.
  */
 export async function killAll(list: () => readonly ProcEntry[]): Promise<void> {
-  await waitFor("the killed processes to be gone", GONE_MS, () => {
+  await waitFor("the killed processes to exit", GONE_MS, () => {
     const running = list();
     for (const entry of running) sendSignal(entry, "SIGSTOP");
     for (const entry of running) sendSignal(entry, "SIGKILL");
@@ -44,10 +44,10 @@ export async function killAll(list: () => readonly ProcEntry[]): Promise<void> {
   });
 }
 
-/** Kills one process. Others that depend on it have to notice. */
+/** Kills one process. Processes that depend on it must detect that. */
 export async function killOne(entry: ProcEntry): Promise<void> {
   sendSignal(entry, "SIGKILL");
-  await waitFor(`process ${entry.pid} to be gone`, GONE_MS, () => !stillRuns(entry));
+  await waitFor(`process ${entry.pid} to exit`, GONE_MS, () => !stillRuns(entry));
 }
 
 function isUnder(path: string, dir: string): boolean {

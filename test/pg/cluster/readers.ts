@@ -12,7 +12,7 @@ interface Row {
   readonly standby: boolean;
 }
 
-/** Clients that read all the time from every node that lets them in, and remember each row that a node has shown. */
+/** Clients that read continuously from every node that accepts connections, and record each row that they receive. */
 export class Readers {
   readonly #seen = new Map<number, Set<string>>();
   readonly #shownByLeaders = new Map<number, Set<string>>();
@@ -21,7 +21,7 @@ export class Readers {
   #stopping = false;
   #loops: readonly Promise<void>[] = [];
 
-  /** @param watched rows that the readers ask for by number, however old they are. */
+  /** @param watched returns rows that are always queried, regardless of their age. */
   constructor(
     watched: () => readonly number[],
     private readonly pauseMs = 10,
@@ -38,17 +38,17 @@ export class Readers {
     await Promise.all(this.#loops);
   }
 
-  /** Every number that a client has read, with the nodes that showed it. */
+  /** Every number that was read, with the nodes that returned it. */
   get seen(): ReadonlyMap<number, ReadonlySet<string>> {
     return this.#seen;
   }
 
-  /** As `seen`, for leaders alone: a stock Postgres may show a commit on a standby before a quorum has it. */
+  /** Like `seen`, for leaders only. On a standby, a commit can be visible before a quorum has flushed it. */
   get shownByLeaders(): ReadonlyMap<number, ReadonlySet<string>> {
     return this.#shownByLeaders;
   }
 
-  /** How often this node has answered. */
+  /** The number of successful reads on this node. */
   reads(id: string): number {
     return this.#reads.get(id) ?? 0;
   }
@@ -67,13 +67,13 @@ export class Readers {
       try {
         client ??= await connect({ host: HOST, port: pgPort });
         const { rows } = await client.query({ text: ROWS, values: [this.#watched()] });
-        // Count rows only when the same session answers again. After a kill of the postmaster alone its backends give
-        // up waiting for their quorum, and show their rows for a moment. No sidecar can prevent that.
+        // Count rows only once the same session has responded again. If only the postmaster is killed, its backends
+        // stop waiting for the quorum and their rows are briefly visible. No sidecar can prevent that.
         keep();
         last = rows as readonly Row[];
         this.#reads.set(id, this.reads(id) + 1);
       } catch {
-        // The door is shut, or Postgres is gone: ask again.
+        // Client access is closed or PostgreSQL is down. Retry.
         if (client !== null) hangUp(client);
         client = null;
         last = [];

@@ -6,23 +6,25 @@ import { CACHE } from "./binaries.js";
 import type { TestCluster } from "./cluster.js";
 
 /**
- * Replays the records of this cluster's sidecars through the core, and checks them together. After a failure it keeps
- * the records, since their directory is about to be removed.
+ * Replays the recordings of all sidecars through the core and checks the invariants across them. On failure the
+ * recordings are saved, because their directory is about to be removed.
  */
 export async function expectReplayed(cluster: TestCluster): Promise<void> {
   const files = cluster.ids.map((id) => cluster.record(id)).filter(existsSync);
   const { problems, steps } = await replayFiles(files);
   const unexpected = problems.filter((problem) => !(cluster.losesCommits && problem.startsWith("I1:")));
   const found = [...unexpected, ...(await passwordsIn(cluster, files))];
-  if (steps === 0) found.push("the records hold no step");
+  if (steps === 0) found.push("the recordings contain no steps");
   if (found.length === 0) return;
   await mkdir(CACHE, { recursive: true });
   const kept = await mkdtemp(join(CACHE, "records-"));
   for (const file of files) await cp(file, join(kept, basename(file)));
-  throw new Error(`the records of this cluster, kept in ${kept}, do not hold:\n${found.join("\n")}`);
+  throw new Error(`replay check failed (recordings saved in ${kept}):\n${found.join("\n")}`);
 }
 
-/** A fault if a password stands in a record: passwords travel beside the messages, never in them. */
+/**
+ * Reports a failure if a recording contains a password. Passwords are transferred separately from protocol messages.
+ */
 async function passwordsIn(cluster: TestCluster, files: readonly string[]): Promise<readonly string[]> {
   const passwords = new Set<string>();
   for (const id of cluster.ids) {
@@ -31,6 +33,6 @@ async function passwordsIn(cluster: TestCluster, files: readonly string[]): Prom
   }
   const texts = await Promise.all(files.map((file) => readFile(file, "utf8")));
   return [...passwords].some((password) => texts.some((text) => text.includes(password)))
-    ? ["a password stands in a record"]
+    ? ["a recording contains a password"]
     : [];
 }

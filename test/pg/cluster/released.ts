@@ -10,12 +10,12 @@ const run = promisify(execFile);
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const BUILDS = join(ROOT, "node_modules", ".cache", "quorate-released");
 
-/** The versions that every later one must run beside and upgrade from, oldest first. */
+/** The releases that every later version must interoperate with and upgrade from, oldest first. */
 export const RELEASED = ["a56dacf", "af13072", "ae7a391f"] as const;
 export type Released = (typeof RELEASED)[number];
 export const FIRST_RELEASED = RELEASED[0];
 
-/** Whether the history of this checkout reaches back to the first of them: a shallow clone's does not. */
+/** Whether the git history contains the first release. A shallow clone does not. */
 export async function hasReleased(): Promise<boolean> {
   return run("git", ["-C", ROOT, "cat-file", "-e", `${FIRST_RELEASED}^{commit}`]).then(
     () => true,
@@ -23,7 +23,7 @@ export async function hasReleased(): Promise<boolean> {
   );
 }
 
-/** Builds these versions before the tests of this file. @returns the main.js of each. */
+/** Builds these versions before the tests of the calling file. @returns a function that gives the main.js of each. */
 export function releasedPrograms(known: boolean, versions: readonly Released[] = RELEASED): (of: Released) => string {
   const programs = new Map<Released, string>();
   beforeAll(async () => {
@@ -36,7 +36,7 @@ export function releasedPrograms(known: boolean, versions: readonly Released[] =
   };
 }
 
-/** Extracts a commit below `parent`, with the packages of this checkout. @returns its directory. */
+/** Extracts a commit into `parent` and links the node_modules of this checkout. @returns its directory. */
 export async function extractCommit(parent: string, commit: string): Promise<string> {
   const directory = join(parent, commit);
   await mkdir(directory);
@@ -45,7 +45,7 @@ export async function extractCommit(parent: string, commit: string): Promise<str
   return directory;
 }
 
-/** Builds a version, once for each installation of the packages. @returns its main.js. */
+/** Builds a version. The result is cached in node_modules. @returns its main.js. */
 export async function buildReleased(version: Released): Promise<string> {
   const program = join(BUILDS, version, "dist", "main.js");
   if (existsSync(program)) return program;
@@ -55,7 +55,7 @@ export async function buildReleased(version: Released): Promise<string> {
     const directory = await extractCommit(scratch, version);
     await compile(directory, version);
     await rename(directory, join(BUILDS, version)).catch((error: unknown) => {
-      // Another test file may have built the same version meanwhile.
+      // Another test file may have built the same version concurrently.
       if (!existsSync(program)) throw error;
     });
   } finally {

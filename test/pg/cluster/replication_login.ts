@@ -3,7 +3,7 @@ import { identifySystem } from "../../../src/postgres/replication/connection.js"
 
 const TIMEOUT_MS = 5_000;
 
-/** Whether a follower would get in here with this password. */
+/** Whether the replication role can log in on this port with this password. */
 export async function replicationLogsIn(port: number, password: string): Promise<boolean> {
   const target = { host: HOST, port, user: "quorate_replication", password };
   return identifySystem({ ...target, applicationName: "tried", connectTimeoutMs: TIMEOUT_MS }).then(

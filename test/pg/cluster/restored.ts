@@ -10,7 +10,7 @@ import { waitFor } from "./waiting.js";
 
 const run = promisify(execFile);
 
-/** A base backup by Postgres' own functions and `cp`, as a script of an administrator makes it. */
+/** Takes a base backup with the low-level API and a file copy, as an administrator's script would. */
 export async function backUp(place: Place, source: string, dir: string): Promise<void> {
   const user = await chooseOsUser({});
   const client = await connect(place, HEAL_MS);
@@ -29,8 +29,8 @@ export async function backUp(place: Place, source: string, dir: string): Promise
 }
 
 /**
- * Restores with the defaults: all that the archive has, on the timeline `latest`. Answers one question, and stops.
- * @param more settings with which this Postgres needs to start.
+ * Restores with the defaults (the whole archive, timeline `latest`), runs one query and stops the server.
+ * @param more additional settings that the server needs to start.
  */
 export async function askRestored(
   binDir: string,
@@ -65,12 +65,12 @@ export async function askRestored(
   const control = (...args: string[]) =>
     run(join(binDir, "pg_ctl"), ["-D", dir, ...args], { ...spawnIdentity(user), cwd: socket });
   await control("-l", log, "-t", "120", "-w", "-o", assigned.join(" "), "start").catch(async (error: unknown) => {
-    throw new Error(`the restored Postgres does not start: ${await readFile(log, "utf8")}`, { cause: error });
+    throw new Error(`could not start the restored server: ${await readFile(log, "utf8")}`, { cause: error });
   });
   try {
     const client = await connect({ host: socket, port, ...login }, HEAL_MS);
     try {
-      await waitFor("the recovery to end", HEAL_MS, async () => {
+      await waitFor("recovery to finish", HEAL_MS, async () => {
         const { rows } = await client.query<{ ends: boolean }>("select not pg_is_in_recovery() as ends");
         return rows[0]?.ends === true;
       });
@@ -85,10 +85,10 @@ export async function askRestored(
   }
 }
 
-/** The command that docs/operations/backup.md recommends, for this archive. */
+/** The archive_command that docs/operations/backup.md recommends, adapted to this archive directory. */
 export async function recommendedCommand(archive: string): Promise<string> {
   const page = await readFile(new URL("../../../docs/operations/backup.md", import.meta.url), "utf8");
   const [, command] = /^ *archive_command: (if test .*)$/m.exec(page) ?? [];
-  if (command === undefined) throw new Error("docs/operations/backup.md has no archive_command that copies");
+  if (command === undefined) throw new Error("could not find the archive_command example in docs/operations/backup.md");
   return command.replaceAll("/archive/", `${archive}/`).replace("sync /archive;", `sync ${archive};`);
 }

@@ -1,4 +1,4 @@
-/** Clients that retry a write after their commit was cancelled. */
+/** A client's way of retrying a write after its commit was cancelled. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Client } from "pg";
@@ -7,20 +7,20 @@ export type PlaceOrder = (client: Client, id: string, item: string) => Promise<u
 
 const DOCS = join(import.meta.dirname, "..", "..", "..", "docs");
 
-/** The first match of the pattern's group in a page. */
+/** Returns the first capture group of the pattern in a manual page. */
 async function fromPage(page: string, pattern: RegExp): Promise<string> {
   const text = pattern.exec(await readFile(join(DOCS, page), "utf8"))?.[1];
-  if (text === undefined) throw new Error(`docs/${page} has nothing that matches ${pattern}`);
+  if (text === undefined) throw new Error(`could not find ${pattern} in docs/${page}`);
   return text;
 }
 
-/** The function of docs/connecting/connection-strings.md#safe-retries, word for word. */
+/** The function from docs/connecting/connection-strings.md#safe-retries, verbatim. */
 export async function documentedRecipe(): Promise<PlaceOrder> {
   const code = await fromPage("connecting/connection-strings.md", /## Safe retries\n.*?```js\n(.*?)```/s);
   return new Function(`${code}; return placeOrder;`)() as PlaceOrder;
 }
 
-/** The statement that the example of docs/connecting/application-tests.md retries. */
+/** The statement that the example in docs/connecting/application-tests.md retries. */
 export async function documentedStatement(): Promise<PlaceOrder> {
   const sql = await fromPage("connecting/application-tests.md", /const PLACE_ORDER = `(.*?)`;/s);
   return (client, id, item) => client.query(sql, [id, item]);

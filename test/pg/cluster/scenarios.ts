@@ -4,18 +4,18 @@ import { type Seated, TestCluster } from "./cluster.js";
 import { Load, type Pace } from "./load.js";
 import { expectReplayed } from "./records.js";
 
-/** A cluster for one test, removed at its end. A failure prints the logs of its sidecars. */
+/** A cluster for one test, removed afterwards. If the test fails, the sidecar logs are printed. */
 export async function ownCluster({ task }: Pick<TestContext, "task">, made?: TestCluster): Promise<TestCluster> {
   const cluster = made ?? (await TestCluster.create());
   onTestFinished(async () => {
-    // `onTestFailed` comes after this: the logs are gone by then.
+    // `onTestFailed` would run after this hook, when the logs have already been removed.
     if (task.result?.state === "fail") report(cluster);
     await checkAndDestroy(cluster);
   });
   return cluster;
 }
 
-/** One cluster for all tests of a file. Each test finds it healthy, and leaves it healthy. */
+/** One cluster for all tests of a file. Each test must leave it healthy. */
 export function sharedCluster(more: Partial<ClusterPlan> = {}, seated?: Seated): () => TestCluster {
   let cluster: TestCluster | null = null;
   beforeAll(async () => {
@@ -30,7 +30,7 @@ export function sharedCluster(more: Partial<ClusterPlan> = {}, seated?: Seated):
   return () => requireCluster(cluster);
 }
 
-/** Starts a load that the test ends by `settle`. If the test fails before that, the load is abandoned. */
+/** Starts a load that the test must end with `settle`. If the test fails earlier, the load is abandoned. */
 export async function loadOn(cluster: TestCluster, pace?: Pace): Promise<Load> {
   const load = await Load.start(cluster, pace);
   onTestFinished(() => load.abandon());
@@ -46,10 +46,10 @@ async function checkAndDestroy(cluster: TestCluster): Promise<void> {
 }
 
 function requireCluster(cluster: TestCluster | null): TestCluster {
-  if (cluster === null) throw new Error("the cluster was not founded");
+  if (cluster === null) throw new Error("cluster was not bootstrapped");
   return cluster;
 }
 
 function report(cluster: TestCluster): void {
-  process.stderr.write(`what the sidecars had to say:\n${cluster.story()}\n`);
+  process.stderr.write(`sidecar logs:\n${cluster.story()}\n`);
 }

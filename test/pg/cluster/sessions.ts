@@ -3,14 +3,14 @@ import pg from "pg";
 import { connect, DATABASE, hangUp, USER } from "../../../src/local_cluster/client.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 
-/** A session that its client never ends. */
+/** A session that its client never closes. */
 export interface OpenSession {
   readonly kind: string;
-  /** True once its connection has ended. */
+  /** True once the connection has closed. */
   readonly over: () => boolean;
 }
 
-/** The kinds of sessions that clients leave open, with their statements. The last statement may never get an answer. */
+/** The kinds of sessions that clients leave open, with their statements. The last statement may never return. */
 const KINDS: readonly (readonly [string, readonly string[]])[] = [
   ["idle", ["select 1"]],
   ["idle in a transaction", ["begin", "select count(*) from public.leased"]],
@@ -20,7 +20,7 @@ const KINDS: readonly (readonly [string, readonly string[]])[] = [
   ["listening", ["listen anything"]],
 ];
 
-/** Opens a session of each kind on this port. Their clients never end them. */
+/** Opens one session of each kind on this port. */
 export async function openSessions(port: number): Promise<readonly OpenSession[]> {
   const opened = [];
   for (const [kind, statements] of KINDS) opened.push(await openSession(port, kind, statements));
@@ -37,7 +37,7 @@ export async function openSession(port: number, kind: string, statements: readon
   await client.connect();
   const last = statements.at(-1);
   for (const sql of statements.slice(0, -1)) await client.query(sql);
-  // The statement may end only with the connection.
+  // The statement may run until the connection is closed.
   if (last !== undefined) client.query(last).catch(() => undefined);
   return { kind, over: () => over };
 }
@@ -47,7 +47,7 @@ interface Answer {
   readonly answeredMs: number;
 }
 
-/** Reads one Postgres as fast as it answers, and reconnects whenever its connection ends. */
+/** Queries one server in a tight loop, and reconnects whenever the connection is lost. */
 export class EagerReader {
   readonly answers: Answer[] = [];
   #stopping = false;
@@ -62,7 +62,7 @@ export class EagerReader {
     await this.#loop;
   }
 
-  /** The answers to reads that began after `ms`, each as the time from `ms` to the answer. */
+  /** For each successful read that started after `ms`, the time from `ms` to its response. */
   since(ms: number): readonly number[] {
     return this.answers.filter(({ askedMs }) => askedMs > ms).map(({ answeredMs }) => answeredMs - ms);
   }
@@ -77,7 +77,7 @@ export class EagerReader {
         this.answers.push({ askedMs, answeredMs: performance.now() });
         await delay(1);
       } catch {
-        // The door is shut, or Postgres is gone: ask again.
+        // Client access is closed or PostgreSQL is down. Retry.
         if (client !== null) hangUp(client);
         client = null;
         await delay(5);

@@ -3,12 +3,12 @@ import { mkdirSync, statfsSync } from "node:fs";
 
 const MB = 2 ** 20;
 
-/** Whether this user may give a node a disk of its own. */
+/** Whether this user can mount file systems. */
 export function mayMountDisks(): boolean {
   return process.geteuid?.() === 0;
 }
 
-/** A disk of its own for one folder. It is in memory, and a test changes its size while it is in use. */
+/** A tmpfs mounted on one directory. A test can resize it while it is in use. */
 export class SmallDisk {
   constructor(
     private readonly path: string,
@@ -23,18 +23,18 @@ export class SmallDisk {
     return (bavail * bsize) / MB;
   }
 
-  /** Takes all room but this, as something does that is not of Postgres. */
+  /** Leaves only this much free space, as if another application had filled the disk. */
   shrink(leftMb: number): void {
     const { blocks, bfree, bsize } = statfsSync(this.path);
     this.#resize((blocks - bfree) * bsize + leftMb * MB);
   }
 
-  /** Gives the room back. */
+  /** Restores the original size. */
   grow(): void {
     this.#resize(this.mb * MB);
   }
 
-  /** Its processes must have ended. What this process holds open lasts until it is closed. */
+  /** The node's processes must have exited. The unmount is lazy, so files that the test has open stay usable. */
   unmount(): void {
     execFileSync("umount", ["-l", this.path]);
   }

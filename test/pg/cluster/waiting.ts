@@ -2,10 +2,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 const PAUSE_MIN_MS = 20;
 const PAUSE_MAX_MS = 500;
-/** A probe may start a process or open a connection. The pause leaves most of the CPU to what it waits for. */
+/**
+ * A probe may spawn a process or open a connection. Pausing for a multiple of its duration leaves most of the CPU to
+ * the system under test.
+ */
 const PAUSE_PER_PROBE = 4;
 
-/** Waits for a condition, never for a fixed time. At the deadline it reports what did not happen. */
+/** Polls until the condition holds. On timeout, the error includes `what`. */
 export async function waitFor(
   what: string | (() => string),
   deadlineMs: number,
@@ -16,8 +19,9 @@ export async function waitFor(
 }
 
 /**
- * As `waitFor`, for a condition that has a result.
- * @param everyMs a fixed pause between probes, to catch a short state. By default the pause grows with the duration of the probe.
+ * Like `waitFor`, for a condition that returns a value.
+ * @param everyMs a fixed polling interval, to catch a short-lived state. By default the interval grows with the
+ * duration of the probe.
  */
 export async function waitForValue<T>(
   what: string | (() => string),
@@ -37,10 +41,13 @@ export async function waitForValue<T>(
   }
 }
 
-/** As `waitFor`, for work that is in progress. The work is not cancelled at the deadline. */
+/** Like `waitFor`, for a promise. The work is not cancelled on timeout. */
 export function within<T>(what: string, deadlineMs: number, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error(`not within ${deadlineMs} ms: ${what}`)), deadlineMs);
+    const timer = setTimeout(
+      () => reject(new Error(`timed out after ${deadlineMs} ms waiting for ${what}`)),
+      deadlineMs,
+    );
     work.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }

@@ -10,7 +10,7 @@ import { type InitdbOptions, initdb } from "../../../src/postgres/server/initdb.
 type Options = Pick<InitdbOptions, "binaries" | "user" | "dataDir" | "walSegmentSizeMb">;
 
 /**
- * Creates a data directory as a copy of one that initdb created earlier in this run.
+ * Creates a data directory by copying a template that initdb creates once per run.
  *
  * @param lineage copies with the same number have the same system identifier.
  */
@@ -20,7 +20,7 @@ export async function copyOfInitdb(options: Options, lineage = 0): Promise<void>
   await copyDirectory(template, options.dataDir);
 }
 
-/** Keeps the owners of the files, which `fs.cp` does not. */
+/** Preserves file ownership, unlike `fs.cp`. */
 export async function copyDirectory(from: string, to: string): Promise<void> {
   await promisify(execFile)("cp", ["-a", `${from}/.`, to]);
 }
@@ -32,7 +32,7 @@ async function create(template: string, options: Options): Promise<void> {
     const dataDir = join(scratch, "pgdata");
     await initdb({ ...options, dataDir, superuser: "postgres", sync: false });
     await rename(dataDir, template).catch((error: unknown) => {
-      // Another test file may have created the template meanwhile.
+      // Another test file may have created the template concurrently.
       if (!existsSync(template)) throw error;
     });
   } finally {

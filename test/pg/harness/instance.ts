@@ -23,17 +23,17 @@ export const testUser = await chooseOsUser({});
 export const binaries = await clusterBinaries();
 
 export const SUPERUSER = "postgres";
-/** A role of a user. Its password is its name. */
+/** An ordinary client role. Its password equals its name. */
 export const CLIENT_ROLE = "alice";
 export const REPLICATION_USER = "quorate_replication";
 
-/** A port on which no program listens at the moment. */
+/** A port that is currently unused. */
 export async function freePort(): Promise<number> {
   const [port = 0] = await freePorts(1);
   return port;
 }
 
-/** One data directory in a temporary place, and the options to start it. */
+/** One temporary data directory, and the options to start it. */
 export class Instance {
   readonly sessions: Session[] = [];
   readonly clients: Client[] = [];
@@ -96,16 +96,16 @@ export class Instance {
     return session;
   }
 
-  /** Makes this a primary on timeline 2 with a role for clients. Its commits wait for no follower. */
+  /** Promotes the server to a primary on timeline 2. Commits of a default session wait for no follower. */
   async promote(session: Session): Promise<void> {
     await session.query("SELECT pg_promote(false)");
-    await until("promoted", async () => {
+    await until("the promotion to finish", async () => {
       const [row] = await session.query<{ standby: boolean }>("SELECT pg_is_in_recovery() AS standby");
       return row?.standby === false;
     });
   }
 
-  /** Starts Postgres as no sidecar does: on the directory as it is, without standby.signal, sweep or normalization. */
+  /** Starts PostgreSQL without the sidecar's safeguards: no standby.signal, orphan cleanup or normalization. */
   async startNaively(): Promise<PostgresChild> {
     const socketDir = this.ownSocketDir;
     const args = commandLine({
@@ -126,7 +126,10 @@ export class Instance {
     });
   }
 
-  /** Where Postgres itself makes its socket. The sidecar has a second link, which no naive start makes anew. */
+  /**
+   * The directory in which PostgreSQL creates its socket. The sidecar uses a second link, which a naive start does not
+   * recreate.
+   */
   get ownSocketDir(): string {
     return socketDirFor(this.stateDir);
   }
@@ -139,7 +142,7 @@ export class Instance {
     return readFile(this.logFile, "utf8");
   }
 
-  /** A client with a password, over TCP, through the door. */
+  /** Connects over TCP with a password, so client access must be open. */
   async client(more: ClientConfig = {}): Promise<Client> {
     const client = new Client({
       host: "127.0.0.1",
@@ -166,7 +169,7 @@ export class Instance {
   }
 }
 
-/** Waits for a condition, never for a fixed time. @throws the last error at the deadline. */
+/** Polls until the condition holds. @throws on timeout. */
 export async function until(
   what: string,
   condition: () => Promise<boolean> | boolean,

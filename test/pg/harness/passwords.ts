@@ -1,7 +1,7 @@
 import type { LocalPostgresOptions } from "../../../src/postgres/local_options.js";
 import type { Credentials } from "../../../src/runtime/ports.js";
 
-/** Passwords that never change, for a Postgres adapter without a sidecar. */
+/** Constant passwords, for a PostgreSQL adapter without a sidecar. */
 export function fixedPasswords(passwords: Credentials): LocalPostgresOptions["credentials"] {
   return {
     current: () => passwords,
