@@ -79,7 +79,7 @@ function report(context: CliContext, { output }: LeaveOptions, json: LeaveJson):
   if (output === "json") writeJson(context.stdout, json);
   const said =
     refusal !== null
-      ? `refused, ${node} is unchanged: ${refusal.reason}; next: ${refusal.next_step}`
+      ? `refused, ${node} is unchanged: ${refusal.reason}. Hint: ${refusal.next_step}`
       : plan !== null
         ? [
             `${node} can be converted to a plain ${as}. quorate leave would:`,

@@ -106,6 +106,6 @@ function fail(parts: MoveParts, error: unknown): never {
   throw new CommandFailed(
     EXIT.failed,
     codeOf(error, "migration_failed"),
-    `failed: ${error.message}; next: fix the cause and repeat the command`,
+    `failed: ${error.message}. Hint: fix the cause and repeat the command`,
   );
 }

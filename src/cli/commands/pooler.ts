@@ -259,10 +259,10 @@ function unreached({ console: { folder, port } }: PoolerAsked) {
       EXIT.failed,
       isAbsent ? "pgbouncer_unreachable" : "pgbouncer_login_failed",
       isAbsent
-        ? `could not connect to PgBouncer at ${socket}; next: start PgBouncer, or specify its socket with ` +
+        ? `could not connect to PgBouncer at ${socket}. Hint: start PgBouncer, or specify its socket with ` +
             "--console and --port. If it is running, check its configuration for a second [pgbouncer] section, which " +
             "overrides the first"
-        : `could not log in to the PgBouncer admin console at ${socket}: ${error.message}; next: run this command ` +
+        : `could not log in to the PgBouncer admin console at ${socket}: ${error.message}. Hint: run this command ` +
             "as PgBouncer's user, for example: runuser -u postgres -- quorate pooler --check",
     );
   };

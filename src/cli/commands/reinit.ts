@@ -77,12 +77,12 @@ function report(
   if (options.output === "json") writeJson(context.stdout, json);
   const said =
     refusal !== null
-      ? `refused, the data of ${node.id} is unchanged: ${refusal.reason}; next: ${refusal.next_step}`
+      ? `refused, the data of ${node.id} is unchanged: ${refusal.reason}. Hint: ${refusal.next_step}`
       : dry_run
         ? `dry run: the data of ${node.id} in ${node.data_dir} would be deleted and cloned from ${leader}; nothing ` +
           "was changed"
         : streams
           ? `${node.id} is streaming from ${leader} again (took ${took_ms} ms)`
-          : `the data of ${node.id} was deleted; next: ${next_step}`;
+          : `the data of ${node.id} was deleted. Hint: ${next_step}`;
   writeLines(options.output === "json" || !ok ? context.stderr : context.stdout, said);
 }

@@ -116,7 +116,7 @@ async function warnOfOtherFiles(
   writeLines(
     context.stderr,
     `the local ${config.file} differs from the file on ${others.join(", ")}, and files are not distributed ` +
-      "automatically; next: quorate config diff prints the commands to copy it (warning)",
+      "automatically. Hint: run quorate config diff prints the commands to copy it (warning)",
   );
 }
 
@@ -131,7 +131,9 @@ function sentence({ node, pending, postgres_restarted, refusal, reason }: Reload
   if (reason !== null) return reason;
   const postgres = postgres_restarted ? "PostgreSQL was restarted" : "PostgreSQL kept running";
   const waits =
-    pending.length === 0 ? "" : `\npending restart: ${pendingText(pending)}; next: quorate restart ${node} --pending`;
+    pending.length === 0
+      ? ""
+      : `\npending restart: ${pendingText(pending)}. Hint: run quorate restart ${node} --pending`;
   return `${node} reloaded its configuration; ${postgres}${waits}`;
 }
 

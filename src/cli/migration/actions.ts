@@ -175,7 +175,8 @@ export const runSourceLost: Action = async (invocation) => {
   });
   if (options.output === "json")
     writeJson(context.stdout, { schema: "quorate.move_source_lost/1", ok: true, databases: losses });
-  else writeLines(context.stdout, `${possibleLossText(losses)}\nthe target cluster is active; next: quorate move end`);
+  else
+    writeLines(context.stdout, `${possibleLossText(losses)}\nthe target cluster is active. Hint: run quorate move end`);
 };
 
 export const runCutover =

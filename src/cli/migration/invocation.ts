@@ -135,6 +135,6 @@ export async function endpointsOf({ context, parts, options, address, waits }: I
   throw new CommandFailed(
     EXIT.refused,
     "no_migration",
-    "no migration is in progress; next: quorate move start ADDRESS, with the address of the source",
+    "no migration is in progress. Hint: run quorate move start ADDRESS, with the address of the source",
   );
 }

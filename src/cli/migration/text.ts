@@ -151,7 +151,7 @@ function headlineOf(progress: Progress): string {
       "not: repeat the command"
     );
   return (
-    "neither cluster is active, because a cutover was interrupted; next: repeat quorate move switch or quorate " +
+    "neither cluster is active, because a cutover was interrupted. Hint: repeat quorate move switch or quorate " +
     "move back"
   );
 }
@@ -172,7 +172,7 @@ function detailsOf(progress: Progress): readonly string[] {
       ? "quorate move back explains how to roll back with them"
       : "quorate move start applies them to the target";
   const changes = databases.flatMap(({ name, changed }) =>
-    changed.length === 0 ? [] : [`${name} has schema changes: ${changed.join(", ")}; next: ${synchronize}`],
+    changed.length === 0 ? [] : [`${name} has schema changes: ${changed.join(", ")}. Hint: ${synchronize}`],
   );
   const lasts = databases.flatMap(({ lasts_s }) => lasts_s ?? []);
   const shortest = Math.min(...lasts);
@@ -183,7 +183,7 @@ function detailsOf(progress: Progress): readonly string[] {
           `at the average write rate, the retained WAL covers a subscriber outage of ${shortest > 2 * DAY_S ? `${Math.floor(shortest / DAY_S)} days` : formatDuration(shortest * 1000)}`,
         ];
   return [
-    ...(broken === null ? [] : [`broken: ${broken}${broken.includes("; next: ") ? "" : `; next: ${remedy}`}`]),
+    ...(broken === null ? [] : [`broken: ${broken}${broken.includes(". Hint: ") ? "" : `. Hint: ${remedy}`}`]),
     ...changes,
     ...stalled,
     ...failures(progress),

@@ -101,7 +101,7 @@ export function verifiedText({ outcome, publisher, tables, rows, bytes, differen
   const verdict = {
     equal: `verification passed: no difference in ${compared}`,
     incomplete: `verification incomplete: no difference in ${compared}, but others were not compared`,
-    different: `verification failed: differences in ${differences.length} of ${compared}; next: ${repair}`,
+    different: `verification failed: differences in ${differences.length} of ${compared}. Hint: ${repair}`,
   };
   return [
     ...differences.flatMap(differenceLines),

@@ -12,7 +12,7 @@ import { formatBytes, formatDuration, formatMegabytes, formatSeconds } from "../
 import { renderFields, renderTable } from "./render.js";
 import type { Paint } from "./terminal.js";
 
-const PAUSED = "PAUSED: automatic failover is disabled; next: quorate resume";
+const PAUSED = "PAUSED: automatic failover is disabled. Hint: run quorate resume";
 /** A shorter replay does not change the displayed time. */
 const REPLAY_SHOWN_MS = 50;
 
