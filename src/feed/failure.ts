@@ -3,6 +3,9 @@ import { messageOf } from "../platform/errors.js";
 import { FeedError } from "./feed_error.js";
 
 export const BROKE_OFF = "could not complete the initial snapshot";
+export const RESTART_HINT =
+  'Hint: restart the feed with a copy of the tables (--snapshot, or start: "snapshot") or without one (--now, or ' +
+  'start: "now").';
 const NO_RIGHT = "42501";
 const NO_SUCH_OBJECT = "42704";
 /**
@@ -18,11 +21,7 @@ const IN_USE = "55006";
 export function failure(what: string, error: unknown): FeedError {
   if (error instanceof FeedError) return error;
   if (!(error instanceof Error && "severity" in error && error.severity === "ERROR"))
-    return new FeedError(
-      "place_lost",
-      `${what}: ${messageOf(error)}. Hint: restart the feed with a copy of the tables (snapshot), or without one ` +
-        "(now).",
-    );
+    return new FeedError("place_lost", `${what}: ${messageOf(error)}. ${RESTART_HINT}`);
   const mayNot = "code" in error && error.code === NO_RIGHT;
   const next =
     ". Hint: grant this role SELECT on all tables of the publication, and BYPASSRLS if they have row security " +
@@ -51,10 +50,7 @@ export function stuck(error: Error): FeedError {
 /** The error for changes in the WAL that this consumer can never decode. */
 export function changesMissing(text: string): FeedError {
   const cause = "if a publication is dropped and recreated, the changes made in between are not published";
-  return new FeedError(
-    "place_lost",
-    `${text} (${cause}). Hint: restart the feed with a copy of the tables (snapshot), or without one (now).`,
-  );
+  return new FeedError("place_lost", `${text} (${cause}). ${RESTART_HINT}`);
 }
 
 function codeOf(error: Error): string {

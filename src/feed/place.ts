@@ -1,6 +1,7 @@
 /** Manages a consumer's logical replication slot on the leader. */
 import { type Client, escapeIdentifier, escapeLiteral } from "pg";
 import { type Lsn, parseLsn } from "../core/log/lsn.js";
+import { RESTART_HINT } from "./failure.js";
 import { FeedError } from "./feed_error.js";
 import type { Leader } from "./leader.js";
 import { firstRow } from "./sessions.js";
@@ -150,11 +151,7 @@ function lost(slot: string, why: string, leader: Leader): FeedError {
   const limit = survivesFailover(leader)
     ? ""
     : ` PostgreSQL ${leader.major} does not preserve logical slots across a leader change; version 17 and later do.`;
-  return new FeedError(
-    "place_lost",
-    `could not resume from replication slot ${slot}: ${why}.${limit} Hint: restart the feed with a copy of the ` +
-      "tables (snapshot), or without one (now).",
-  );
+  return new FeedError("place_lost", `could not resume from replication slot ${slot}: ${why}.${limit} ${RESTART_HINT}`);
 }
 
 const SHOWN = 3;

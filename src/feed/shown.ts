@@ -3,6 +3,7 @@
  * confirmed.
  */
 import { type Lsn, minLsn } from "../core/log/lsn.js";
+import { RESTART_HINT } from "./failure.js";
 import { FeedError } from "./feed_error.js";
 import type { Message } from "./pgoutput.js";
 
@@ -79,7 +80,7 @@ export class Shown {
     if (this.#partly !== null)
       throw new FeedError(
         "place_lost",
-        "could not resume: a partially delivered transaction does not exist on the new leader. Hint: restart the feed with a copy of the tables (snapshot), or without one (now).",
+        `could not resume: a partially delivered transaction does not exist on the new leader. ${RESTART_HINT}`,
       );
     this.#partly = { lsn, changes: 0 };
     this.#open.push({ lsn, committedMs });

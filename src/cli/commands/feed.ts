@@ -255,13 +255,9 @@ function acknowledge(source: Feed, stdin: Readable, ended: () => void, failed: (
 
 function explained(error: unknown): never {
   if (!(error instanceof Error && error.name === "FeedError")) throw error;
-  const text = error.message.replace(
-    "with a copy of the tables (snapshot), or without one (now)",
-    "with --snapshot, or with --now",
-  );
   throw new CommandFailed(
     (error as FeedFailure).code === "place_lost" ? EXIT.placeLost : EXIT.failed,
     (error as FeedFailure).code,
-    text,
+    error.message,
   );
 }

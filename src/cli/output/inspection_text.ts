@@ -2,6 +2,7 @@
 
 import { describeSets } from "../../admin/analysis/what_if.js";
 import type { ExplainJson, HistoryJson } from "../../api/inspection_schemas.js";
+import { operatorReason } from "../../core/messages/operators.js";
 import { renderFields, renderTable } from "./render.js";
 import type { Paint } from "./terminal.js";
 
@@ -43,7 +44,7 @@ export function renderHistory({ terms }: HistoryJson): string {
 
 function whyOf({ adopted, founding, cause }: HistoryJson["terms"][number]): string {
   // The core records an adoption as a manual failover.
-  if (adopted === true) return `adopted: ${cause.replace(/^failover by an operator: /, "")}`;
+  if (adopted === true) return `adopted: ${operatorReason(cause) ?? cause}`;
   return founding === true ? `bootstrap: ${cause}` : cause;
 }
 

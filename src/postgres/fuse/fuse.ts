@@ -160,7 +160,7 @@ export class Fuse {
     child.stdin?.on("error", () => undefined);
     child.once("error", (error) => this.lost(child, error.message));
     child.once("exit", (code, name) =>
-      this.lost(child, code === 0 ? FIRED : `it exited unexpectedly (${name ?? `exit code ${code}`})`),
+      this.lost(child, code === 0 ? FIRED : `it exited unexpectedly (${name ?? `exit code ${code}`})`, code === 0),
     );
     child.unref();
     // Node.js treats the pipe as a socket, and would not exit while it is open.
@@ -174,11 +174,11 @@ export class Fuse {
     );
   }
 
-  private lost(child: ChildProcess, cause: string): void {
+  private lost(child: ChildProcess, cause: string, hasExpired = false): void {
     if (this.over || this.child !== child) return;
     const { warn, nowMs } = this.options;
     this.child = null;
-    this.againAtMs = cause === FIRED ? Number.NEGATIVE_INFINITY : nowMs() + RESTART_PAUSE_MS;
+    this.againAtMs = hasExpired ? Number.NEGATIVE_INFINITY : nowMs() + RESTART_PAUSE_MS;
     warn(
       `the fencing watchdog, which stops PostgreSQL if this sidecar dies, is not running: ${cause}`,
       new Error(cause),

@@ -66,11 +66,7 @@ export async function findBinaries(options: FindBinariesOptions = {}): Promise<B
   if (options.configured) {
     const found = await examine({ binDir: options.configured, source: "configured", user: options.user, major });
     if ("binaries" in found) return found.binaries;
-    throw new CodedError(
-      "invalid_bin_dir",
-      `postgres.bin_dir: ${found.problem}; specify the directory that contains ${PROGRAMS.join(" and ")}, or ` +
-        "remove the key",
-    );
+    throw new InvalidBinDir(found.problem);
   }
   const problems: string[] = [];
   for (const source of options.sources ?? (major === null ? FOR_ANY : FOR_ONE)) {
@@ -195,4 +191,18 @@ export async function versionOf(program: string, user?: OsUser): Promise<Pick<Bi
   const version = /\(PostgreSQL\) (\d+(?:\.\d+)?)/.exec(stdout)?.[1];
   if (version === undefined) throw new Error(`unexpected version output ${JSON.stringify(stdout.trim())}`);
   return { version, major: Number.parseInt(version, 10) };
+}
+
+export class InvalidBinDir extends CodedError {
+  /** The message without its hint. */
+  readonly detail: string;
+
+  constructor(problem: string) {
+    const detail = `postgres.bin_dir: ${problem}`;
+    super(
+      "invalid_bin_dir",
+      `${detail}; specify the directory that contains ${PROGRAMS.join(" and ")}, or remove the key`,
+    );
+    this.detail = detail;
+  }
 }

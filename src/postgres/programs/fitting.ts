@@ -7,7 +7,14 @@ import { dirname, join } from "node:path";
 import type { Trouble } from "../../core/messages/postgres_facts.js";
 import { explain, hasCode } from "../../platform/errors.js";
 import { findPostmaster } from "../data_directory/postmaster_pid.js";
-import { type Binaries, type FindBinariesOptions, findBinaries, isExecutable, versionOf } from "./binaries.js";
+import {
+  type Binaries,
+  type FindBinariesOptions,
+  findBinaries,
+  InvalidBinDir,
+  isExecutable,
+  versionOf,
+} from "./binaries.js";
 
 export interface Fitting {
   readonly binaries: Binaries;
@@ -52,7 +59,7 @@ export async function findFitting(options: FittingOptions, major: number | null)
     const found = where.configured ? await findBinaries({ ...where, configured: null, major }).catch(() => null) : null;
     if (found === null) return withRunning(options, major, refused);
     const next = `set postgres.bin_dir to ${found.binDir} or remove it, then restart the sidecar`;
-    const text = `${explain(refused).split(";")[0]}; using ${found.binDir} instead`;
+    const text = `${refused instanceof InvalidBinDir ? refused.detail : explain(refused)}; using ${found.binDir} instead`;
     return { binaries: found, trouble: { code: "wrong_bin_dir", text, next } };
   }
 }

@@ -164,8 +164,8 @@ function write(ctx: StepContext, change: Joint, stage: "writing" | "marking" | "
     ctx.note(
       "warn",
       "change_voiding",
-      `rolling back ruleset (${change.number.term}, ${change.number.subterm}): it did not become durable under ` +
-        "the old and new rulesets in time",
+      `rolling back ruleset (${change.number.term}, ${change.number.subterm}): the change was cancelled, or ` +
+        "did not become durable under the old and new rulesets in time",
       { term: Number(change.number.term), subterm: change.number.subterm },
     );
   }
