@@ -28,15 +28,15 @@ async function adopt(cluster: TestCluster, ...more: string[]) {
     ["adopt", "-c", cluster.home.config, "-o", "json", "--yes", "--wait-for-clones", ...more],
     HEAL_MS,
   );
-  // Without a sidecar that answers there is no JSON.
+  // The command prints no JSON if no sidecar responds.
   return { code, stderr, json: stdout === "" ? null : adoptShape.parse(JSON.parse(stdout)) };
 }
 
-/** Asks until the sidecars have looked at everything: each look takes a moment. */
+/** Repeats the dry run until the sidecars have finished inspecting their data and a plan is available. */
 function planned(cluster: TestCluster) {
   let last = "";
   return waitForValue(
-    () => `a plan for the adoption: ${last}`,
+    () => `an adoption plan: ${last}`,
     HEAL_MS,
     async () => {
       const { json, stderr } = await adopt(cluster, "--dry-run");
@@ -46,7 +46,7 @@ function planned(cluster: TestCluster) {
   );
 }
 
-/** The longest time in which no write was acknowledged. */
+/** Measures the longest interval without an acknowledged write, in milliseconds. */
 function longestPause(load: Load): () => number {
   const acked = load.ledger.get("acked");
   let [count, sinceMs, longest] = [acked.length, performance.now(), 0];
@@ -59,14 +59,14 @@ function longestPause(load: Load): () => number {
   return () => longest;
 }
 
-test("a primary under load with two standbys is adopted: nothing is lost, and nothing copied", {
+test("adopts a primary with two standbys under load, without data loss or cloning", {
   tags: ["gate"],
 }, async (context) => {
   const cluster = await ownCluster(context);
   await plainWithStandbys(cluster, ["n2", "n3"]);
   const postmasters = cluster.ids.map((id) => cluster.postgresOf(id)[0]?.pid);
   cluster.startAll();
-  await cluster.untilStatus("the data to be reported", ({ blocked }) => blocked?.code === "not_adopted");
+  await cluster.untilStatus("the unmanaged data to be reported", ({ blocked }) => blocked?.code === "not_adopted");
   const { stdout } = await quorate(["status", "-c", cluster.home.config]);
   expect(stdout).toContain("quorate adopt");
   const load = await Load.startOn(cluster, "n1");
@@ -76,25 +76,25 @@ test("a primary under load with two standbys is adopted: nothing is lost, and no
   const pause = longestPause(load);
   const { code, json, stderr } = await adopt(cluster);
   expect(code, stderr).toBe(0);
-  // On a busy disk the first term may fail, and the nodes go on by themselves.
+  // On a busy disk the first term may fail. The nodes then retry automatically.
   expect(json).toMatchObject({ ok: true, leader: "n1" });
   await load.goesOn();
-  process.stderr.write(`adopted in ${json?.took_ms} ms; no write was acknowledged for ${Math.round(pause())} ms\n`);
+  process.stderr.write(`adopted in ${json?.took_ms} ms; write downtime: ${Math.round(pause())} ms\n`);
   await load.settle();
   for (const id of cluster.ids) {
     expect(await cluster.askPostgres(id, "select count(*) from kept")).toBe("1000");
     expect(cluster.marks(id, "cloning")).toEqual([]);
   }
-  const adopted = await waitForValue("the history to call it an adoption", HEAL_MS, async () =>
+  const adopted = await waitForValue("the history to record the adoption", HEAL_MS, async () =>
     (await historyOf(cluster, "n1"))?.find((term) => term.adopted === true),
   );
   expect(adopted).toMatchObject({ founding: true });
 });
 
-test("data that is not the primary's, and a manager that still runs, are refused, and nothing is touched", async (context) => {
+test("refuses diverged data, a foreign system identifier and a running Patroni, and changes nothing", async (context) => {
   const cluster = await ownCluster(context);
   await plainWithStandbys(cluster, []);
-  // A copy of the disk that was started by itself once: the same system and timeline, and other rows.
+  // n2 is a disk copy that once ran standalone: it has the same system identifier and timeline, but different rows.
   await stopPlain(cluster, "n1");
   await copyPlain(cluster, "n1", "n2");
   await startPlain(cluster, "n2");
@@ -124,11 +124,11 @@ test("data that is not the primary's, and a manager that still runs, are refused
   for (const id of cluster.ids) await cluster.stopSidecar(id, "SIGINT");
   expect(cluster.ids.map((id) => cluster.postgresOf(id)[0]?.pid)).toEqual(postmasters);
   expect(await cluster.askPostgres("n1", "select count(*) from kept")).toBe("1000");
-  // A primary waits for its standbys when it stops.
+  // Stop the primary last, because its shutdown waits for the standbys.
   for (const id of ["n2", "n3", "n1"]) await stopPlain(cluster, id);
 });
 
-test("a stopped primary in a folder of its own, as after a restore, becomes a cluster, and the empty nodes clone", async (context) => {
+test("adopts a stopped primary in a custom data directory, as after a restore, and clones the empty nodes", async (context) => {
   const cluster = await ownCluster(context);
   await plainWithStandbys(cluster, []);
   await stopPlain(cluster, "n1");

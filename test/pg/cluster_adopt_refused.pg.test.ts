@@ -22,15 +22,15 @@ async function adopt(cluster: TestCluster, ...more: string[]) {
   return { code, stderr, json: adoptShape.parse(JSON.parse(stdout)) };
 }
 
-// From 17 on no event trigger fires in a session of the sidecar.
-test("a primary whose event trigger refuses the first record is not stopped, and is adopted once the trigger lets it", async (context) => {
+// Since PostgreSQL 17, event triggers do not fire in the sidecar's sessions.
+test("refuses adoption while an event trigger rejects the first record, and leaves the primary running", async (context) => {
   context.skip(major >= 17, "applies only before PostgreSQL 17");
   const cluster = await ownCluster(context, await TestCluster.create(2));
   await plainWithStandbys(cluster, []);
   for (const statement of FORBIDS) await cluster.askPostgres("n1", statement);
   const postmaster = cluster.postgresOf("n1")[0]?.pid;
   cluster.startAll();
-  await cluster.untilStatus("the data to be reported", ({ blocked }) => blocked?.code === "not_adopted");
+  await cluster.untilStatus("the unmanaged data to be reported", ({ blocked }) => blocked?.code === "not_adopted");
   for (const how of ["--dry-run", "--yes"]) {
     const { code, json } = await adopt(cluster, how);
     expect(code).toBe(4);
@@ -43,7 +43,7 @@ test("a primary whose event trigger refuses the first record is not stopped, and
   }
   expect(cluster.postgresOf("n1")[0]?.pid).toBe(postmaster);
   await cluster.askPostgres("n1", "alter event trigger no_ddl enable");
-  // Each order looks anew, so this one needs no pause.
+  // Each request inspects the server again, so there is no need to wait.
   const { code, json, stderr } = await adopt(cluster, "--yes");
   expect(code, stderr).toBe(0);
   expect(json).toMatchObject({ ok: true, leader: "n1" });

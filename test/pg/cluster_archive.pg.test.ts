@@ -14,14 +14,14 @@ import { waitFor } from "./cluster/waiting.js";
 import { skipAllIf } from "./requirements.js";
 
 const program = findBackrest();
-/** The newest Postgres that the distribution's pgBackRest supports. */
+/** The newest PostgreSQL version that the distribution's pgBackRest supports. */
 const MAJOR_MAX = 15;
 const { major } = await clusterBinaries();
 
 describe("archiving with pgBackRest", () => {
   skipAllIf(program === null, "pgBackRest is not installed");
   skipAllIf(major > MAJOR_MAX, "the installed pgBackRest does not support this PostgreSQL");
-  test("a backup, failovers, WAL that a dead leader had not archived, a term without an established leader: restored to a point, nothing is missing", async (context) => {
+  test("point-in-time recovery loses no row across failovers, an archive backlog and a failed promotion", async (context) => {
     const cluster = await ownCluster(context);
     const backrest = await Backrest.create(program ?? "", join(cluster.home.dir, "pgbackrest"));
     await cluster.configure({ archive_command: backrest.archiveCommand });
@@ -35,7 +35,7 @@ describe("archiving with pgBackRest", () => {
     await insert(cluster, first, 1);
     await backrest.do(first, "backup", "--type=full", "--start-fast");
 
-    // These rows are acknowledged and in no archive. The followers mark their segments as archived all the same.
+    // These rows are acknowledged but not archived. The followers nevertheless mark their segments as archived.
     await backrest.shut();
     await insert(cluster, first, 2);
     const lost = await cluster.askPostgres(first, "select pg_walfile_name(pg_switch_wal())");
@@ -66,7 +66,7 @@ describe("archiving with pgBackRest", () => {
     await cluster.askPostgres(fourth, "select pg_switch_wal()");
     const waiting = "select count(*) from pg_ls_archive_statusdir() where name like '%.ready'";
     await waitFor(
-      "all that is there to be archived",
+      "the archive backlog to be empty",
       HEAL_MS,
       async () => (await cluster.askPostgres(fourth, waiting)) === "0",
     );
@@ -77,8 +77,9 @@ describe("archiving with pgBackRest", () => {
       // No node archives WAL of a later term than its own.
       expect(Number.parseInt(file.slice(0, 8), 16)).toBeLessThanOrEqual(Math.max(...termsOf(cluster, node)));
     }
-    // No leader of this term was established, so the archive has no whole segment of it. If the next leader had its first
-    // record, Postgres has archived that as a partial segment. A history file is there in any case.
+    // No leader was established in this term, so the archive has no complete segment of its timeline. If the next
+    // leader had received its first record, PostgreSQL archived that as a partial segment. The history file is always
+    // archived.
     const ofBurnt = (await backrest.stored()).filter((file) => file.startsWith(timelineName(burnt.term)));
     expect(ofBurnt.filter((file) => !file.includes(".partial"))).toEqual([`${timelineName(burnt.term)}.history`]);
 
@@ -90,8 +91,8 @@ describe("archiving with pgBackRest", () => {
     const socket = await backrest.restored({ id: fourth, point: "wanted", timeline, dir, port });
     const client = await connect({ host: socket, port }, CONNECT_PATIENTLY_MS);
     try {
-      // Postgres takes readers while it recovers, and ends if it never reaches the point.
-      await waitFor("the restored Postgres to reach the point", HEAL_MS, async () => {
+      // PostgreSQL accepts read-only connections during recovery, and exits if it never reaches the recovery target.
+      await waitFor("the restored server to reach the recovery target", HEAL_MS, async () => {
         const { rows } = await client.query<{ ends: boolean }>("select not pg_is_in_recovery() as ends");
         return rows[0]?.ends === true;
       });
@@ -105,7 +106,8 @@ describe("archiving with pgBackRest", () => {
 });
 
 /**
- * Kills a node during its promotion, before its sidecar hears that it is done: no leader of that term is ever established.
+ * Kills a node during promotion, before its sidecar sees the result, so that no leader is ever established in that
+ * term.
  */
 async function promoteInVain(cluster: TestCluster, leader: string): Promise<{ node: string; term: number }> {
   const { term: before } = await cluster.healed();
@@ -116,14 +118,15 @@ async function promoteInVain(cluster: TestCluster, leader: string): Promise<{ no
   const sidecar = cluster.sidecarOf(node);
   const frozen = freezeAt({ sidecar, path: historyOf(node), text: "\t", deadlineMs: HEAL_MS });
   const ordered = quorate(["switchover", "--to", node, "-c", cluster.home.config]);
-  expect(await frozen, "it was being promoted").toBe(true);
+  expect(await frozen, "the node was frozen during promotion").toBe(true);
   await cluster.killNode(node);
   expect((await ordered).code).not.toBe(0);
   const next = await cluster.untilLed([node]);
   expect(cluster.logs().filter(({ mark, data }) => mark === "established" && data.term === term)).toEqual([]);
-  expect(await readFile(historyOf(node), "utf8"), "on the disk of the dead").toContain(`${before}\t`);
-  // A follower was connected already. It leads next, and may have got the first record of that timeline, or nothing of it.
-  expect(await readFile(historyOf(next), "utf8"), "with the next leader").toMatch(
+  expect(await readFile(historyOf(node), "utf8"), "history file on the killed node").toContain(`${before}\t`);
+  // A follower was already connected. It becomes the next leader, and may or may not have received the first record of
+  // that timeline.
+  expect(await readFile(historyOf(next), "utf8"), "history file on the next leader").toMatch(
     new RegExp(`^(# gap\n$|.*${before}\t)`, "s"),
   );
   return { node, term };
@@ -133,13 +136,13 @@ function timelineName(term: number): string {
   return term.toString(16).toUpperCase().padStart(8, "0");
 }
 
-/** Inserts a hundred rows. Waits for the leader, whose door opens a moment after it is established. */
+/** Inserts 100 rows. Retries, because a leader accepts clients only shortly after it is established. */
 async function insert(cluster: TestCluster, id: string, hundred: number): Promise<void> {
   const from = (hundred - 1) * 100 + 1;
   const rows = `insert into archived select generate_series(${from}, ${from + 99}) on conflict do nothing`;
   let refused = "";
   await waitFor(
-    () => `${id} to take rows: ${refused}`,
+    () => `${id} to accept the insert: ${refused}`,
     HEAL_MS,
     () =>
       cluster.askPostgres(id, rows).then(

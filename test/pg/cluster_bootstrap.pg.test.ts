@@ -18,14 +18,14 @@ const ORDERS = [
   ["n2", "n3", "n1"],
 ] as const;
 
-describe("a new cluster", () => {
+describe("cluster bootstrap", () => {
   for (const [first, second, last] of ORDERS) {
-    test(`${first}, then ${second}, then ${last}: two wait and name the third; all three found it`, async (context) => {
+    test(`waits for the last node and reports it as missing (start order ${first}, ${second}, ${last})`, async (context) => {
       const cluster = await ownCluster(context);
       for (const id of [first, second]) {
         cluster.start(id);
         const absent = cluster.ids.filter((other) => !cluster.sidecarRuns(other));
-        await cluster.untilStatus(`${absent} to be waited for`, ({ blocked, leader, nodes }) => {
+        await cluster.untilStatus(`${absent} to be reported as missing`, ({ blocked, leader, nodes }) => {
           const heard = nodes.filter(({ reachable }) => reachable).length;
           return leader === null && heard === cluster.ids.length - absent.length && sameIds(blocked?.missing, absent);
         });
@@ -40,9 +40,9 @@ describe("a new cluster", () => {
     });
   }
 
-  test("all three at once; stopped and started again it is the same cluster", async (context) => {
+  test("succeeds when all nodes start at once, and a full restart keeps the system identifier", async (context) => {
     const cluster = await ownCluster(context);
-    // An administrator's settings for psql, in the environment of the service.
+    // Simulate an administrator's psql settings in the environment of the service.
     const psql = { PGSSLMODE: "require", PGOPTIONS: "-c no_such_setting=1", PGSERVICE: "nowhere", PGPORT: "1" };
     Object.assign(process.env, psql);
     cluster.startAll();
@@ -56,10 +56,10 @@ describe("a new cluster", () => {
     expect((await cluster.healed()).system_identifier).toBe(system_identifier);
   });
 
-  test("a second sidecar on the same state directory is refused and names the first one", async (context) => {
+  test("refuses a second sidecar on the same state directory and reports the PID of the first", async (context) => {
     const cluster = await ownCluster(context);
     cluster.start("n1");
-    await cluster.untilStatus("n1 to answer", ({ nodes }) =>
+    await cluster.untilStatus("n1 to be reachable", ({ nodes }) =>
       nodes.some(({ id, reachable }) => id === "n1" && reachable),
     );
     const { code, stderr } = await cluster.run("n1");
@@ -68,7 +68,7 @@ describe("a new cluster", () => {
     expect(cluster.sidecarRuns("n1")).toBe(true);
   });
 
-  test("never over a Postgres that runs: n2 only looks at it, and that Postgres goes on", async (context) => {
+  test("leaves an unmanaged PostgreSQL server running in the data directory", async (context) => {
     const cluster = await ownCluster(context);
     cluster.start("n1");
     const { dataDir } = cluster.node("n2");
@@ -80,12 +80,12 @@ describe("a new cluster", () => {
     await initdb(options);
     const args = ["-c", "listen_addresses=", "-c", `unix_socket_directories=${dataDir}`, "-c", "shared_buffers=1MB"];
     const running = await spawnPostgres({ ...options, args, logFile: join(dataDir, "theirs.log") });
-    await waitForValue("that Postgres to be ready", HEAL_MS, async () =>
+    await waitForValue("the unmanaged server to be ready", HEAL_MS, async () =>
       (await readPostmasterPid(theirs))?.status === "ready" ? true : null,
     );
     cluster.start("n2");
     cluster.start("n3");
-    await cluster.untilStatus("that Postgres to be reported", ({ blocked }) => blocked?.code === "not_adopted");
+    await cluster.untilStatus("the unmanaged server to be reported", ({ blocked }) => blocked?.code === "not_adopted");
     expect(await cluster.stopSidecar("n2", "SIGINT")).toBe("exit code 130");
     const patroni = join(cluster.home.dir, "patroni.yaml");
     const config = await readFile(cluster.home.config, "utf8");
@@ -98,10 +98,10 @@ describe("a new cluster", () => {
   });
 
   for (const [what, file, text] of [
-    ["a Postgres of somebody else", "PG_VERSION", "15\n"],
-    ["files that are no Postgres", "precious.txt", "not yours\n"],
+    ["a foreign PostgreSQL cluster", "PG_VERSION", "15\n"],
+    ["unrelated files", "precious.txt", "not yours\n"],
   ] as const) {
-    test(`never over data: ${what} in the place of n2's is refused, and nothing is touched`, async (context) => {
+    test(`refuses a data directory that contains ${what}, and does not modify it`, async (context) => {
       const cluster = await ownCluster(context);
       const dir = join(cluster.node("n2").dataDir, "pgdata");
       await mkdir(dir, { recursive: true, mode: 0o700 });
@@ -113,7 +113,7 @@ describe("a new cluster", () => {
       expect(stderr).toContain(dir);
       expect(await readdir(dir)).toEqual([file]);
       expect(await readFile(join(dir, file), "utf8")).toBe(text);
-      await cluster.untilStatus("n2 to be waited for", ({ blocked }) => sameIds(blocked?.missing, ["n2"]));
+      await cluster.untilStatus("n2 to be reported as missing", ({ blocked }) => sameIds(blocked?.missing, ["n2"]));
       for (const id of ["n1", "n3"]) expect(cluster.postgresOf(id)).toEqual([]);
     });
   }

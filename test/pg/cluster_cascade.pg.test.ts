@@ -11,10 +11,10 @@ import { waitFor } from "./cluster/waiting.js";
 const SETTLED_IN_MS = 300;
 const KILLS_IN_A_ROW = 5;
 
-describe("a second failure before the first is healed", () => {
+describe("a second failure before recovery from the first", () => {
   const shared = sharedCluster();
 
-  test("the new leader's postmaster, while the first victim is still coming back: heals by itself", async () => {
+  test("recovers when the new leader's postmaster is killed while the old leader is rejoining", async () => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     const first = await cluster.leader();
@@ -24,7 +24,7 @@ describe("a second failure before the first is healed", () => {
     await load.settle();
   });
 
-  test("the new leader's node: either it is not needed, or it is named as missing; started again, all heals", async () => {
+  test("replaces a killed new leader or reports it as missing, and recovers once it is restarted", async () => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     const first = await cluster.leader();
@@ -32,7 +32,7 @@ describe("a second failure before the first is healed", () => {
     const second = await cluster.untilLed();
     await cluster.killNode(second);
     await cluster.untilStatus(
-      `a leader without ${second}, or ${second} named as missing`,
+      `a leader other than ${second}, or ${second} to be reported as missing`,
       ({ leader, established, blocked }) =>
         (leader !== null && leader !== second && established) || (blocked?.missing.includes(second) ?? false),
     );
@@ -40,14 +40,14 @@ describe("a second failure before the first is healed", () => {
     await load.settle();
   });
 
-  test("two nodes at once: the one that is left does nothing and names them; with one of them it goes on", async () => {
+  test("reports two killed nodes as missing, and elects a leader once one of them is restarted", async () => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     const first = await cluster.leader();
     const [second = "", left = ""] = cluster.others(first);
     await cluster.killNodes([first, second]);
     await cluster.untilStatus(
-      "the missing nodes to be named",
+      "the missing nodes to be reported",
       ({ leader, blocked }) =>
         leader === null && blocked !== null && [first, second].every((id) => blocked.missing.includes(id)),
     );
@@ -60,7 +60,7 @@ describe("a second failure before the first is healed", () => {
     await load.settle();
   });
 
-  test("a follower's sidecar is frozen during a suspicion, and wakes up in the election of another node", async () => {
+  test("recovers when a frozen follower sidecar resumes during another node's election", async () => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     const { leader, term } = await cluster.healed();
@@ -75,7 +75,7 @@ describe("a second failure before the first is healed", () => {
     await load.settle();
   });
 
-  test("both followers suspect at the same moment: one of them leads", async () => {
+  test("elects one leader when both followers suspect the leader at the same time", async () => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     const { leader: victim, term } = await cluster.healed();
@@ -87,7 +87,7 @@ describe("a second failure before the first is healed", () => {
     await load.settle();
   });
 
-  test("each new leader's postmaster as soon as it leads, five times: heals by itself", async () => {
+  test("recovers when five consecutive leaders lose their postmaster as soon as they are established", async () => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     for (let kill = 0; kill < KILLS_IN_A_ROW; kill++) {
@@ -95,14 +95,15 @@ describe("a second failure before the first is healed", () => {
         "an established leader",
         (status) => status.leader !== null && status.established,
       );
-      if (leader === null || term === null) throw new Error("unreachable: the leader was waited for");
+      if (leader === null || term === null)
+        throw new Error("status has no leader or term although a leader is established");
       await cluster.killPostmaster(leader);
       await cluster.untilLedAfter(term);
     }
     await load.settle();
   });
 
-  test("all three nodes at once, started again in any order: they come back by themselves", async () => {
+  test("recovers when all three nodes are killed and restarted in reverse order", async () => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     const { system_identifier } = await cluster.healed();
@@ -113,10 +114,10 @@ describe("a second failure before the first is healed", () => {
   });
 });
 
-/** Kills the victim, and waits until clients have committed under another leader for a while. */
+/** Kills the victim's postmaster and waits until clients have committed on another leader for a while. */
 async function killAndWaitForCommits(cluster: TestCluster, load: Load, victim: string): Promise<void> {
   const killedAt = wallMs();
   await cluster.killPostmaster(victim);
   const ackedAt = await load.ackedSince(killedAt);
-  await waitFor("the new leader to serve for a moment", HEAL_MS, () => wallMs() >= ackedAt + SETTLED_IN_MS, 5);
+  await waitFor("the new leader to serve clients for a while", HEAL_MS, () => wallMs() >= ackedAt + SETTLED_IN_MS, 5);
 }

@@ -19,17 +19,17 @@ interface Places {
 }
 
 const MOMENTS = [
-  { name: "its clone just complete", path: ({ cloneMarker }: Places) => cloneMarker, text: '"complete"' },
-  { name: "between the marker and the last rename", path: ({ swapMarker }: Places) => swapMarker, text: "" },
+  { name: "just after the clone is complete", path: ({ cloneMarker }: Places) => cloneMarker, text: '"complete"' },
+  { name: "between the swap marker and the last rename", path: ({ swapMarker }: Places) => swapMarker, text: "" },
 ] as const;
-/** The second moment lasts a few milliseconds, so a busy machine may miss it. */
+/** The second window lasts only a few milliseconds, so a busy machine may miss it. */
 const TRIES = 5;
 
-describe("a clone takes the place of diverged data, and its sidecar gets SIGTERM in the middle", () => {
+describe("SIGTERM while a clone replaces diverged data", () => {
   const shared = sharedCluster();
 
   for (const { name, path, text } of MOMENTS) {
-    test(`${name}: nothing of the clone is lost, and the node comes back`, async () => {
+    test(`${name}: the clone stays intact and the node rejoins`, async () => {
       const cluster = shared();
       const load = await loadOn(cluster);
       let met = false;
@@ -48,16 +48,16 @@ describe("a clone takes the place of diverged data, and its sidecar gets SIGTERM
         await cluster.healed();
         for (const left of [places.clone, places.cloneMarker, places.swapMarker]) expect(existsSync(left)).toBe(false);
       }
-      expect(met, "the moment was met").toBe(true);
+      expect(met, "the sidecar was frozen within the window").toBe(true);
       await load.settle();
     });
   }
 });
 
-describe("the WAL that a follower needs is gone from its leader", () => {
+describe("the leader no longer has the WAL that a follower needs", () => {
   const shared = sharedCluster({ maxRate: "8MB" });
 
-  test("its slot dropped and the WAL recycled while it was away: it grows a clone by itself", async () => {
+  test("reclones a follower whose slot was dropped and whose WAL was recycled while it was down", async () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const { leader, term } = await cluster.healed();
@@ -69,7 +69,7 @@ describe("the WAL that a follower needs is gone from its leader", () => {
     const seen = await watchClone(cluster, victim);
     expect(seen.every(({ source, attempt }) => source === leader && attempt === 1)).toBe(true);
 
-    // The source sends in bursts: only the last rate is one over a longer time.
+    // The source sends in bursts, so only the last rate is averaged over a long enough interval.
     const rate = seen.findLast(({ bytes_per_s }) => bytes_per_s !== null)?.bytes_per_s ?? 0;
     expect(rate, "bytes per second").toBeLessThan(2 * 8 * 2 ** 20);
     await waitFor("the follower to clone", HEAL_MS, () => cluster.marks(victim, "swapped").length > 1);
@@ -92,10 +92,13 @@ interface Work {
   readonly left_ms: number | null;
 }
 
-/** Waits until `status` and the metrics have shown progress twice, with a pace and the time that is left. */
+/**
+ * Waits until `status` has reported progress twice, with rate and remaining time, then checks the text output and the
+ * metrics.
+ */
 async function watchClone(cluster: TestCluster, victim: string): Promise<readonly Work[]> {
   const moving = new Map<number, Work>();
-  await waitFor("the clone to go on", HEAL_MS, async () => {
+  await waitFor("the clone to make progress", HEAL_MS, async () => {
     const node = (await cluster.status())?.nodes.find(({ id }) => id === victim);
     const { work } = (node?.rejoin ?? {}) as { readonly work?: Work | null };
     if (work?.phase === "copying" && work.bytes_per_s !== null && work.left_ms !== null)
@@ -109,9 +112,9 @@ async function watchClone(cluster: TestCluster, victim: string): Promise<readonl
   return [...moving.values()];
 }
 
-/** Removes the follower's slot, and all WAL that the leader itself does not need, as after a long absence. */
+/** Simulates a long outage: drops the follower's slot and removes all WAL that the leader itself does not need. */
 async function dropWal(cluster: TestCluster, leader: string, victim: string): Promise<void> {
-  await waitFor("the slot to be left", HEAL_MS, async () => {
+  await waitFor("the slot to become inactive", HEAL_MS, async () => {
     const drop = `select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name like 'quorate_${victim}%'`;
     return cluster.askPostgres(leader, drop).then(
       () => true,
@@ -133,7 +136,7 @@ function placesOf(cluster: TestCluster, id: string): Places {
   return { data, clone, cloneMarker: `${clone}.clone`, swapMarker: `${data}.swap` };
 }
 
-/** Where the clone is: beside the data until the second rename of the swap. */
+/** Returns the directory of the clone, which is next to the data directory until the second rename of the swap. */
 function cloneOf({ clone, data }: Places): string {
   return existsSync(clone) ? clone : data;
 }

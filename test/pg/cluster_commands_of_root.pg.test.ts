@@ -18,11 +18,11 @@ import { quorate } from "./cluster/command.js";
 import { ownCluster } from "./cluster/scenarios.js";
 
 const SECRET = "work_mem = 'root_secret'\n";
-/** Most file systems note the first read after a change. */
+/** Most file systems update atime on the first read after a modification, so atime is set before mtime. */
 const USED_AT_S = 1;
 const CHANGED_AT_S = 2;
 
-/** Files and a folder that only root may read. They show who has read them, where the file system notes that. */
+/** Creates files that only root may read, and detects reads of them if the file system updates atime. */
 class FilesOfRoot {
   readonly #paths: string[] = [];
 
@@ -49,7 +49,7 @@ class FilesOfRoot {
     return path;
   }
 
-  /** Those that somebody has read, changed or given away. */
+  /** Returns the files that were read, modified or given to another owner. */
   async touched(): Promise<readonly string[]> {
     const found = await Promise.all(
       this.#paths.map(async (path) => {
@@ -62,7 +62,10 @@ class FilesOfRoot {
   }
 }
 
-/** In the place of these, Postgres' user puts links to files of root's. With the second ones most commands end early. */
+/**
+ * Paths that the PostgreSQL user replaces with symlinks to root's files. The second group makes most commands fail
+ * early.
+ */
 const PLACES = [
   [
     ...["postgresql.conf", "postgresql.auto.conf", "pg_hba.conf", "postmaster.opts"].map((name) => `pgdata/${name}`),
@@ -71,7 +74,7 @@ const PLACES = [
   ["pgdata/PG_VERSION", "pgdata/global/pg_control", "state/quorate.state", "state/quorate.lock"],
 ];
 
-test("no command of root reads, changes or gives away what Postgres' user links to", async (context) => {
+test("commands run as root do not read, modify or chown files that the PostgreSQL user links to", async (context) => {
   context.skip(process.geteuid?.() !== 0, "requires root");
   const cluster = await ownCluster(context);
   cluster.startAll();
@@ -109,7 +112,7 @@ test("no command of root reads, changes or gives away what Postgres' user links 
       await rename(`${place}.kept`, place).catch(() => undefined);
     }
   };
-  // While its sidecar runs, `reload` also asks whether the next one would take Postgres over.
+  // While the sidecar runs, `reload` also checks whether the next sidecar could reattach to PostgreSQL.
   await withLinks(["state/postgres/postmaster.json"], () => run("reload", "--node", id));
   expect(await cluster.stopSidecar(id, "SIGINT")).toBe("exit code 130");
   for (const names of PLACES) await withLinks(names, eachCommand);
@@ -119,7 +122,7 @@ test("no command of root reads, changes or gives away what Postgres' user links 
   expect(await run("reinit", id, "--yes")).toMatchObject({ code: 0 });
   expect(await files.touched()).toEqual([]);
 
-  // The last nodes go without an order, so that this one may leave.
+  // Pause failover and stop the remaining nodes, so that `leave` is allowed.
   expect(await run("pause")).toMatchObject({ code: 0 });
   for (const each of [other, leader]) await cluster.stopSidecar(each, "SIGINT");
   const hba = await files.file("hba");

@@ -5,10 +5,10 @@ import { expectFencedAnew } from "./cluster/expectations.js";
 import { expectExplained, expectHistory } from "./cluster/insight.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 
-describe("a process or a node dies under load", () => {
+describe("a process or node is killed under load", () => {
   const shared = sharedCluster();
 
-  test("the leader's postmaster: another one leads, and it comes back by itself", async () => {
+  test("leader's postmaster: fails over, and the old leader rejoins automatically", async () => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     const victim = await cluster.leader();
@@ -18,7 +18,7 @@ describe("a process or a node dies under load", () => {
     await expectHistory(cluster, victim, successor);
   });
 
-  test("the leader's node: another one leads, and it comes back when it is started again", {
+  test("leader's node: fails over, and the old leader rejoins when restarted", {
     tags: ["gate", "gate-newest"],
   }, async () => {
     const cluster = shared();
@@ -31,7 +31,7 @@ describe("a process or a node dies under load", () => {
     await load.settle();
   });
 
-  test("a follower's Postgres: it comes back by itself, under the same leader", async ({ expect }) => {
+  test("follower's postmaster: restarts automatically under the same leader", async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     const { leader, term } = await cluster.healed();
@@ -44,13 +44,13 @@ describe("a process or a node dies under load", () => {
     expect(cluster.postgresOf(victim)[0]?.pid).not.toBe(before?.pid);
   });
 
-  test("a follower's node: commits go on, and it comes back when it is started again", async ({ expect }) => {
+  test("follower's node: commits continue, and the follower rejoins when restarted", async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     const { leader, term } = await cluster.healed();
     const [victim = ""] = cluster.others(leader);
     await cluster.killNode(victim);
-    await cluster.untilStatus(`${victim} to be missed`, ({ nodes }) =>
+    await cluster.untilStatus(`${victim} to be unreachable`, ({ nodes }) =>
       nodes.some(({ id, reachable }) => id === victim && !reachable),
     );
     await expectExplained(cluster, leader, victim);
@@ -61,20 +61,20 @@ describe("a process or a node dies under load", () => {
     expect([after.leader, after.term]).toEqual([leader, term]);
   });
 
-  test("the leader's sidecar alone: the others elect, and started again it fences what it finds", async () => {
+  test("leader's sidecar: fails over, and the restarted sidecar fences the orphaned server", async () => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     const victim = await cluster.leader();
     const orphaned = cluster.postgresOf(victim);
     await cluster.killSidecar(victim);
-    // Without its sidecar the old leader still takes writes, and acknowledges none. Some clients hang there meanwhile.
+    // Without its sidecar the old primary still accepts writes but acknowledges none, so some clients hang on it.
     await cluster.untilLed([victim]);
     cluster.start(victim);
     await load.settle();
     expectFencedAnew(cluster, victim, orphaned);
   });
 
-  test("the leader's sidecar alone, started again at once, before another node suspects it", async () => {
+  test("leader's sidecar, restarted before it is suspected: fences the orphaned server", async () => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     const victim = await cluster.leader();
@@ -85,7 +85,7 @@ describe("a process or a node dies under load", () => {
     expectFencedAnew(cluster, victim, orphaned);
   });
 
-  test("the leader's node, and its WAL files are empty afterwards: it re-clones, and keeps the old data", {
+  test("leader's node, with truncated WAL files afterwards: reclones and keeps the damaged data", {
     tags: ["gate"],
   }, async ({ expect }) => {
     const cluster = shared();
@@ -108,10 +108,9 @@ describe("a process or a node dies under load", () => {
     await rm(`${pgdata}.damaged`, { recursive: true });
   });
 
-  // Whether Postgres still runs then depends on how soon its fuse fires: test/pg/cluster_restart has the time for that.
-  test("a follower's sidecar alone: commits go on, and started again it follows the same leader", async ({
-    expect,
-  }) => {
+  // Whether PostgreSQL is still running depends on when the fencing watchdog expires. test/pg/cluster_restart covers
+  // that with a longer timeout.
+  test("follower's sidecar: commits continue, and after a restart it follows the same leader", async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     const { leader, term } = await cluster.healed();

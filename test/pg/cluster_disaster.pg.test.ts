@@ -19,7 +19,7 @@ async function makeArchive(cluster: TestCluster, name: string): Promise<string> 
   return archive;
 }
 
-test("a backup of a lost cluster, restored to a point in time, becomes another cluster with an archive of its own", async (context) => {
+test("adopts a point-in-time restore of a lost cluster as a new cluster with a separate archive", async (context) => {
   const cluster = await ownCluster(context);
   const archive = await makeArchive(cluster, "archive");
   const backup = plainDir(cluster, "n1");
@@ -35,10 +35,10 @@ test("a backup of a lost cluster, restored to a point in time, becomes another c
   await lost.askPostgres(old, "select pg_create_restore_point('wanted')");
   await lost.askPostgres(old, "delete from kept");
   const last = (await lost.askPostgres(old, "select pg_walfile_name(pg_switch_wal())")) ?? "";
-  await waitFor("the log to be archived", HEAL_MS, async () => (await readdir(archive)).includes(last));
+  await waitFor("the WAL to be archived", HEAL_MS, async () => (await readdir(archive)).includes(last));
   await lost.killNodes(lost.ids);
 
-  // As docs/installation/existing-cluster.md says. The target stays in the file, as backup tools leave it.
+  // Follows docs/installation/existing-cluster.md. The recovery target stays in the file, as backup tools leave it.
   const restore = [`restore_command = 'cp ${archive}/%f %p'`, "recovery_target_name = 'wanted'"];
   const target = [...restore, "recovery_target_action = 'promote'", ""].join("\n");
   await writeFile(join(backup, "postgresql.auto.conf"), target);
@@ -47,7 +47,7 @@ test("a backup of a lost cluster, restored to a point in time, becomes another c
     await giveTo(await chooseOsUser({}), join(backup, name));
   await writeFile(join(backup, "pg_hba.conf"), `local all all trust\nhost all all ${HOST}/32 trust\n`);
   await startPlain(cluster, "n1", ["archive_mode=off", "synchronous_standby_names="]);
-  await waitFor("the recovery to end", HEAL_MS, async () => {
+  await waitFor("recovery to end", HEAL_MS, async () => {
     return (await cluster.askPostgres("n1", "select pg_is_in_recovery()").catch(() => null)) === "false";
   });
 
@@ -71,7 +71,7 @@ test("a backup of a lost cluster, restored to a point in time, becomes another c
   await adoptPlain(cluster);
   const { leader, term } = await cluster.healed();
   expect(leader).toBe("n1");
-  // Followers have the target in their files too. It must neither stop nor promote them.
+  // The followers' files also contain the recovery target. It must neither stop nor promote them.
   for (const id of cluster.ids) expect((await readAutoConf(plainDir(cluster, id))).recovery_target_name).toBe("wanted");
   await cluster.askPostgres("n1", "select pg_create_restore_point('wanted')");
   await cluster.askPostgres("n1", "insert into kept values (1002)");
@@ -80,6 +80,6 @@ test("a backup of a lost cluster, restored to a point in time, becomes another c
     const rows = () => cluster.askPostgres(id, "select count(*) || ' ' || max(n) from kept");
     await waitFor(`all rows on ${id}`, HEAL_MS, async () => (await rows()) === "1002 1002");
   }
-  await waitFor("the new archive to fill", HEAL_MS, async () => (await readdir(own)).length > 0);
+  await waitFor("a file in the new archive", HEAL_MS, async () => (await readdir(own)).length > 0);
   expect(await cluster.healed()).toMatchObject({ leader, term });
 });

@@ -10,7 +10,7 @@ import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
 const { major } = await clusterBinaries();
-/** From this version on followers have the place of a consumer as well. */
+/** Since PostgreSQL 17, the consumer's slot is synchronized to the followers. */
 const GOES_ON = major >= 17;
 
 describe("quorate/feed", () => {
@@ -25,7 +25,7 @@ describe("quorate/feed", () => {
     return made;
   }
 
-  /** `quorate status` names a slot that its consumer has left behind. */
+  /** Drops the slot, because `quorate status` reports abandoned slots. */
   async function dropSlot(cluster: TestCluster, slot: string): Promise<void> {
     const drop = `select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name = '${slot}'`;
     await cluster.askPostgres(await cluster.untilLed(), drop);
@@ -35,7 +35,7 @@ describe("quorate/feed", () => {
     for (const sql of statements) await cluster.askPostgres(id, sql);
   }
 
-  /** Waits until every follower would go on with this slot. */
+  /** Waits until the slot is synchronized to every follower. */
   async function survives(cluster: TestCluster, slot: string): Promise<void> {
     const { leader } = await cluster.healed();
     const copy = `select count(*) from pg_replication_slots where slot_name = '${slot}' and synced and not temporary`;
@@ -53,7 +53,7 @@ describe("quorate/feed", () => {
     }
   }
 
-  test("tells of every kind of change, with values as Postgres writes them", async () => {
+  test("delivers every kind of change, with values in PostgreSQL's text format", async () => {
     const cluster = shared();
     const leader = await cluster.leader();
     await run(
@@ -70,7 +70,7 @@ describe("quorate/feed", () => {
     const large = ["body", "x".repeat(10_000)];
     const at = ["at", "2026-01-02 03:04:05.678901+00"];
     expect(row("1")).toEqual([["id", "1"], large, ["__proto__", "1.10"], at]);
-    // Postgres does not send the large value again.
+    // PostgreSQL does not resend an unchanged TOASTed value.
     await run(cluster, leader, "update kinds set id = 2, at = null where id = 1");
     await consumer.has(2, HEAL_MS);
     expect(row("2")).toEqual([["id", "2"], large, ["__proto__", "1.10"], ["at", null]]);
@@ -90,25 +90,25 @@ describe("quorate/feed", () => {
     expect([...consumer.rows.keys()]).toEqual(["5"]);
   });
 
-  test("a copy of the tables joins what is written meanwhile, and a large transaction comes in parts", async () => {
+  test("combines the snapshot with concurrent writes, and delivers a large transaction in parts", async () => {
     const cluster = shared();
     const leader = await cluster.leader();
     const load = await loadOn(cluster);
     await cluster.askPostgres(leader, "create publication copied for table demo_ledger");
     const consumer = mirror(cluster, "n", { publication: "copied", slot: "copied", start: "snapshot" });
     await load.goesOn();
-    await waitFor("changes after the copy", HEAL_MS, () => consumer.shown.size > 0);
+    await waitFor("changes after the snapshot", HEAL_MS, () => consumer.shown.size > 0);
     await load.settle();
     const before = process.memoryUsage().rss;
     await cluster.askPostgres(leader, "insert into demo_ledger select -i from generate_series(1, 300000) i");
     await consumer.has(-300_000, HEAL_MS);
-    // The rows that the consumer keeps take some 100 MB by themselves.
+    // The rows that the consumer stores take about 100 MB.
     expect(process.memoryUsage().rss - before).toBeLessThan(400e6);
     const rows = await rowsOf(cluster, "select n::text from demo_ledger");
     expect(new Set(consumer.rows.keys())).toEqual(new Set(rows.map(({ n }) => n)));
   });
 
-  test("shows no commit that no quorum has, which plain logical decoding does", async () => {
+  test("withholds a commit that no quorum has flushed, unlike plain logical decoding", async () => {
     const cluster = shared();
     const { leader } = await cluster.healed();
     const ask = (sql: string) => cluster.askPostgres(leader, sql);
@@ -119,7 +119,7 @@ describe("quorate/feed", () => {
       "create publication undecided for table undecided",
     );
     const consumer = mirror(cluster, "n", { publication: "undecided", slot: "undecided", start: "now" });
-    await waitFor("the place of the consumer", HEAL_MS, async () => {
+    await waitFor("the consumer's slot to be active", HEAL_MS, async () => {
       return (await ask("select count(*) from pg_replication_slots where slot_name = 'undecided' and active")) === "1";
     });
     await ask("insert into undecided values (1)");
@@ -127,15 +127,15 @@ describe("quorate/feed", () => {
     if (GOES_ON) await survives(cluster, "undecided");
     await ask("select pg_create_logical_replication_slot('plain', 'test_decoding')");
 
-    // A leader that sees no quorum soon closes its connections.
+    // Connect first, because a leader without a quorum soon rejects clients.
     const client = await connect({ host: HOST, port: cluster.node(leader).pgPort }, HEAL_MS);
     const read = await connect({ host: HOST, port: cluster.node(leader).pgPort }, HEAL_MS);
     const others = cluster.others(leader);
     for (const entry of others.flatMap((id) => cluster.processesOf(id))) sendSignal(entry, "SIGKILL");
-    // It never returns.
+    // This commit never returns.
     client.query("insert into undecided values (2)").catch(() => undefined);
     const decoded = "select count(*) from pg_logical_slot_peek_changes('plain', null, null) where data like '%:2'";
-    await waitFor("plain decoding to show the row", HEAL_MS, async () => {
+    await waitFor("plain logical decoding to return the row", HEAL_MS, async () => {
       const { rows } = await read.query<{ count: string }>(decoded);
       return rows[0]?.count === "1";
     });
@@ -143,15 +143,15 @@ describe("quorate/feed", () => {
     for (const id of others) cluster.start(id);
     for (const one of [client, read]) hangUp(one);
     const next = await cluster.untilLed([leader]);
-    // It opens its door a moment after it is established.
-    const found = await waitForValue("the next leader to let clients in", HEAL_MS, () =>
+    // A leader accepts clients only shortly after it is established.
+    const found = await waitForValue("the next leader to accept clients", HEAL_MS, () =>
       cluster.askPostgres(next, "select string_agg(n::text, ' ') from undecided").catch(() => null),
     );
     expect(found).toBe("1");
     await cluster.askPostgres(next, "insert into undecided values (3)");
     if (GOES_ON) await consumer.has(3, HEAL_MS);
     else {
-      await waitFor("the consumer to end", HEAL_MS, () => consumer.failure !== null);
+      await waitFor("the consumer to fail", HEAL_MS, () => consumer.failure !== null);
       expect(consumer.failure).toMatchObject({ code: "place_lost" });
     }
     expect([...consumer.shown]).toEqual(GOES_ON ? ["1", "3"] : ["1"]);
@@ -159,7 +159,7 @@ describe("quorate/feed", () => {
     await cluster.healed();
   });
 
-  test("goes on after a kill, a freeze and a switchover of the leader, and misses nothing", {
+  test("resumes without missing a change after a kill, a freeze and a switchover of the leader", {
     tags: ["gate-newest"],
   }, async ({ skip }) => {
     skip(!GOES_ON, "requires PostgreSQL 17");
@@ -193,11 +193,11 @@ describe("quorate/feed", () => {
     await load.settle();
     const rows = await rowsOf(cluster, "select n::text from demo_ledger");
     const found = new Set(rows.map(({ n }) => n));
-    await waitFor("the consumer to have all", HEAL_MS, () => consumer.rows.size >= found.size);
+    await waitFor("the consumer to receive all rows", HEAL_MS, () => consumer.rows.size >= found.size);
     expect(new Set(consumer.rows.keys())).toEqual(found);
     expect(
       [...consumer.shown].filter((n) => !found.has(n)),
-      "rows that were shown and that are gone",
+      "delivered rows that no longer exist",
     ).toEqual([]);
   });
 });

@@ -6,11 +6,14 @@ import { Mirror } from "./cluster/mirror.js";
 import { ownCluster } from "./cluster/scenarios.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
-/** The smallest bound that the configuration takes. Every node keeps 1 GB anyway, so that much is written. */
+/**
+ * The lowest limit that the configuration accepts. Every node retains 1 GB regardless, so the test must write that
+ * much.
+ */
 const KEPT_MB = 256;
 const KEPT_ANYWAY_MB = 1024;
 
-test("a consumer that stays away fills no disk, and is told that its place is gone", async (context) => {
+test("limits WAL retention for a stopped consumer, which then fails with place_lost", async (context) => {
   const settings = { ...SMALL, wal_level: "logical" };
   const cluster = await ownCluster(context, await TestCluster.create(2, { settings }));
   await appendFile(cluster.home.config, `rejoin:\n  keep_wal: ${KEPT_MB}MB\n`);
@@ -22,16 +25,17 @@ test("a consumer that stays away fills no disk, and is told that its place is go
   const options = { publication: "late", slot: "late" };
   const first = new Mirror(cluster, "n", { ...options, start: "snapshot" });
   onTestFinished(() => first.stop());
-  const spared = await waitForValue("the bound of the slot", HEAL_MS, async () => {
+  const spared = await waitForValue("the slot's WAL retention limit", HEAL_MS, async () => {
     return (await first.feed.progress())?.sparedBytes ?? null;
   });
-  expect(spared > 0n && spared <= BigInt(KEPT_ANYWAY_MB + 2 * 16) * 1_048_576n, `${spared} bytes are spared`).toBe(
-    true,
-  );
+  expect(
+    spared > 0n && spared <= BigInt(KEPT_ANYWAY_MB + 2 * 16) * 1_048_576n,
+    `remaining WAL retention: ${spared} bytes`,
+  ).toBe(true);
   await first.stop();
 
   const status = "select wal_status from pg_replication_slots where slot_name = 'late'";
-  await waitFor("Postgres to give up the slot", HEAL_MS, async () => {
+  await waitFor("PostgreSQL to invalidate the slot", HEAL_MS, async () => {
     await ask(
       "select count(pg_logical_emit_message(false, 'late', repeat('x', 1000000))) from generate_series(1, 100)",
     );
@@ -40,11 +44,11 @@ test("a consumer that stays away fills no disk, and is told that its place is go
   });
   const second = new Mirror(cluster, "n", options);
   onTestFinished(() => second.stop());
-  await waitFor("the consumer to be told", HEAL_MS, () => second.failure !== null);
+  await waitFor("the consumer to fail", HEAL_MS, () => second.failure !== null);
   expect(second.failure).toMatchObject({ code: "place_lost" });
   expect(await ask(status), "the slot still exists").toBe("lost");
 
-  // It begins anew under the same name.
+  // A new snapshot can reuse the slot name.
   await ask("insert into late values (1)");
   const third = new Mirror(cluster, "n", { ...options, start: "snapshot" });
   onTestFinished(() => third.stop());

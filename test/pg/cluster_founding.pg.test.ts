@@ -7,7 +7,7 @@ import { waitForValue } from "./cluster/waiting.js";
 
 interface Step {
   readonly name: string;
-  /** The founder, once it has reached this step; null before. */
+  /** Returns the bootstrap node once it has reached this step, and null until then. */
   readonly reachedBy: (cluster: TestCluster) => string | null;
 }
 
@@ -22,13 +22,13 @@ const STEPS: readonly Step[] = [
   },
   { name: "after initdb", reachedBy: (cluster) => firstNodeWhere(cluster, (id) => hasFile(cluster, id, "PG_VERSION")) },
   {
-    // Postgres writes this file at the end of its recovery. The note "promoted" and the first ruleset come later.
-    name: "after its promotion, before the founding record",
+    // PostgreSQL writes this file at the end of recovery, before the "promoted" event and the first ruleset record.
+    name: "after promotion, before the first ruleset record",
     reachedBy: (cluster) => firstNodeWhere(cluster, (id) => hasFile(cluster, id, "pg_wal/00000002.history")),
   },
   {
-    // The founder sends `Follow` once the ruleset is in its log, and a new follower begins with a clone.
-    name: "after the founding record, before it is established",
+    // The bootstrap node sends `Follow` once the ruleset is in its WAL, and a new follower starts by cloning.
+    name: "after the first ruleset record, before it is established",
     reachedBy: (cluster) =>
       cluster.logs().some(({ mark }) => mark === "cloning")
         ? firstNodeWhere(cluster, (id) => noted(cluster, id, "promoted"))
@@ -42,9 +42,9 @@ const STEPS: readonly Step[] = [
 
 const LOOK_EVERY_MS = 2;
 
-describe("the founder's node is killed", () => {
+describe("the bootstrap node is killed", () => {
   for (const { name, reachedBy } of STEPS) {
-    test(`${name}: started again, one cluster is founded`, async (context) => {
+    test(`${name}: bootstrap completes after a restart`, async (context) => {
       const cluster = await ownCluster(context);
       cluster.startAll();
       const founder = await waitForValue(name, HEAL_MS, () => reachedBy(cluster), LOOK_EVERY_MS);
@@ -52,7 +52,8 @@ describe("the founder's node is killed", () => {
       cluster.start(founder);
       const load = await loadOn(cluster);
       await load.settle();
-      for (const id of cluster.ids) expect(leftovers(cluster, id), `left beside the data of ${id}`).toEqual([]);
+      for (const id of cluster.ids)
+        expect(leftovers(cluster, id), `leftovers next to the data directory of ${id}`).toEqual([]);
       expect(await cluster.askPostgres(await cluster.untilLed(), "select lower('Ü')")).toBe("ü");
     });
   }
@@ -74,7 +75,10 @@ function hasEntry(cluster: TestCluster, id: string, prefix: string): boolean {
   return entries(cluster, id).some((name) => name.startsWith(prefix));
 }
 
-/** A node that dies between initdb and recording it cannot prove that the directory is its own, and keeps it. */
+/**
+ * Lists unexpected entries. A node killed between initdb and recording it cannot prove that it created the directory,
+ * so it keeps it.
+ */
 function leftovers(cluster: TestCluster, id: string): readonly string[] {
   const isExpected = (name: string) =>
     name === "pgdata" ||

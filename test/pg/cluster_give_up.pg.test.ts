@@ -14,17 +14,20 @@ import { waitFor } from "./cluster/waiting.js";
 
 const ROWS = 50;
 
-test("two of three nodes are destroyed: the last one goes on once they are given up, and they never lead again", async (context) => {
+test("the last of three nodes leads once the others are force-removed, and they never lead again", async (context) => {
   const cluster = await ownCluster(context, await TestCluster.founded());
   const leader = await cluster.leader();
   const [last = "", other = ""] = cluster.others(leader);
   const gone = [leader, other];
-  // Without the other follower, each of these commits has its second copy on the last node.
+  // With the other follower down, the last node must acknowledge each of these commits.
   await cluster.killNode(other);
   await write(cluster, leader, 1);
   await cluster.killNode(leader);
   for (const id of gone) await rename(cluster.node(id).dataDir, aside(cluster, id));
-  await cluster.untilStatus("the last node to miss the others", ({ blocked }) => blocked?.code === "not_enough");
+  await cluster.untilStatus(
+    "the last node to report the missing quorum",
+    ({ blocked }) => blocked?.code === "not_enough",
+  );
 
   const dry = await giveUp(cluster, gone, "--dry-run");
   expect(dry).toMatchObject({
@@ -40,10 +43,10 @@ test("two of three nodes are destroyed: the last one goes on once they are given
   await write(cluster, last, ROWS + 1);
   expect(await rowsOf(cluster, last)).toBe(String(2 * ROWS));
 
-  // By the old rules these two are a majority.
+  // Under the old ruleset these two nodes form a majority.
   for (const id of gone) await rename(aside(cluster, id), cluster.node(id).dataDir);
   for (const id of gone) cluster.start(id);
-  const back = await cluster.untilStatus("the others to hear that they were given up", ({ nodes }) =>
+  const back = await cluster.untilStatus("the other nodes to report that they were force-removed", ({ nodes }) =>
     nodes.every(({ id, why_not }) => id === last || why_not?.includes(GIVEN_UP_ADVICE) === true),
   );
   expect(back).toMatchObject({ leader: last, established: true });
@@ -53,11 +56,11 @@ test("two of three nodes are destroyed: the last one goes on once they are given
     next_step: GIVEN_UP_ADVICE,
   });
 
-  // A machine whose directory was moved away joins as a new node, and each commit has two copies again.
+  // With an empty data directory the machine joins as a new node, and each commit is on two nodes again.
   await cluster.killNode(other);
   await rename(cluster.node(other).dataDir, aside(cluster, other));
   cluster.start(other);
-  await waitFor(`${other} to wait for an order`, HEAL_MS, () => cluster.marks(other, "outside").length > 0);
+  await waitFor(`${other} to wait for a join request`, HEAL_MS, () => cluster.marks(other, "outside").length > 0);
   expect(await order(cluster, "join", other)).toMatchObject({ code: 0, ok: true });
   await write(cluster, last, 2 * ROWS + 1);
   expect(await rowsOf(cluster, other)).toBe(String(3 * ROWS));
@@ -78,11 +81,11 @@ async function giveUp(cluster: TestCluster, gone: readonly string[], ...more: re
     "json",
     ...more,
   ]);
-  if (stdout === "") throw new Error(`quorate give-up ended with ${code}: ${stderr}`);
+  if (stdout === "") throw new Error(`quorate give-up exited with code ${code}: ${stderr}`);
   return { code, ...giveUpShape.parse(JSON.parse(stdout)) };
 }
 
-/** Each row is a commit of its own, and was acknowledged when this returns. */
+/** Commits each row separately. All rows are acknowledged when this returns. */
 async function write(cluster: TestCluster, id: string, from: number): Promise<void> {
   const client = await connect({ host: HOST, port: cluster.node(id).pgPort }, CONNECT_PATIENTLY_MS);
   try {

@@ -7,15 +7,15 @@ import { waitFor } from "./cluster/waiting.js";
 
 const DEATHS = 2;
 const WRITERS = 3;
-/** One trouble may cost a busy machine an election more, and never one after the other. */
+/** On a busy machine one failure may need an extra election, but never an unbounded series of them. */
 const TERMS_MAX = 3;
 const MIB = 2 ** 20;
 
-describe("the leader's host dies under heavy writes, and another node leads", () => {
-  // The smaller the segments are, the more often a log ends with one of them in the middle of a record.
+describe("failover after a host crash under heavy writes", () => {
+  // With smaller segments, the WAL more often ends at a segment boundary in the middle of a record.
   const shared = sharedCluster({ walSegment: "1MB" });
 
-  test("within a record of many segments, of which the others have a part", async ({ expect }) => {
+  test("succeeds when the followers have only part of a record that spans many segments", async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const { leader: victim, term } = await cluster.healed();
@@ -37,7 +37,7 @@ describe("the leader's host dies under heavy writes, and another node leads", ()
     await load.settle();
   });
 
-  test("while clients write as fast as they can, again and again", async ({ expect }) => {
+  test("succeeds repeatedly while clients write at full speed", async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster);
     await cluster.askPostgres(await cluster.leader(), "create table bulk(line text)");
@@ -49,23 +49,23 @@ describe("the leader's host dies under heavy writes, and another node leads", ()
       await Promise.all(writers);
       await cluster.untilLed([victim]);
       await load.goesOn();
-      expect((await cluster.status())?.term, `death ${death}`).toBeLessThanOrEqual(Number(term) + TERMS_MAX);
+      expect((await cluster.status())?.term, `term after crash ${death}`).toBeLessThanOrEqual(Number(term) + TERMS_MAX);
       cluster.start(victim);
     }
     await load.settle();
   });
 });
 
-/** Stops a session while its record is being written, and waits until the followers have what was written. */
+/** Suspends a backend while it writes a large record, and waits until the followers have flushed the partial record. */
 async function holdWithinRecord(cluster: TestCluster, leader: string): Promise<void> {
   const client = await connect({ host: HOST, port: cluster.node(leader).pgPort }, CONNECT_PATIENTLY_MS);
   const { rows } = await client.query<{ pid: number }>("select pg_backend_pid() as pid");
   const emitted = client.query("select pg_logical_emit_message(false, 'test', repeat('x', 300000000))");
-  // The connection ends with the node.
+  // The query fails when the node is killed.
   emitted.catch(() => undefined);
   await untilWritten(cluster, leader, 30 * MIB);
   process.kill(rows[0]?.pid ?? 0, "SIGSTOP");
-  await waitFor("the followers to have it", HEAL_MS, async () => {
+  await waitFor("the followers to flush the partial record", HEAL_MS, async () => {
     const behind =
       "select count(*) = 2 from pg_stat_replication where application_name like 'n_@%' and flush_lsn >= pg_current_wal_flush_lsn()";
     return (await cluster.askPostgres(leader, behind)) === "true";
@@ -84,7 +84,7 @@ async function untilWritten(cluster: TestCluster, leader: string, bytes: number)
   hangUp(client);
 }
 
-/** Inserts until the connection ends. */
+/** Inserts rows until the connection is lost. */
 async function writeMuch(cluster: TestCluster, leader: string): Promise<void> {
   const client = await connect({ host: HOST, port: cluster.node(leader).pgPort }, CONNECT_PATIENTLY_MS);
   const insert = "insert into bulk select repeat(md5(g::text), 60) from generate_series(1, 20000) g";

@@ -12,22 +12,22 @@ import { waitFor } from "./cluster/waiting.js";
 
 const MB = 2 ** 20;
 
-describe("the host changes under a cluster", () => {
+describe("changes to the host of a running cluster", () => {
   // A busy machine needs longer to start a sidecar.
   const shared = sharedCluster({ detect: "6s" });
 
-  test("programs of another version, and a removed socket: Postgres goes on, and status tells", async () => {
+  test("reports a wrong bin_dir and a removed socket while PostgreSQL keeps running", async () => {
     const cluster = shared();
     const { leader, term } = await cluster.healed();
     const load = await loadOn(cluster);
     const before = postmasters(cluster);
 
-    // postgres.bin_dir names a folder without programs, as after an upgrade of the packages.
+    // Point postgres.bin_dir to a directory without binaries, as after a package upgrade.
     const written = await readFile(cluster.home.config, "utf8");
     await writeFile(cluster.home.config, written.replace(/bin_dir: .*/, "bin_dir: /usr/lib/postgresql/0/bin"));
     await cluster.stopSidecar(leader);
     cluster.start(leader);
-    await cluster.untilStatus("the wrong folder to be told of", tells(leader, "wrong_bin_dir"));
+    await cluster.untilStatus("the wrong bin_dir to be reported", tells(leader, "wrong_bin_dir"));
     expect(postmasters(cluster)).toEqual(before);
     await writeFile(cluster.home.config, written);
     await cluster.stopSidecar(leader);
@@ -42,16 +42,17 @@ describe("the host changes under a cluster", () => {
     ] as const) {
       const { dataDir, pgPort } = cluster.node(id);
       const names = ["socket", "postgres"].map((folder) => join(dataDir, "state", folder, `.s.PGSQL.${pgPort}`));
-      // One name of the socket brings back the other.
+      // The socket has two paths, and a removed one is restored from the other.
       const running = postmasters(cluster);
       for (const name of names) {
         await rm(name);
-        await waitFor(`${name} to come back`, HEAL_MS, () => existsSync(name));
+        await waitFor(`${name} to be restored`, HEAL_MS, () => existsSync(name));
       }
       expect(postmasters(cluster)).toEqual(running);
       for (const name of names) await rm(name);
-      await cluster.untilStatus("the missing socket to be told of", tells(id, "socket_removed"));
-      // On a busy machine the command may be ended before its answer. The socket shows what became of the order.
+      await cluster.untilStatus("the missing socket to be reported", tells(id, "socket_removed"));
+      // On a busy machine the command may time out before the response arrives, so check the socket instead of the exit
+      // code.
       await quorate([...command, "-c", cluster.home.config]);
       await cluster.healed();
       for (const name of names) await access(name);
@@ -60,7 +61,7 @@ describe("the host changes under a cluster", () => {
     await load.settle();
   });
 
-  test("every statement is logged: the log stays small while Postgres runs", async () => {
+  test("limits the size of the PostgreSQL log when every statement is logged", async () => {
     const cluster = shared();
     const next = await cluster.leader();
     await appendFile(cluster.home.config, "log: { postgres: 4MB }\n");
@@ -70,15 +71,15 @@ describe("the host changes under a cluster", () => {
     await logMuch(cluster, next, 24);
     const folder = join(cluster.node(next).dataDir, "state/postgres");
     const logs = async () => (await readdir(folder)).filter((name) => name.startsWith("postgres.log"));
-    await waitFor("the log to be small again", HEAL_MS, async () => {
+    await waitFor("the log to shrink below its limit", HEAL_MS, async () => {
       const sizes = await Promise.all((await logs()).map(async (name) => (await stat(join(folder, name))).size));
       return sizes.reduce((sum, size) => sum + size, 0) <= 5 * MB;
     });
-    // The newest lines are kept beside the log that Postgres writes now.
+    // The most recent lines are kept in a rotated file next to the current log.
     expect((await logs()).length).toBeGreaterThan(1);
   });
 
-  test("the sockets of all nodes are removed before the leader dies: a Postgres that cannot be asked is started anew", async () => {
+  test("fails over after the sockets of all nodes are removed, by restarting the unreachable servers", async () => {
     const cluster = shared();
     const { leader, term } = await cluster.healed();
     const load = await loadOn(cluster);
@@ -90,7 +91,7 @@ describe("the host changes under a cluster", () => {
   });
 });
 
-/** Writes statements of so many megabytes into the log of this node's Postgres. */
+/** Writes `megabytes` MB of statements to the PostgreSQL log of this node. */
 async function logMuch(cluster: TestCluster, id: string, megabytes: number): Promise<void> {
   const client = await connect({ host: HOST, port: cluster.node(id).pgPort }, HEAL_MS);
   try {

@@ -21,7 +21,7 @@ async function get(cluster: TestCluster, id: string, path: string): Promise<stri
   return response.text();
 }
 
-/** Connects through this port. Returns whether that led to a leader, and the port of the Postgres behind it. */
+/** Connects to `port`. Returns whether the server behind it is a primary, and that server's port. */
 async function through(port: number): Promise<{ readonly writes: boolean; readonly pgPort: number } | null> {
   try {
     const client = await connect({ host: HOST, port });
@@ -34,27 +34,29 @@ async function through(port: number): Promise<{ readonly writes: boolean; readon
       hangUp(client);
     }
   } catch {
-    // No Postgres is behind the port at the moment.
+    // No server is currently reachable through this port.
     return null;
   }
 }
 
-describe("what a cluster tells other programs", () => {
+describe("interfaces for load balancers, monitoring and systemd", () => {
   const shared = sharedCluster();
 
-  test("/primary and /replica follow a failover, and never name two leaders at once", { tags: ["gate"] }, async () => {
+  test("/primary and /replica track a failover and never report two primaries at once", {
+    tags: ["gate"],
+  }, async () => {
     const cluster = shared();
     const { leader: old } = await cluster.healed();
     const prober = new Prober(new Map(cluster.plan.nodes.map(({ id, httpPort }) => [id, httpPort])));
     const says = (leader: string) => () =>
       prober.saying("/primary").join() === leader && prober.saying("/replica").join() === cluster.others(leader).join();
     try {
-      await waitFor("each node to say what it is", HEAL_MS, says(old));
+      await waitFor("each node to report its role", HEAL_MS, says(old));
       await cluster.killPostmaster(old);
       const next = await cluster.untilLed([old]);
       await waitFor("the new leader's /primary", HEAL_MS, () => prober.saying("/primary").join() === next);
       await cluster.healed();
-      await waitFor("each node to say what it is now", HEAL_MS, says(next));
+      await waitFor("each node to report its new role", HEAL_MS, says(next));
       await prober.stop();
       expect(prober.primaries.map(({ id }) => id)).toEqual([old, next]);
       expect(prober.violations).toEqual([]);
@@ -98,7 +100,7 @@ describe("what a cluster tells other programs", () => {
     }
   });
 
-  test("a primary that accepts no new connection reports it, and steps down once another node may lead", {
+  test("a primary that accepts no new connections reports it, and steps down once failover is resumed", {
     tags: ["gate"],
   }, async () => {
     const cluster = shared();
@@ -124,7 +126,7 @@ describe("what a cluster tells other programs", () => {
     await cluster.healed();
   });
 
-  test("systemd hears that a sidecar serves, lives and stops; its Postgres cannot speak for it", async () => {
+  test("notifies systemd of readiness, liveness and shutdown, and hides NOTIFY_SOCKET from PostgreSQL", async () => {
     const cluster = shared();
     const socket = await NotifySocket.listen();
     const [follower = ""] = cluster.others(await cluster.leader());
@@ -148,13 +150,15 @@ describe("what a cluster tells other programs", () => {
     expect(environments.some((text) => text.includes("LC_ALL=C"))).toBe(true);
     expect(environments.filter((text) => text.includes("NOTIFY_SOCKET"))).toEqual([]);
     expect(await cluster.stopSidecar(follower)).toBe("exit code 0");
-    await socket.until("the end to be told of", () => socket.count("STOPPING=1") === 1);
+    await socket.until("the STOPPING=1 notification", () => socket.count("STOPPING=1") === 1);
     expect((await probe(cluster.node(follower).httpPort, "HEAD /liveness")).code).toBe(0);
     cluster.start(follower);
     await cluster.healed();
   });
 
-  test("a HAProxy with Patroni's configuration routes through a failover", { tags: ["gate"] }, async ({ skip }) => {
+  test("HAProxy with Patroni's configuration routes clients correctly across a failover", { tags: ["gate"] }, async ({
+    skip,
+  }) => {
     skip(haproxy === null, "HAProxy is not installed");
     const cluster = shared();
     const { leader: old } = await cluster.healed();
@@ -167,12 +171,12 @@ describe("what a cluster tells other programs", () => {
       const found = await through(ports.replicas);
       return found !== null && !found.writes && found.pgPort !== cluster.node(except).pgPort;
     };
-    await waitFor("writers to get to the leader", HEAL_MS, leads(old));
-    await waitFor("readers to get to a follower", HEAL_MS, reads(old));
+    await waitFor("writers to reach the leader", HEAL_MS, leads(old));
+    await waitFor("readers to reach a follower", HEAL_MS, reads(old));
     const session = await connect({ host: HOST, port: ports.primary }, HEAL_MS);
     await cluster.killPostmaster(old);
     const next = await cluster.untilLed([old]);
-    await waitFor("writers to get to the new leader", HEAL_MS, leads(next));
+    await waitFor("writers to reach the new leader", HEAL_MS, leads(next));
     await expect(session.query("select 1")).rejects.toThrow();
     hangUp(session);
     const written = await waitForValue("a write through the proxy", HEAL_MS, async () => {
@@ -183,7 +187,7 @@ describe("what a cluster tells other programs", () => {
         const { rowCount } = await client.query("insert into public.through_the_proxy values (1)");
         return rowCount;
       } catch (error) {
-        // The proxy takes the old leader out after three failed checks, 9 s. It may serve readers before that.
+        // HAProxy removes the old leader after three failed checks (9 s). By then it may already run as a standby.
         if (hasCode(error, READ_ONLY)) return null;
         throw error;
       } finally {
@@ -191,7 +195,7 @@ describe("what a cluster tells other programs", () => {
       }
     });
     expect(written).toBe(1);
-    await waitFor("readers to get to a follower of the new leader", HEAL_MS, reads(next));
+    await waitFor("readers to reach a follower of the new leader", HEAL_MS, reads(next));
     await cluster.healed();
   });
 });

@@ -9,10 +9,10 @@ import { quorate } from "./cluster/command.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
-describe("nodes come and go while the cluster runs", () => {
+describe("membership changes in a running cluster", () => {
   const shared = sharedCluster();
 
-  test("a follower's disk is lost, then the leader's: each comes back by itself as a new node, and counts", async () => {
+  test("a follower and then the leader lose their disks, and each rejoins automatically as a new member", async () => {
     const cluster = shared();
     const { leader, system_identifier } = await cluster.healed();
     const load = await loadOn(cluster);
@@ -34,7 +34,7 @@ describe("nodes come and go while the cluster runs", () => {
     expect(after.ruleset).toMatchObject({ decided: true, cohort: ["n1", "n2", "n3"] });
   });
 
-  test("a node joins that no other configuration names; dead nodes and the leader are removed", {
+  test("adds a node that no other configuration lists, and removes a dead node and the leader", {
     tags: ["gate"],
   }, async () => {
     const cluster = shared();
@@ -46,13 +46,14 @@ describe("nodes come and go while the cluster runs", () => {
     const load = await loadOn(cluster);
     expect(await order(cluster, "join", added)).toMatchObject({ code: 0, ok: true });
     expect((await cluster.healed()).ruleset?.cohort).toEqual([...cluster.ids]);
-    // A majority of four needs three nodes. With two dead, commits go on only after the first dead one was removed.
+    // A majority of four is three. Commits survive two dead nodes only because the first is removed before the second
+    // is killed.
     await cluster.killNode(dead);
     expect(await order(cluster, "remove", dead)).toMatchObject({ code: 0, ok: true });
     await cluster.killNode(other);
     await load.goesOn();
-    // Wait until the leader misses the node: before that it would begin the change, and then take it back.
-    await cluster.untilStatus(`${other} to be missed`, ({ nodes }) =>
+    // Wait until the leader detects the failure. Otherwise it would start the change and then roll it back.
+    await cluster.untilStatus(`${other} to be unreachable`, ({ nodes }) =>
       nodes.some(({ id, reachable }) => id === other && !reachable),
     );
     const refused = await order(cluster, "remove", leader);
@@ -71,18 +72,21 @@ describe("nodes come and go while the cluster runs", () => {
   });
 });
 
-/** Without an order nobody gets the data. */
+/** Whether the node waits for `quorate join`. It receives no data until then. */
 function waitsForOrder({ id, why_not }: DemoStatusNode): boolean {
   return why_not?.includes(`quorate join ${id}`) === true;
 }
 
 function untilItWaits(cluster: TestCluster, added: string) {
-  return cluster.untilStatus(`${added} to wait for an order`, ({ nodes }) =>
+  return cluster.untilStatus(`${added} to wait for a join request`, ({ nodes }) =>
     nodes.some((node) => node.id === added && waitsForOrder(node) && node.flush_lsn === null),
   );
 }
 
-/** Adds a second new node. The two do not name each other in their files, and must elect without the third. */
+/**
+ * Adds a second new node. The two new nodes do not list each other in their configuration, and must elect a leader
+ * without the third.
+ */
 async function joinSecondNewNode(cluster: TestCluster, { added, named }: { added: string; named: string }) {
   const second = await cluster.grow();
   cluster.start(second);
@@ -103,7 +107,7 @@ async function joinSecondNewNode(cluster: TestCluster, { added, named }: { added
   expect(stale?.split(FOUNDED_ADVICE)[0]).toContain(added);
 }
 
-/** Loses the node's machine, data and state, and runs the same command on a new one. */
+/** Simulates replacing the machine: deletes the node's data and state, then starts it with the same command. */
 async function wipeAndRejoin(cluster: TestCluster, id: string): Promise<void> {
   const before = cluster.marks(id, "inside").length;
   await cluster.killNode(id);

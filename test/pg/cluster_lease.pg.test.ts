@@ -10,12 +10,12 @@ import { documentedRecipe, documentedStatement, type PlaceOrder, withoutBarrier 
 import { EagerReader, openSession, openSessions } from "./cluster/sessions.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
-/** With QUORATE_THAWS=20 the test measures how long a thawed Postgres answers, and prints the times. */
+/** With QUORATE_THAWS=20 the test measures how long a thawed server keeps answering queries, and prints the times. */
 const THAWS = Number(process.env.QUORATE_THAWS ?? 1);
 const WAITING =
   "select count(*) from pg_stat_activity where wait_event = 'SyncRep' and application_name like 'waiting%'";
 
-describe("an old leader serves no read once the next one is established", () => {
+describe("an old leader serves no reads once the next leader is established", () => {
   let cluster: TestCluster;
   let cables: Cables;
   const acked: number[] = [];
@@ -29,7 +29,7 @@ describe("an old leader serves no read once the next one is established", () => 
     await cluster.askPostgres(leader, "create table public.leased (n bigint primary key)");
   });
   beforeEach(({ onTestFailed }) => {
-    onTestFailed(() => void process.stderr.write(`what the sidecars had to say:\n${cluster.story()}\n`));
+    onTestFailed(() => void process.stderr.write(`sidecar logs:\n${cluster.story()}\n`));
   });
   afterEach(() => expectReplayed(cluster));
   afterAll(async () => {
@@ -38,7 +38,7 @@ describe("an old leader serves no read once the next one is established", () => 
     await cables?.close();
   });
 
-  /** The first write that one of these nodes acknowledges: when, and where. */
+  /** Returns the time and the node of the first write that one of these nodes acknowledges. */
   async function firstAck(ids: readonly string[]): Promise<{ readonly atMs: number; readonly leader: string }> {
     return waitForValue("a write to be acknowledged", HEAL_MS, async () => {
       for (const id of ids) {
@@ -51,7 +51,7 @@ describe("an old leader serves no read once the next one is established", () => 
           acked.push(n);
           return { atMs, leader: id };
         } catch {
-          // This is a follower, or a leader whose door was shut meanwhile: ask the next node.
+          // The node is a follower, or a leader that has since closed client access. Try the next node.
         } finally {
           if (client !== null) hangUp(client);
         }
@@ -65,11 +65,11 @@ describe("an old leader serves no read once the next one is established", () => 
     const there = `select count(*) from public.leased where n in (${acked.join(", ")})`;
     for (const id of cluster.ids) {
       const all = async () => (await cluster.askPostgres(id, there)) === String(acked.length);
-      await waitFor(`${id} to have all that was acknowledged`, HEAL_MS, all);
+      await waitFor(`${id} to have all acknowledged rows`, HEAL_MS, all);
     }
   }
 
-  test("cut off together with its clients: sessions of every kind are over before the next leader acknowledges anything", {
+  test("partitioned with its clients: all kinds of sessions end before the next leader acknowledges a write", {
     tags: ["gate"],
   }, async () => {
     const old = await cluster.leader();
@@ -87,13 +87,13 @@ describe("an old leader serves no read once the next one is established", () => 
     await waitFor("a commit to wait", HEAL_MS, async () => (await cluster.askPostgres(old, WAITING)) === "1");
     const { atMs } = await firstAck(others);
 
-    // No process of the old Postgres is left that could answer.
+    // No process of the old primary remains that could answer a query.
     expect(cluster.postgresOf(old).filter(({ pid }) => before.has(pid))).toEqual([]);
-    expect(reader.since(cutMs).length, "reads while nobody else could lead").toBeGreaterThan(0);
-    await waitFor("the sessions to be over", HEAL_MS, () => sessions.every(({ over }) => over()));
+    expect(reader.since(cutMs).length, "reads served while the lease was valid").toBeGreaterThan(0);
+    await waitFor("the sessions to end", HEAL_MS, () => sessions.every(({ over }) => over()));
     expect(cluster.marks(old, "lease_lost").at(-1)?.data.silent).toEqual(others);
-    // Postgres starts again behind a shut door, and the reader asks it all that time.
-    await cluster.untilStatus("the old leader to be missed", ({ nodes }) =>
+    // PostgreSQL restarts with client access closed, while the reader keeps trying.
+    await cluster.untilStatus("the old leader to be unreachable", ({ nodes }) =>
       nodes.some(({ id, reachable }) => id === old && !reachable),
     );
     expect(reader.since(atMs), "reads that the old leader served").toEqual([]);
@@ -103,7 +103,7 @@ describe("an old leader serves no read once the next one is established", () => 
     await reader.stop();
   });
 
-  test("cut off after a cancelled commit: only a retry without the documented barrier reports a row that is lost", async () => {
+  test("partitioned after a cancelled commit: only a retry without the documented barrier reports a lost row", async () => {
     const old = await cluster.leader();
     const others = cluster.others(old);
     const [recipe, statement] = [await documentedRecipe(), await documentedStatement()];
@@ -134,11 +134,11 @@ describe("an old leader serves no read once the next one is established", () => 
       return outcome;
     };
 
-    // Replication is cut first: with its sidecar cut off too, the leader would be fenced before the retries.
+    // Cut only replication first. If the sidecar were isolated too, the leader would be fenced before the retries.
     for (const other of others) cables.closePostgres(other, cluster.node(old));
     expect(await cancelled(recipe), "the first attempt").toBe("error");
-    expect(await attempt(withoutBarrier), "the control").toBe("success");
-    expect(await cancelled(recipe), "a retry that is cancelled as well").toBe("error");
+    expect(await attempt(withoutBarrier), "the control attempt without the barrier").toBe("success");
+    expect(await cancelled(recipe), "a retry that is also cancelled").toBe("error");
     const retries = [attempt(recipe, first), attempt(statement, second)];
     await untilWaiting(2);
     cables.isolate(old);
@@ -146,7 +146,7 @@ describe("an old leader serves no read once the next one is established", () => 
 
     const { leader } = await firstAck(others);
     const stored = () => cluster.askPostgres(leader, "select count(*) from orders");
-    expect(await stored(), "the row of the control").toBe("0");
+    expect(await stored(), "the row of the control attempt").toBe("0");
     const client = await open(leader);
     for (const place of [recipe, recipe, statement]) await place(client, id, "tea");
     expect(await stored()).toBe("1");
@@ -154,7 +154,7 @@ describe("an old leader serves no read once the next one is established", () => 
     await expectAllThere();
   });
 
-  test("frozen and thawed: it is ended after it has answered at most what clients had asked before", async () => {
+  test("frozen and thawed: the old leader is fenced and its sessions end", async () => {
     const lastMs: number[] = [];
     for (let thaw = 0; thaw < THAWS; thaw++) {
       const old = await cluster.leader();
@@ -162,7 +162,7 @@ describe("an old leader serves no read once the next one is established", () => 
       const sessions = await openSessions(pgPort);
       const reader = new EagerReader();
       reader.start(pgPort);
-      await waitFor("it to be read", HEAL_MS, () => reader.answers.length > 0);
+      await waitFor("the first read", HEAL_MS, () => reader.answers.length > 0);
       const before = cluster.postgresOf(old);
       const killed = new Set(before.map(({ pid }) => pid));
       const lost = cluster.marks(old, "lease_lost").length;
@@ -175,11 +175,11 @@ describe("an old leader serves no read once the next one is established", () => 
       const thawedMs = performance.now();
       sendSignal(sidecar, "SIGCONT");
 
-      await waitFor("everything that was frozen to be gone", HEAL_MS, () => {
+      await waitFor("all thawed PostgreSQL processes to exit", HEAL_MS, () => {
         return !cluster.postgresOf(old).some(({ pid }) => killed.has(pid));
       });
       const goneMs = performance.now();
-      await waitFor("the sessions to be over", HEAL_MS, () => sessions.every(({ over }) => over()));
+      await waitFor("the sessions to end", HEAL_MS, () => sessions.every(({ over }) => over()));
       expect(cluster.marks(old, "lease_lost").length).toBe(lost + 1);
       const stale = reader.answers.filter(({ answeredMs }) => answeredMs > thawedMs && answeredMs < goneMs);
       lastMs.push(Math.round(Math.max(0, ...stale.map(({ answeredMs }) => answeredMs - thawedMs))));
@@ -190,7 +190,7 @@ describe("an old leader serves no read once the next one is established", () => 
       process.stderr.write(`last read after each thaw, in ms: ${lastMs.sort((a, b) => a - b).join(" ")}\n`);
   });
 
-  test("its Postgres hangs, its sidecar lives: it gives up its term, and is ended before the next leader acknowledges anything", async () => {
+  test("PostgreSQL hangs: the leader steps down and is fenced before the next leader acknowledges a write", async () => {
     const old = await cluster.leader();
     const sessions = await openSessions(cluster.node(old).pgPort);
     const steppedDown = cluster.marks(old, "stepped_down").length;
@@ -199,12 +199,12 @@ describe("an old leader serves no read once the next one is established", () => 
     for (const entry of hanging) sendSignal(entry, "SIGSTOP");
     await firstAck(cluster.others(old));
     expect(cluster.postgresOf(old).filter(({ pid }) => killed.has(pid))).toEqual([]);
-    await waitFor("the sessions to be over", HEAL_MS, () => sessions.every(({ over }) => over()));
+    await waitFor("the sessions to end", HEAL_MS, () => sessions.every(({ over }) => over()));
     expect(cluster.marks(old, "stepped_down").length).toBe(steppedDown + 1);
     await expectAllThere();
   });
 
-  test("its sidecar alone is frozen: its fuse ends Postgres before the next leader acknowledges anything", {
+  test("sidecar frozen: the watchdog fences PostgreSQL before the next leader acknowledges a write", {
     tags: ["gate"],
   }, async () => {
     const old = await cluster.leader();
@@ -212,7 +212,7 @@ describe("an old leader serves no read once the next one is established", () => 
     const sessions = await openSessions(pgPort);
     const reader = new EagerReader();
     reader.start(pgPort);
-    await waitFor("it to be read", HEAL_MS, () => reader.answers.length > 0);
+    await waitFor("the first read", HEAL_MS, () => reader.answers.length > 0);
     const before = new Set(cluster.postgresOf(old).map(({ pid }) => pid));
     const sidecar = cluster.sidecarOf(old);
     sendSignal(sidecar, "SIGSTOP");
@@ -220,8 +220,8 @@ describe("an old leader serves no read once the next one is established", () => 
 
     const { atMs } = await firstAck(cluster.others(old));
     expect(cluster.postgresOf(old).filter(({ pid }) => before.has(pid))).toEqual([]);
-    expect(reader.since(frozenMs).length, "reads while its lease went on").toBeGreaterThan(0);
-    await waitFor("the sessions to be over", HEAL_MS, () => sessions.every(({ over }) => over()));
+    expect(reader.since(frozenMs).length, "reads served while the lease was valid").toBeGreaterThan(0);
+    await waitFor("the sessions to end", HEAL_MS, () => sessions.every(({ over }) => over()));
     expect(reader.since(atMs), "reads that the old leader served").toEqual([]);
     await reader.stop();
     sendSignal(sidecar, "SIGCONT");

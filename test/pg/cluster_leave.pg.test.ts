@@ -33,7 +33,7 @@ async function pause(cluster: TestCluster): Promise<void> {
   expect((await quorate(["pause", "-c", cluster.home.config])).code).toBe(0);
 }
 
-/** Runs the very command that the administrator reads. */
+/** Runs the exact start command that `quorate leave` printed. */
 async function startAsTold(steps: readonly string[]): Promise<void> {
   const [, command = "no command"] = /sudo -u \S+ (.+ start)$/m.exec(steps.join("\n")) ?? [];
   await promisify(exec)(command, { ...spawnIdentity(testUser), cwd: "/" });
@@ -42,7 +42,7 @@ async function startAsTold(steps: readonly string[]): Promise<void> {
 const OURS = `select (select count(*) from pg_replication_slots) + (select count(*) from pg_namespace where nspname = 'quorate')
   + (select count(*) from pg_roles where rolname like 'quorate%')`;
 
-test("an adopted cluster under load leaves Quorate: a plain primary with all that was acknowledged, and plain standbys", {
+test("converts an adopted cluster under load to a standalone primary and standbys without data loss", {
   tags: ["gate"],
 }, async (context) => {
   const cluster = await ownCluster(context);
@@ -54,11 +54,11 @@ test("an adopted cluster under load leaves Quorate: a plain primary with all tha
   const load = await Load.start(cluster);
   onTestFinished(() => load.abandon());
   await load.goesOn();
-  // While the cluster lives, no node leaves it silently.
+  // A node cannot leave while the cluster is active.
   expect((await leave(cluster, "n1")).refused).toBe("sidecar_runs");
   expect((await leave(cluster, "n3", "--standby")).refused).toBe("member");
   await pause(cluster);
-  // As systemd stops it: Postgres goes on until its fuse ends it.
+  // As with systemd, PostgreSQL keeps running until the fencing watchdog expires.
   expect(await cluster.stopSidecar("n1", "SIGTERM")).toBe("exit code 0");
   const { code, json, stderr } = await leave(cluster, "n1");
   expect(code, stderr).toBe(0);
@@ -80,7 +80,7 @@ test("an adopted cluster under load leaves Quorate: a plain primary with all tha
       await chmod(passfile, 0o600);
       await giveTo(testUser, passfile);
     }
-    // As a restore from an archive leaves it: with this in force, the standby would never follow.
+    // A restore from an archive leaves this setting behind. If it stayed in effect, the standby would never follow.
     await appendFile(join(plainDir(cluster, id), "postgresql.auto.conf"), "recovery_target_timeline = '1'\n");
     const conninfo = `host=${HOST} port=${cluster.node("n1").pgPort} user=standby passfile='${passfile}'`;
     const left = await leave(cluster, id, "--standby", conninfo);
@@ -91,7 +91,7 @@ test("an adopted cluster under load leaves Quorate: a plain primary with all tha
   for (const id of ["n2", "n3", "n1"]) await stopPlain(cluster, id);
 });
 
-test("only the last leader becomes the primary, as far as the others can confirm that, and an interrupted order goes on", async (context) => {
+test("lets only the confirmed last leader leave as primary, and resumes an interrupted leave", async (context) => {
   const cluster = await ownCluster(context);
   cluster.startAll();
   const { leader } = await cluster.healed();
@@ -99,20 +99,20 @@ test("only the last leader becomes the primary, as far as the others can confirm
   await cluster.askPostgres(leader, "create table kept as select generate_series(1, 1000) as n");
   const stop = async (id: string) => expect(await cluster.stopSidecar(id, "SIGINT")).toBe("exit code 130");
   await stop(follower);
-  // The two that are left would elect a leader if one of them went.
+  // The two remaining nodes could still elect a leader.
   expect((await leave(cluster, follower)).refused).toBe("not_paused");
   await cluster.askPostgres(leader, "create table written_without_it ()");
   await pause(cluster);
   expect((await leave(cluster, follower)).refused).toBe("has_more");
-  // Only a node that has heard of the pause begins no election when it is back.
+  // A restarted node refrains from elections only if it has received the pause.
   cluster.start(follower);
-  await waitForValue("the follower to hear of the pause", HEAL_MS, () => cluster.marks(follower, "paused")[0] ?? null);
+  await waitForValue("the follower to receive the pause", HEAL_MS, () => cluster.marks(follower, "paused")[0] ?? null);
   for (const id of [follower, other, leader]) await stop(id);
   expect(await leave(cluster, leader, "--dry-run")).toMatchObject({ refused: "silent", code: 4 });
   expect(await leave(cluster, leader)).toMatchObject({ refused: "silent", code: 4 });
-  // A refusal leaves the node as it was.
+  // A refusal leaves the node unchanged.
   cluster.start(follower);
-  await cluster.untilStatus("the follower to answer", ({ paused }) => paused);
+  await cluster.untilStatus("the follower to respond", ({ paused }) => paused);
   const dry = await leave(cluster, leader, "--dry-run");
   expect(dry.json, dry.stderr).toMatchObject({ ok: true, dry_run: true, as: "primary", kept: [] });
   expect(cluster.postgresOf(leader)).toEqual([]);
@@ -120,7 +120,7 @@ test("only the last leader becomes the primary, as far as the others can confirm
   const leaving = spawn(process.execPath, [quorateCommand(), "leave", leader, "-c", cluster.home.config, "--yes"]);
   const ended = once(leaving, "exit");
   const decided = join(cluster.node(leader).dataDir, "leaving", "decided");
-  await waitForValue("the order to be decided", HEAL_MS, () => (existsSync(decided) ? true : null));
+  await waitForValue("leave to record its decision", HEAL_MS, () => (existsSync(decided) ? true : null));
   leaving.kill("SIGKILL");
   await ended;
   expect((await leave(cluster, leader, "--standby")).refused).toBe("other_role");
@@ -132,26 +132,26 @@ test("only the last leader becomes the primary, as far as the others can confirm
   expect(await cluster.askPostgres(leader, "insert into kept values (1001) returning n")).toBe("1001");
   expect(await cluster.askPostgres(leader, "select count(*) from kept")).toBe("1001");
   expect(await cluster.askPostgres(leader, OURS)).toBe("0");
-  // A sidecar that is started by mistake leaves it alone.
+  // A sidecar started by mistake does not touch the standalone server.
   const postmaster = cluster.postgresOf(leader)[0]?.pid;
   cluster.start(leader);
-  await waitForValue("the sidecar to look at it", HEAL_MS, () => cluster.marks(leader, "started").at(1) ?? null);
+  await waitForValue("the sidecar to start", HEAL_MS, () => cluster.marks(leader, "started").at(1) ?? null);
   await stop(leader);
   expect(cluster.postgresOf(leader)[0]?.pid).toBe(postmaster);
   await stopPlain(cluster, leader);
 });
 
-test("a stopped Postgres of Debian's layout is planned, adopted, and started by pg_ctlcluster again", (context) =>
+test("plans and adopts a stopped server in Debian's layout, and pg_ctlcluster starts it after leave", (context) =>
   leaveDebian(context, false));
 
-test("so is one whose configuration only root may write", async (context) => {
+test("adopts and leaves a Debian cluster whose configuration only root may write", async (context) => {
   context.skip(process.geteuid?.() !== 0, "requires root");
   await leaveDebian(context, true);
 });
 
 async function leaveDebian(context: TestContext, ofRoot: boolean): Promise<void> {
   const cluster = await ownCluster(context, await TestCluster.create(2));
-  // Without archive_mode nothing is archived, and nothing of it is lost.
+  // Without archive_mode the command has no effect, so the plan can omit it.
   const idle = { archive_command: "'cp %p /archive/%f'" };
   const debian = await makeDebian(cluster, "n1", { ...idle, work_mem: "'6MB'", datestyle: "'iso, dmy'" }, ofRoot);
   vi.stubEnv("PG_CLUSTER_CONF_ROOT", debian.root);
@@ -168,8 +168,8 @@ async function leaveDebian(context: TestContext, ofRoot: boolean): Promise<void>
   await debian.start();
   cluster.startAll();
   await adoptPlain(cluster);
-  // The command ends when the leader is established. Its Postgres reads the open door a moment later.
-  await waitForValue("n1 to let clients in", HEAL_MS, () => cluster.askPostgres("n1", "select 1").catch(() => null));
+  // The command returns once the leader is established. PostgreSQL accepts clients shortly afterwards.
+  await waitForValue("n1 to accept clients", HEAL_MS, () => cluster.askPostgres("n1", "select 1").catch(() => null));
   expect(await cluster.askPostgres("n1", "create table kept as select 1 as n")).toBeNull();
   await pause(cluster);
   expect(await cluster.stopSidecar("n1", "SIGINT")).toBe("exit code 130");

@@ -8,11 +8,11 @@ import { mountFor } from "./cluster/own_disks.js";
 import { mayMount } from "./cluster/own_names.js";
 import { ownCluster } from "./cluster/scenarios.js";
 
-/** Where glibc keeps its locales. */
+/** The locale directory of glibc. */
 const LOCALES = "/usr/lib/locale";
 const { major } = await clusterBinaries();
 
-test("a new cluster knows all letters, on each node", async (context) => {
+test("a new cluster converts the case of non-ASCII characters on every node", async (context) => {
   const cluster = await ownCluster(context);
   cluster.startAll();
   const { leader } = await cluster.healed();
@@ -20,8 +20,8 @@ test("a new cluster knows all letters, on each node", async (context) => {
     expect(await cluster.askPostgres(id, "select lower('MÜLLER') || ('b' < 'é' and 'Z' < 'a')")).toBe("müllertrue");
 });
 
-// From 17 on Postgres needs no locale of the host.
-test("one host has no locale for all letters: the cluster knows those from A to Z, and status says why", async (context) => {
+// Since PostgreSQL 17, no operating system locale is needed.
+test("falls back to ASCII-only case conversion and reports it if one host has no UTF-8 locale", async (context) => {
   context.skip(major >= 17, "applies only before PostgreSQL 17");
   context.skip(!(await mayMount()), "cannot create a mount namespace");
   const cluster = await ownCluster(context, await TestCluster.create());
@@ -42,7 +42,7 @@ test("one host has no locale for all letters: the cluster knows those from A to 
   expect(await warnings()).toEqual([]);
 });
 
-test("one host lacks the configured locale: nothing is founded, and status names the host", async (context) => {
+test("does not bootstrap if one host lacks the configured locale, and reports that host", async (context) => {
   context.skip(!(await mayMount()), "cannot create a mount namespace");
   const cluster = await ownCluster(context, await TestCluster.create());
   const { config } = cluster.home;
@@ -54,9 +54,9 @@ test("one host lacks the configured locale: nothing is founded, and status names
   await mountFor(cluster, bare, none, LOCALES);
   cluster.startAll();
   const namesHost = new RegExp(`postgres\\.locale[^"]*C\\.utf8[^"]*${bare}`);
-  await cluster.untilStatus("status to name the host", (status) => namesHost.test(JSON.stringify(status)));
+  await cluster.untilStatus("status to report the host", (status) => namesHost.test(JSON.stringify(status)));
   for (const id of others) expect(existsSync(join(cluster.node(id).dataDir, "pgdata"))).toBe(false);
-  // It is installed there.
+  // Simulate installing the locale on that host.
   await cluster.stopSidecar(bare);
   cluster.starters.delete(bare);
   cluster.start(bare);

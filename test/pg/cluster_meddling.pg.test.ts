@@ -9,39 +9,45 @@ import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
 const NAMES = "select current_setting('synchronous_standby_names')";
-/** From this version on ALTER SYSTEM is off, and a superuser has to edit the file. */
+/** From this version on, ALTER SYSTEM is disabled and a superuser has to edit the file. */
 const ALTER_SYSTEM_OFF = 170_000;
-/** Commits wait for no follower until the sidecar notices. It takes a few seconds, and longer on a busy machine. */
+/**
+ * Commits are asynchronous until the sidecar detects the change. That takes a few seconds, or longer on a busy machine.
+ */
 const NOTICED_MS = 30_000;
 
-describe("a superuser meddles with a running leader", () => {
+describe("a superuser tampers with a running leader", () => {
   const shared = sharedCluster();
 
-  test("other names are set: undone and reported, the term goes on", async () => {
+  test("reverts and reports a changed synchronous_standby_names within the same term", async () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const { leader, term } = await cluster.healed();
     const ours = await cluster.askPostgres(leader, NAMES);
     const told = cluster.marks(leader, "foreign_names").length;
-    // Any follower satisfies these names, whatever its term. They are not what the policy demands.
+    // Any follower satisfies this value regardless of its term, which violates the policy.
     await setNames(cluster, leader, "FIRST 1 (*)");
-    await waitFor("the foreign names to be reported", HEAL_MS, () => {
+    await waitFor("the changed setting to be reported", HEAL_MS, () => {
       const [note] = cluster.marks(leader, "foreign_names").slice(told);
       return note?.data.shown === "FIRST 1 (*)";
     });
-    await waitFor("our names to be back", HEAL_MS, async () => (await cluster.askPostgres(leader, NAMES)) === ours);
+    await waitFor(
+      "the setting to be restored",
+      HEAL_MS,
+      async () => (await cluster.askPostgres(leader, NAMES)) === ours,
+    );
     await load.settle();
     const after = await cluster.healed();
     expect([after.leader, after.term]).toEqual([leader, term]);
   });
 
-  test("the names are emptied: another one leads, and took what was acknowledged meanwhile", async () => {
+  test("fails over without losing acknowledged rows when synchronous_standby_names is cleared", async () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const { leader, term } = await cluster.healed();
     const told = cluster.marks(leader, "foreign_names").length;
     await setNames(cluster, leader, "");
-    const note = await waitForValue("the emptied names to be noticed", NOTICED_MS, () => {
+    const note = await waitForValue("the cleared setting to be detected", NOTICED_MS, () => {
       return cluster.marks(leader, "foreign_names").slice(told)[0] ?? null;
     });
     expect(note.data.shown).toBe("");
@@ -50,7 +56,7 @@ describe("a superuser meddles with a running leader", () => {
     expect((await cluster.healed()).term).toBeGreaterThan(term ?? 0);
   });
 
-  test("the schema quorate is dropped: its leader writes it again, and all nodes may be restarted", async () => {
+  test("recreates a dropped quorate schema, and survives a restart of all nodes", async () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const { leader, term } = await cluster.healed();
@@ -64,7 +70,7 @@ describe("a superuser meddles with a running leader", () => {
     await load.settle();
   });
 
-  test("the rows of its term are deleted: they are written again", async () => {
+  test("rewrites deleted ruleset records of the current term", async () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const { leader, term } = await cluster.healed();
@@ -75,7 +81,7 @@ describe("a superuser meddles with a running leader", () => {
     await load.settle();
   });
 
-  test("the rows of another cluster with the same names stand in their place: its leader writes its own, and may die", async () => {
+  test("replaces ruleset records of another cluster with the same node names, and survives a failover", async () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const { leader, term } = await cluster.healed();
@@ -86,7 +92,7 @@ describe("a superuser meddles with a running leader", () => {
     const others = "select count(*) from quorate.ruleset_history where ruleset::text ~ 'elsewhere'";
     for (const id of cluster.ids)
       await waitFor(
-        `${id} to have its own rules`,
+        `${id} to have no foreign ruleset records`,
         HEAL_MS,
         async () => (await cluster.askPostgres(id, others)) === "0",
       );
@@ -98,7 +104,7 @@ describe("a superuser meddles with a running leader", () => {
     await load.settle();
   });
 
-  test("the table is kept locked: the lock is ended, and a successor can read its rules", async () => {
+  test("releases a lock held on the ruleset table, so that the next leader can read it", async () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const { leader } = await cluster.healed();
@@ -106,11 +112,11 @@ describe("a superuser meddles with a running leader", () => {
     try {
       await client.query("begin");
       await client.query("lock table quorate.ruleset_history in access exclusive mode");
-      await waitFor("the lock to be ended", HEAL_MS, async () => (await cluster.askPostgres(leader, LOCKS)) === "0");
+      await waitFor("the lock to be released", HEAL_MS, async () => (await cluster.askPostgres(leader, LOCKS)) === "0");
     } finally {
       hangUp(client);
     }
-    // The followers have replayed the lock, and will replay its end with the next records.
+    // The followers have replayed the lock, and replay its release with the next records.
     await load.goesOn();
     await cluster.killNode(leader);
     await cluster.untilLed([leader]);
@@ -119,10 +125,10 @@ describe("a superuser meddles with a running leader", () => {
   });
 });
 
-describe("an administrator sends SIGUSR1 to the whole service of a leader", () => {
+describe("SIGUSR1 to all processes of a leader's service", () => {
   const shared = sharedCluster();
 
-  test("its sidecar logs that, and all goes on", async () => {
+  test("is logged by the sidecar and has no other effect", async () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const { leader, term } = await cluster.healed();
@@ -130,7 +136,7 @@ describe("an administrator sends SIGUSR1 to the whole service of a leader", () =
     const before = await watchdogs();
     for (const entry of cluster.processesOf(leader)) sendSignal(entry, "SIGUSR1");
     const told = () => cluster.marks(leader, "signal_ignored");
-    await waitFor("a line in the log", HEAL_MS, () => told().length === 1);
+    await waitFor("the signal to be logged", HEAL_MS, () => told().length === 1);
     await load.settle();
     const after = await cluster.healed();
     expect([after.leader, after.term]).toEqual([leader, term]);
@@ -142,7 +148,7 @@ describe("an administrator sends SIGUSR1 to the whole service of a leader", () =
 const LOCKS =
   "select count(*) from pg_locks where relation = to_regclass('quorate.ruleset_history') and mode = 'AccessExclusiveLock'";
 
-/** Sets the names by ALTER SYSTEM, or in the file where that is off, and reloads. */
+/** Sets synchronous_standby_names and reloads. Edits the file if ALTER SYSTEM is disabled. */
 async function setNames(cluster: TestCluster, id: string, names: string): Promise<void> {
   const version = Number(await cluster.askPostgres(id, "select current_setting('server_version_num')"));
   const setting = `synchronous_standby_names = '${names}'`;
@@ -153,7 +159,7 @@ async function setNames(cluster: TestCluster, id: string, names: string): Promis
 
 async function untilDecided(cluster: TestCluster, id: string, term: string): Promise<void> {
   const ask = "select term from quorate.current_ruleset";
-  await waitFor(`the rules of term ${term} on ${id}`, HEAL_MS, async () => {
+  await waitFor(`the ruleset of term ${term} on ${id}`, HEAL_MS, async () => {
     // The query fails until the table exists again.
     return (await cluster.askPostgres(id, ask).catch(() => null)) === term;
   });

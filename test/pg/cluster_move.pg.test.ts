@@ -15,7 +15,7 @@ describe("quorate move", () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   const shared = sharedCluster({ settings: { ...SMALL, wal_level: "logical" } });
 
-  test("does what docs/operations/major-upgrade.md promises, while an application writes", {
+  test("runs the procedure in docs/operations/major-upgrade.md while an application writes", {
     tags: ["gate-newest"],
   }, async () => {
     const moving = await Moving.begin(shared());
@@ -52,7 +52,7 @@ describe("quorate move", () => {
       return { code, ...JSON.parse(stdout) };
     };
     const slots = () => moving.old.ask("select count(*) from pg_replication_slots where temporary");
-    // The command holds the apply worker while its slot waits for this transaction.
+    // The command blocks the apply worker while its slot waits for this transaction.
     const open = await connect({ host: HOST, port: moving.old.port, database: "shop" }, CONNECT_PATIENTLY_MS);
     onTestFinished(() => hangUp(open));
     await open.query("begin; insert into kinds values (2)");
@@ -79,7 +79,7 @@ describe("quorate move", () => {
     expect(await json("switch", "--no-verify")).toMatchObject({ code: 0, verification: "disabled" });
   });
 
-  test("switch --source-lost opens the target only without the source, and after a confirmation", async () => {
+  test("switch --source-lost opens the target only if the source is down, and requires confirmation", async () => {
     const cluster = shared();
     const moving = await Moving.following(cluster);
     const [cutover = [], end = []] = commandsOfPage("If the source is lost");

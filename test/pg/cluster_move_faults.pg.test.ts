@@ -8,14 +8,14 @@ import { sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 import { skipAllIf } from "./requirements.js";
 
-/** `QUORATE_TEST_ROUNDS=20` plays more of them. */
+/** Set `QUORATE_TEST_ROUNDS=20` for more kills. */
 const KILLS = Number(process.env.QUORATE_TEST_ROUNDS ?? 3);
 
-describe("a move", () => {
+describe("a migration under faults", () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   const shared = sharedCluster({ settings: { ...SMALL, wal_level: "logical" } });
 
-  test("refuses to switch while definitions differ, and the next start brings them along", async () => {
+  test("refuses the cutover while the schemas differ, and the next start synchronizes them", async () => {
     const moving = await Moving.following(shared());
     const { old, application } = moving;
     for (const sql of [
@@ -66,7 +66,7 @@ describe("a move", () => {
     await moving.hasAll();
   }
 
-  test("is taken back by itself if the command dies while no client can write, and finished if one dies after the decision", async () => {
+  test("rolls back if the command dies during the write block, and completes if it dies after the decision", async () => {
     const moving = await Moving.following(shared());
     await (await switchUntil(shared(), "shut")).kill();
     await moving.application.goesOn();
@@ -79,7 +79,7 @@ describe("a move", () => {
     await untilProblem(shared(), "move_under_way");
   });
 
-  test("is taken back if the new side's leader freezes or dies while no client can write, and finished if it dies after the decision", async () => {
+  test("rolls back if the target leader fails during the write block, and completes after the decision", async () => {
     const cluster = shared();
     const moving = await Moving.following(cluster);
     const frozen = await switchUntil(cluster, "shut");
@@ -104,7 +104,7 @@ describe("a move", () => {
     await switches(moving);
   });
 
-  test("is taken back if a single Postgres on the old side dies while no client can write, once it answers again", async () => {
+  test("rolls back once a standalone source that died during the write block is reachable again", async () => {
     const moving = await Moving.following(shared());
     const { goOn, ended } = await switchUntil(shared(), "shut");
     await moving.old.kill();
@@ -115,7 +115,7 @@ describe("a move", () => {
     await switches(moving);
   });
 
-  test("waits for its network, is taken back if that breaks while no client can write, and is finished after it", async () => {
+  test("tolerates a network outage: rolls back during the write block, and completes after the decision", async () => {
     const cluster = shared();
     const moving = await Moving.following(cluster);
     const { network, application } = moving;
@@ -126,7 +126,7 @@ describe("a move", () => {
 
     const shut = await switchUntil(cluster, "shut");
     network.cut = true;
-    // By itself: the command cannot reach it.
+    // The source lifts the write block by itself, because the command cannot reach it.
     await application.goesOn();
     shut.goOn();
     network.cut = false;
@@ -135,7 +135,7 @@ describe("a move", () => {
     const decided = await switchUntil(cluster, "decided");
     network.cut = true;
     decided.goOn();
-    // The new side has everything, and needs no network to open.
+    // The target has all rows and can accept writes without reaching the source.
     await application.goesOn();
     expect(await decided.ended).toMatch(/^0 .*"noWayBack": ?"[^\n]*move switch/s);
     network.cut = false;
@@ -143,14 +143,14 @@ describe("a move", () => {
   });
 
   test(
-    "loses no row when the new side's postmaster is killed again and again while it follows",
+    "loses no row when the target's postmaster is killed repeatedly during replication",
     async () => {
       const cluster = shared();
       const moving = await Moving.following(cluster);
       for (let kill = 1; kill <= KILLS; kill++) {
         const { leader } = await cluster.healed();
         await moving.application.goesOn();
-        // A kill can cost rows only while they arrive.
+        // A kill can lose rows only while they are being applied.
         const last = `select count(*) from orders where n = ${moving.application.acked.at(-1)}`;
         await waitFor(`rows to arrive before kill ${kill}`, HEAL_MS, async () => (await moving.askNew(last)) === "1");
         await cluster.killPostmaster(leader);

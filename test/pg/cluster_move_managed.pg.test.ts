@@ -8,7 +8,7 @@ import { OldSide } from "./cluster/old_side.js";
 import { sharedCluster } from "./cluster/scenarios.js";
 import { skipAllIf } from "./requirements.js";
 
-/** The privileges that managed services give their customers: no superuser, and no access to files. */
+/** The privileges that managed services give their customers: no superuser and no file access. */
 const CUSTOMER = `
   create role boss login replication createdb createrole;
   create role guest login;

@@ -11,13 +11,13 @@ import { waitFor } from "./cluster/waiting.js";
 import { skipAllIf } from "./requirements.js";
 
 const SETTINGS = { ...SMALL, wal_level: "logical" };
-/** The first version that keeps a logical slot through a failover. */
+/** The first version that preserves a logical slot across a failover. */
 const KEEPS_SLOTS_FROM = 17;
 
 /** A sidecar checks every second whether its database accepts connections. */
 const SIDECAR_CHECK_MS = 2_500;
 
-/** Its initial copy waits for as long as the target has a role `gate`. */
+/** A table whose initial copy blocks while the role `gate` exists on the target. */
 const SLOW = `
   create function passes() returns boolean language plpgsql set search_path = pg_catalog as $$ begin
     while exists (select from pg_roles where rolname = 'gate') loop perform pg_sleep(0.05); end loop; return true; end $$;
@@ -28,7 +28,7 @@ async function ask(cluster: TestCluster, sql: string, database = "postgres"): Pr
     { host: HOST, port: cluster.node(await cluster.untilLed()).pgPort, database },
     CONNECT_PATIENTLY_MS,
   );
-  // Several statements have several results.
+  // A multi-statement query returns an array of results.
   const answer = await client.query<[unknown]>({ text: sql, rowMode: "array" }).finally(() => hangUp(client));
   return String([answer].flat().at(-1)?.rows[0]?.[0]);
 }
@@ -61,7 +61,10 @@ describe("a migration whose source is a Quorate cluster", () => {
     await move("start", `postgresql://postgres@${hosts.join(",")}/`);
     const keepsSlots = Number(await ask(source, "show server_version_num")) >= KEEPS_SLOTS_FROM * 10_000;
 
-    /** Postgres needs some seconds for that, and the sidecars as long to see that it has not happened yet. */
+    /**
+     * Waits for slot synchronization. PostgreSQL needs a few seconds for it, and the sidecars as long to detect that it
+     * is pending.
+     */
     const untilSlotIsKept = async () => {
       const { leader } = await source.healed();
       const copies = "select count(*) from pg_replication_slots where synced and not temporary";

@@ -19,7 +19,7 @@ import { skipAllIf } from "./requirements.js";
 
 const SETTINGS = { ...SMALL, wal_level: "logical" };
 
-/** Applications that write all the time, in transactions of several steps. The first error ends one. */
+/** Clients that continuously run multi-statement transactions. Each stops at its first error. */
 class Writers {
   readonly errors: string[] = [];
   readonly acked: number[] = [];
@@ -34,7 +34,7 @@ class Writers {
   async goOn(): Promise<void> {
     const wanted = this.acked.length + 20;
     const moved = () => this.acked.length >= wanted || this.errors.length > 0;
-    await waitFor(() => `the writers to go on: ${this.errors.join("; ")}`, HEAL_MS, moved);
+    await waitFor(() => `the writers to make progress: ${this.errors.join("; ")}`, HEAL_MS, moved);
   }
 
   async end(): Promise<readonly string[]> {
@@ -67,15 +67,21 @@ async function ask(port: number, sql: string, database = "shop"): Promise<unknow
 
 const portOf = async (cluster: TestCluster) => cluster.node((await cluster.healed()).leader).pgPort;
 
-/** Begins to return, and dies between the decision and the opening of the old side, which a lock holds up. */
+/**
+ * Kills `move back` after its decision but before it opens the source. A table lock holds the command at that point.
+ */
 async function killedOnceDecided(old: OldSide, { home }: TestCluster, newPort: number): Promise<void> {
   const lock = await connect({ host: HOST, port: old.port, database: "quorate_move" }, CONNECT_PATIENTLY_MS);
-  // In this mode it is no transaction that writes, and no slot waits for it.
+  // A transaction with a lock in this mode does not write, so no slot waits for it.
   await lock.query("begin; lock table quorate_move.door in share mode");
   const args = [quorateCommand(), "move", "back", "--deadline", "10s", "-c", home.config];
   const command = spawn(process.execPath, args, { stdio: "ignore" });
   const door = () => ask(newPort, "select state from quorate_move.door", "quorate_move");
-  await waitFor("the new side to leave", HEAL_MS, async () => (await door()) === "follows");
+  await waitFor(
+    "the target to switch to replicating from the source",
+    HEAL_MS,
+    async () => (await door()) === "follows",
+  );
   const ended = once(command, "exit");
   command.kill("SIGKILL");
   await ended;
@@ -83,7 +89,7 @@ async function killedOnceDecided(old: OldSide, { home }: TestCluster, newPort: n
   hangUp(lock);
 }
 
-describe("the clients of a PgBouncer with quorate pooler", () => {
+describe("clients of a PgBouncer managed by quorate pooler", () => {
   skipAllIf(PGBOUNCER === null, "PgBouncer is not installed");
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
   const shared = sharedCluster({ settings: SETTINGS, cluster: "next" });
@@ -109,7 +115,7 @@ describe("the clients of a PgBouncer with quorate pooler", () => {
     return { old, fresh, bouncer, move };
   }
 
-  test("see no error when their databases move to another cluster, and back", async (context) => {
+  test("see no error during a migration between Quorate clusters and its rollback", async (context) => {
     const { old, fresh, bouncer, move } = await following(context);
     const clients = await Promise.all(Array.from({ length: 8 }, () => bouncer.client("shop")));
     const writers = new Writers(clients);
@@ -128,7 +134,7 @@ describe("the clients of a PgBouncer with quorate pooler", () => {
     await waitFor("the source to accept writes again", HEAL_MS, async () => (await door()) === "open");
     await writers.goOn();
 
-    // The transaction ends, and all others merely wait.
+    // --force terminates the open transaction. All other clients only wait.
     await slow.query("begin; select 1");
     expect(await move("switch", "--deadline", "2s", "--force")).toBe("");
     await expect(slow.query("commit")).rejects.toThrow();
@@ -152,7 +158,7 @@ describe("the clients of a PgBouncer with quorate pooler", () => {
     expect(Number(await ask(await portOf(fresh), sql))).toBe(writers.acked.length);
   });
 
-  test("see no error when their databases move from a single Postgres, and back", async () => {
+  test("see no error during a migration from a standalone server and its rollback", async () => {
     const fresh = shared();
     const old = await OldSide.start(fresh.home.dir);
     await old.ask("create database shop");

@@ -9,7 +9,7 @@ import { FIRST_RELEASED, hasReleased, releasedPrograms } from "./cluster/release
 import { loadOn, ownCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
-/** As Patroni's users have them. */
+/** Node names of the kind that Patroni users have. */
 const NAMES = ["DB1", "db2.example.org", "pg_node_3"] as const;
 
 async function rename(cluster: TestCluster, ids: readonly string[]): Promise<void> {
@@ -21,7 +21,7 @@ async function rename(cluster: TestCluster, ids: readonly string[]): Promise<voi
   await writeFile(cluster.home.config, configText(cluster.plan));
 }
 
-test("nodes with capitals, `_` and `.` in their names found a cluster, fail over, switch over and come back wiped", async (context) => {
+test("node names with uppercase letters, `_` and `.` work in bootstrap, failover, rejoin and switchover", async (context) => {
   const cluster = await ownCluster(context);
   await rename(cluster, NAMES);
   cluster.startAll();
@@ -58,7 +58,9 @@ test("nodes with capitals, `_` and `.` in their names found a cluster, fail over
 const known = await hasReleased();
 const program = releasedPrograms(known, [FIRST_RELEASED]);
 
-test("such a node joins once every member is upgraded, and disturbs none before", async ({ skip }) => {
+test("a node with such a name can join only after all members are upgraded, and disrupts none before", async ({
+  skip,
+}) => {
   skip(!known, "the git history lacks the released commits (git fetch --unshallow)");
   const cluster = await TestCluster.create();
   onTestFinished(() => cluster.destroy());
@@ -77,10 +79,10 @@ test("such a node joins once every member is upgraded, and disturbs none before"
   await upgrade(leader);
   const added = await cluster.grow("DB4");
   cluster.start(added);
-  await cluster.untilStatus(`${added} to be seen`, ({ nodes }) =>
+  await cluster.untilStatus(`${added} to be reachable`, ({ nodes }) =>
     nodes.some(({ id, reachable }) => id === added && reachable),
   );
-  // It reads on the new node too, as soon as that lets clients in.
+  // The load also reads from the new node once that accepts clients.
   const load = await loadOn(cluster);
   expect(await order(cluster, "join", added)).toMatchObject({
     code: 4,
@@ -91,7 +93,7 @@ test("such a node joins once every member is upgraded, and disturbs none before"
     },
   });
   await load.goesOn();
-  // The earlier sidecar still hears the leader, which knows the new node.
+  // The old sidecar still accepts heartbeats from the leader, which knows the new node.
   expect(await cluster.healed()).toMatchObject({ leader, term });
   await upgrade(old);
   expect(await order(cluster, "join", added)).toMatchObject({ code: 0, ok: true });

@@ -10,7 +10,7 @@ import { adoptPlain, plainDir } from "./cluster/plain.js";
 import { ownCluster } from "./cluster/scenarios.js";
 import { waitForValue } from "./cluster/waiting.js";
 
-test("three nodes under Patroni and load are adopted as docs/installation/existing-cluster.md says, and nothing is lost", async (context) => {
+test("adopts a Patroni cluster under load without data loss, per docs/installation/existing-cluster.md", async (context) => {
   context.skip(missing.length > 0, `not installed: ${missing.join(", ")}`);
   const cluster = await ownCluster(context);
   const patroni = await startPatroni(cluster);
@@ -23,7 +23,7 @@ test("three nodes under Patroni and load are adopted as docs/installation/existi
   expect(postgres.settings).toMatchObject({ work_mem: "7MB", max_connections: "50" });
   await cluster.configure(postgres.settings);
   cluster.startAll();
-  await cluster.untilStatus("the data to be reported", ({ blocked }) => blocked?.code === "not_adopted");
+  await cluster.untilStatus("the unmanaged data to be reported", ({ blocked }) => blocked?.code === "not_adopted");
   const refused = async () => (await quorate(["adopt", "-c", cluster.home.config, "--dry-run"], HEAL_MS)).stdout;
   await waitForValue("a refusal that names Patroni", HEAL_MS, async () =>
     (await refused()).includes("docs/installation/other-ha-tools.md") ? true : null,
@@ -35,7 +35,7 @@ test("three nodes under Patroni and load are adopted as docs/installation/existi
   await load.settle();
   expect(await cluster.askPostgres(leader, "show work_mem")).toBe("7MB");
   for (const id of cluster.ids) expect(cluster.marks(id, "cloning")).toEqual([]);
-  // What the page leaves to the administrator.
+  // The cleanup that the page leaves to the administrator.
   const slots = "from pg_replication_slots where slot_name not like 'quorate%'";
   const left = await cluster.askPostgres(leader, `select string_agg(slot_name, ' ' order by slot_name) ${slots}`);
   expect(left).toBe(cluster.others(leader).join(" "));

@@ -9,7 +9,7 @@ import { quorate } from "./cluster/command.js";
 import { namesOf, zonesOf } from "./cluster/labelled.js";
 import { loadOn, ownCluster } from "./cluster/scenarios.js";
 
-test("from any copies to copies in two zones and back while clients write, by the command", async (context) => {
+test("quorate policy changes to a two-zone policy and back while clients write", async (context) => {
   const cluster = await ownCluster(context, await TestCluster.create(4, { detect: "5s" }));
   cluster.startAll();
   expect((await cluster.healed()).leader).toBe("n1");
@@ -33,7 +33,7 @@ test("from any copies to copies in two zones and back while clients write, by th
   await load.settle();
 });
 
-/** What an administrator writes into the file before the change: the running sidecars have read another one. */
+/** Writes the configuration as an administrator edits it before the change. The running sidecars have not read it. */
 async function zonedFile(cluster: TestCluster): Promise<string> {
   const document = parseDocument(await readFile(cluster.home.config, "utf8"));
   document.set("policy", { zones: 2 });
@@ -45,6 +45,6 @@ async function zonedFile(cluster: TestCluster): Promise<string> {
 
 async function policy(...args: string[]) {
   const { code, stdout, stderr } = await quorate(["policy", ...args, "-o", "json"]);
-  if (stdout === "") throw new Error(`quorate policy ${args.join(" ")} ended with ${code}: ${stderr}`);
+  if (stdout === "") throw new Error(`quorate policy ${args.join(" ")} exited with code ${code}: ${stderr}`);
   return { code, ...policyShape.parse(JSON.parse(stdout)) };
 }

@@ -8,7 +8,7 @@ import { sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 import { skipAllIf } from "./requirements.js";
 
-/** Applications that write all the time, in transactions of several steps, and note each error. */
+/** Clients that continuously run multi-statement transactions and record their errors. */
 class Writers {
   readonly errors: string[] = [];
   written = 0;
@@ -22,7 +22,7 @@ class Writers {
   async goOn(): Promise<void> {
     const wanted = this.written + 50;
     await waitFor(
-      () => `the writers to go on: ${this.errors.join("; ")}`,
+      () => `the writers to make progress: ${this.errors.join("; ")}`,
       HEAL_MS,
       () => this.written >= wanted || this.errors.length > 0,
     );
@@ -47,12 +47,12 @@ class Writers {
   }
 }
 
-describe("the clients of a PgBouncer with quorate pooler", () => {
+describe("clients of a PgBouncer managed by quorate pooler", () => {
   skipAllIf(PGBOUNCER === null, "PgBouncer is not installed");
   const shared = sharedCluster();
   const order = (...args: string[]) => quorate([...args, "-c", shared().home.config, "-o", "json"], HEAL_MS);
 
-  test("see no error when the leader hands over, is restarted, or is stopped with its host", {
+  test("see no error during a switchover, a rolling restart or a shutdown of the leader's host", {
     tags: ["gate"],
   }, async () => {
     const cluster = shared();
@@ -67,7 +67,7 @@ describe("the clients of a PgBouncer with quorate pooler", () => {
     expect((await order("restart", "--all")).code).toBe(0);
     await writers.goOn();
     const { leader } = await cluster.healed();
-    // As systemd does when the host shuts down.
+    // systemd sends SIGHUP when the host shuts down.
     await cluster.stopSidecar(leader, "SIGHUP");
     await writers.goOn();
     cluster.start(leader);
@@ -78,7 +78,7 @@ describe("the clients of a PgBouncer with quorate pooler", () => {
     expect(status.poolers).toEqual([{ name: "app1" }]);
   });
 
-  test("go on after a crash, and only transactions that ran there fail", async () => {
+  test("continue after a leader crash, and only transactions open on that leader fail", async () => {
     const cluster = shared();
     const { leader } = await cluster.healed();
     const bouncer = await Bouncer.start(cluster);
@@ -87,19 +87,19 @@ describe("the clients of a PgBouncer with quorate pooler", () => {
     await busy.query("select 1");
     await idle.query("select 1");
     await cluster.killNode(leader);
-    await waitFor("the agent to hold the clients", HEAL_MS, () => bouncer.hasLogged("clients_paused"));
+    await waitFor("the agent to pause the clients", HEAL_MS, () => bouncer.hasLogged("clients_paused"));
     const { rows } = await idle.query<{ off: string }>("select current_setting('transaction_read_only') as off");
     expect(rows).toEqual([{ off: "off" }]);
     await expect(busy.query("commit")).rejects.toThrow();
     cluster.start(leader);
   });
 
-  test("merely wait if they begin on a frozen leader before the agent knows of it", async () => {
+  test("only wait if they start a query on a frozen leader before the agent detects the failure", async () => {
     const cluster = shared();
     const { leader } = await cluster.healed();
     const bouncer = await Bouncer.start(cluster);
     const clients = [await bouncer.client(), await bouncer.client(), await bouncer.client()];
-    // PgBouncer has a connection to this leader for each of them.
+    // Make PgBouncer open a server connection to this leader for each client.
     for (const text of ["begin", "commit"]) for (const client of clients) await client.query(text);
     const thaw = cluster.freezeNode(leader);
     const answers = await Promise.all(clients.map((client) => client.query("show transaction_read_only"))).finally(
@@ -108,8 +108,8 @@ describe("the clients of a PgBouncer with quorate pooler", () => {
     expect(answers.flatMap(({ rows }) => rows)).toEqual(clients.map(() => ({ transaction_read_only: "off" })));
   });
 
-  // An earlier PgBouncer cannot end a single client: such a transaction waits until TCP gives up.
-  test("go on after the leader's machine freezes, and a transaction there ends soon", async ({ skip }) => {
+  // Before 1.24, PgBouncer cannot disconnect a single client, so such a transaction waits for the TCP timeout.
+  test("continue after the leader's host freezes, and a transaction open on it is terminated", async ({ skip }) => {
     skip(!KILLS_CLIENTS, "requires PgBouncer 1.24");
     const cluster = shared();
     const { leader } = await cluster.healed();
@@ -127,7 +127,7 @@ describe("the clients of a PgBouncer with quorate pooler", () => {
     thaw();
   });
 
-  test("make a switchover refuse while a transaction runs for too long, and --force ends it", async () => {
+  test("block a switchover with a long-running transaction, which --force terminates", async () => {
     const cluster = shared();
     const { leader } = await cluster.healed();
     const bouncer = await Bouncer.start(cluster);
@@ -149,7 +149,7 @@ describe("the clients of a PgBouncer with quorate pooler", () => {
     await expect(slow.query("commit")).rejects.toThrow();
   });
 
-  test("in session mode do not delay a switchover, and status reports a line that stays on a node", async () => {
+  test("in session mode do not delay a switchover, and status reports a database pinned to a node", async () => {
     const cluster = shared();
     const { leader } = await cluster.healed();
     const line = `own = host=127.0.0.1 port=${cluster.node(leader).pgPort}`;
@@ -160,7 +160,7 @@ describe("the clients of a PgBouncer with quorate pooler", () => {
       `[databases]\n${line}\n[users]\npostgres = pool_mode=session\n`,
     );
     await (await bouncer.client()).query("listen news");
-    await waitFor("the agent to report the line", HEAL_MS, () => bouncer.tells('\\"own\\"'));
+    await waitFor("the agent to report the pinned database", HEAL_MS, () => bouncer.tells('\\"own\\"'));
     expect((await order("switchover")).code).toBe(0);
     await (await bouncer.client()).query("create temporary table writable ()");
     const status = await order("status");
@@ -170,7 +170,7 @@ describe("the clients of a PgBouncer with quorate pooler", () => {
     ]);
   });
 
-  test("read on while their follower is restarted, and make that refuse if they take too long", async () => {
+  test("keep reading while their follower restarts, and block the restart with a long transaction", async () => {
     const cluster = shared();
     await cluster.healed();
     const bouncer = await Bouncer.start(cluster, "60s", ["--reads", "reports=postgres"]);
@@ -189,9 +189,9 @@ describe("the clients of a PgBouncer with quorate pooler", () => {
       4,
       { refusal: { code: "too_slow", reason: expect.stringMatching(/app1.*postgres.*127\.0\.0\.1:\d+/) } },
     ]);
-    await waitFor("readers to be back", HEAL_MS, async () => (await nodeOf(other)) === follower);
+    await waitFor("readers to return to the follower", HEAL_MS, async () => (await nodeOf(other)) === follower);
     const restarted = order("restart", follower);
-    await waitFor("new readers to go elsewhere", HEAL_MS, async () => (await nodeOf(other)) !== follower);
+    await waitFor("new readers to be routed to another node", HEAL_MS, async () => (await nodeOf(other)) !== follower);
     expect(await nodeOf(slow)).toBe(follower);
     await slow.query("commit");
     expect((await restarted).code).toBe(0);
@@ -201,7 +201,7 @@ describe("the clients of a PgBouncer with quorate pooler", () => {
   test.each([
     ["killed", "SIGKILL", "60s"],
     ["frozen", "SIGSTOP", "2s"],
-  ] as const)("are let go if the agent is %s while it holds them", async (_, signal, hold) => {
+  ] as const)("are resumed if the agent is %s while they are paused", async (_, signal, hold) => {
     const cluster = shared();
     await cluster.healed();
     const bouncer = await Bouncer.start(cluster, hold);
@@ -209,20 +209,20 @@ describe("the clients of a PgBouncer with quorate pooler", () => {
     await slow.query("begin");
     await slow.query("select 1");
     const switched = order("switchover", "--deadline", "20s");
-    await waitFor("the agent to hold the clients", HEAL_MS, () => bouncer.hasLogged("clients_paused"));
+    await waitFor("the agent to pause the clients", HEAL_MS, () => bouncer.hasLogged("clients_paused"));
     bouncer.agent?.kill(signal);
     await other.query("select 1");
     await slow.query("commit").catch(() => undefined);
     await switched;
   });
 
-  test("are let go after --hold if the agent hears no node any more", async () => {
+  test("are resumed after --hold if the agent cannot reach any node", async () => {
     const cluster = shared();
     await cluster.healed();
     const bouncer = await Bouncer.start(cluster, "1s");
     const client = await bouncer.client();
     const thaws = cluster.plan.nodes.map(({ id }) => cluster.freezeNode(id));
-    await waitFor("the agent to let the clients go", HEAL_MS, () => bouncer.hasLogged("clients_resumed")).finally(
+    await waitFor("the agent to resume the clients", HEAL_MS, () => bouncer.hasLogged("clients_resumed")).finally(
       () => {
         for (const thaw of thaws) thaw();
       },
@@ -240,7 +240,7 @@ describe("the clients of a PgBouncer with quorate pooler", () => {
     await slow.query("begin");
     await slow.query("select 1");
     const switched = order("switchover", "--deadline", "60s");
-    await waitFor("the agent to hold the clients", HEAL_MS, () => bouncer.hasLogged("clients_paused"));
+    await waitFor("the agent to pause the clients", HEAL_MS, () => bouncer.hasLogged("clients_paused"));
     await bouncer.restart();
     expect((await switched).code).toBe(0);
     // A restarted PgBouncer uses its last route until the agent has reconnected to the console.

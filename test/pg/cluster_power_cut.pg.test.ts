@@ -1,5 +1,5 @@
 /** @module-tag gate */
-/** The power cuts of the nemesis are real: they drop what was not synced. */
+/** These tests verify that the power cuts of the nemesis really discard unsynced data. */
 import { execFileSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { onLoopDisks } from "./cluster/power.js";
 import { loadOn, ownCluster } from "./cluster/scenarios.js";
 
 const UNAVAILABLE = await whyNoPowerCuts();
-if (UNAVAILABLE !== null) process.stderr.write(`tests of power cuts are skipped: ${UNAVAILABLE}\n`);
+if (UNAVAILABLE !== null) process.stderr.write(`skipping power cut tests: ${UNAVAILABLE}\n`);
 beforeEach(({ skip }) => skip(UNAVAILABLE !== null, UNAVAILABLE ?? ""));
 
 test("a power cut keeps a synced file and drops an unsynced one", async () => {

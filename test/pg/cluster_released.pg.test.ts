@@ -8,19 +8,19 @@ import { loadOn, ownCluster } from "./cluster/scenarios.js";
 import { mayMountDisks, SmallDisk } from "./cluster/small_disk.js";
 import { waitFor } from "./cluster/waiting.js";
 
-/* One node of each released version and one of this version, in troubles that only the last one knows how to bear. */
+/** Runs released versions next to the current one, under faults that only the current version tolerates. */
 
 const known = await hasReleased();
 const program = releasedPrograms(known);
 
 const DISK_MB = 400;
-/** Less than two WAL segments, and enough to go on for a while. */
+/** Less than two WAL segments, but enough to keep running for a while. */
 const LEFT_MB = 24;
 const PART = 0.1;
-/** For one cause. */
+/** The most terms that a single failure may use. */
 const TERMS_MAX = 3;
 
-/** No sidecar runs yet. */
+/** Creates a mixed-version cluster without starting it. */
 async function mixed(context: TestContext, made?: TestCluster) {
   const cluster = await ownCluster(context, made);
   const [first = "", second = "", today = ""] = cluster.ids;
@@ -29,7 +29,7 @@ async function mixed(context: TestContext, made?: TestCluster) {
   return { cluster, first, second, today };
 }
 
-/** @returns the term that it leads. */
+/** Makes `id` the leader and returns its term. */
 async function handTo(cluster: TestCluster, id: string): Promise<number> {
   const { leader } = await cluster.healed();
   if (leader !== id)
@@ -39,9 +39,9 @@ async function handTo(cluster: TestCluster, id: string): Promise<number> {
   return status.term ?? 0;
 }
 
-test("a stranger called constructor ends an old sidecar, and the new one leads on", async (context) => {
+test("an unknown node named constructor crashes an old sidecar, and the current version stays leader", async (context) => {
   context.skip(!known, "the git history lacks the released commits (git fetch --unshallow)");
-  // A busy machine silences a sidecar for longer than the default. That would be a failover.
+  // On a busy machine a sidecar can be unresponsive for longer than the default timeout, which would cause a failover.
   const { cluster, second, today } = await mixed(context, await TestCluster.create(3, { detect: "10s" }));
   cluster.startAll();
   const term = await handTo(cluster, today);
@@ -50,7 +50,7 @@ test("a stranger called constructor ends an old sidecar, and the new one leads o
   const { plan } = cluster;
   const stranger = await cluster.grow("constructor");
   cluster.start(stranger);
-  await waitFor(`the sidecar of ${second} to end`, HEAL_MS, () => !cluster.sidecarRuns(second));
+  await waitFor(`the sidecar of ${second} to exit`, HEAL_MS, () => !cluster.sidecarRuns(second));
   await load.goesOn();
   await cluster.killNode(stranger);
   cluster.plan = plan;
@@ -60,9 +60,12 @@ test("a stranger called constructor ends an old sidecar, and the new one leads o
   expect(cluster.postgresOf(today)[0]?.pid).toBe(postmaster?.pid);
 });
 
-/* An old node does not say how much room it has, so a full leader hands over to none. Beside two, its Postgres would have to fail first. */
+/**
+ * Old versions do not report free disk space, so a leader with a full disk never switches over to them. With two old
+ * followers, its PostgreSQL would have to fail first.
+ */
 test.for(RELEASED)(
-  "beside a node of %s, a new leader with a full disk makes way, and does not come back when the next one fails",
+  "next to a %s node, a current leader with a full disk steps down and is not elected again",
   async (version, context) => {
     context.skip(!known, "the git history lacks the released commits (git fetch --unshallow)");
     context.skip(!mayMountDisks(), "cannot mount file systems");
@@ -72,7 +75,7 @@ test.for(RELEASED)(
     const { cluster, first, second, today } = await mixed(context, made);
     cluster.programs.set(first, program(version));
     cluster.programs.delete(second);
-    // Hooks run last to first: the mount has to go before the folder does.
+    // Hooks run in reverse order, so this unmounts before the directory is removed.
     onTestFinished(async () => {
       await cluster.killNode(today);
       disk.unmount();
@@ -93,7 +96,7 @@ test.for(RELEASED)(
   },
 );
 
-test("names are gone, and an old leader dies: the new node follows the other old one", async (context) => {
+test("an old leader dies during a DNS outage, and the current version follows the other old node", async (context) => {
   context.skip(!known, "the git history lacks the released commits (git fetch --unshallow)");
   context.skip(!(await mayMount()), "cannot create a mount namespace");
   const { cluster, first, second } = await mixed(context);
@@ -104,7 +107,7 @@ test("names are gone, and an old leader dies: the new node follows the other old
   const load = await loadOn(cluster);
   await names.goAway();
   await cluster.killNode(first);
-  // The old node finds no leader but itself.
+  // The old node cannot resolve any other node, so it must become the leader itself.
   expect(await cluster.untilLedAfter(term)).toBe(second);
   await load.goesOn();
   await names.comeBack();
@@ -112,12 +115,12 @@ test("names are gone, and an old leader dies: the new node follows the other old
   await load.settle();
 });
 
-test("the new node has a tenth of a core, and the Postgres of an old leader dies: three terms at most", async (context) => {
+test("fails over from an old leader within three terms while the current node has 10% of a CPU", async (context) => {
   context.skip(!known, "the git history lacks the released commits (git fetch --unshallow)");
   context.skip(!canRation(), "cannot limit CPU time with cgroups");
   const { cluster, first, today } = await mixed(context);
   const part = new PartOfACore(today, PART);
-  // Hooks run last to first: the processes move out before they end.
+  // Hooks run in reverse order, so the processes leave the cgroup before they are killed.
   onTestFinished(() => part.giveBack());
   cluster.startAll();
   const term = await handTo(cluster, first);

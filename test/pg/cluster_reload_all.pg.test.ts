@@ -11,18 +11,18 @@ const WITHIN_MS = 240_000;
 
 const shared = sharedCluster({ detect: "4s" });
 
-/** The command's own file is a copy: an administrator's machine has one that is right. */
+/** Runs the command with a separate configuration file, like the valid copy on an administrator's machine. */
 async function reloadAll(cluster: TestCluster, file: string): Promise<{ code: number | null; json: ReloadAllJson }> {
   const { code, stdout, stderr } = await quorate(["reload", "--all", "-c", file, "-o", "json"], WITHIN_MS);
   expect(stdout, `${stderr}\n${cluster.story()}`).toContain("quorate.reload_all/1");
   return { code, json: reloadAllShape.parse(JSON.parse(stdout)) };
 }
 
-test("all sidecars read their files again under load: no term, no error, no Postgres less; a mistake changes nothing", async () => {
+test("reload --all causes no election, client error or restart, and an invalid file changes nothing", async () => {
   const cluster = shared();
   const { leader, term } = await cluster.healed();
   const load = await loadOn(cluster);
-  // At the start clients look for the leader, and the followers refuse them. Do not count that.
+  // Initially the clients search for the leader and the followers refuse them. Do not count those errors.
   await load.goesOn();
   const troubles = () => load.ledger.get("refused").length + load.ledger.get("unknown").length;
   const [troubled, before] = [troubles(), postmasters(cluster)];

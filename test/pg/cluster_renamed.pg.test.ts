@@ -5,12 +5,12 @@ import { configText } from "../../src/local_cluster/plan.js";
 import { TestCluster } from "./cluster/cluster.js";
 import { ownCluster } from "./cluster/scenarios.js";
 
-/** The folder of each node has the names of the cluster and of the node, as the default `data_dir` has. */
+/** Creates a cluster whose data directories contain the cluster and node names, like the default `data_dir`. */
 async function namedFolders(context: Parameters<typeof ownCluster>[0]): Promise<TestCluster> {
   const cluster = await ownCluster(context, await TestCluster.create());
   cluster.plan = { ...cluster.plan, cluster: basename(cluster.home.dir) };
   await writeFile(cluster.home.config, configText(cluster.plan));
-  // As the sidecar makes it below /var/lib.
+  // The mode that the sidecar uses under /var/lib.
   await chmod(cluster.home.dir, 0o755);
   return cluster;
 }
@@ -21,7 +21,7 @@ const foundNothing = (cluster: TestCluster, names: RegExp) =>
     return nodes.length === 3 && nodes.every(({ reachable, why_not }) => reachable && names.test(why_not ?? ""));
   });
 
-test("a cluster or its nodes get other names in the file: nothing empty is founded, and the old names bring the data back", async (context) => {
+test("renaming the cluster or its nodes bootstraps no empty cluster, and the old names restore the data", async (context) => {
   const cluster = await namedFolders(context);
   cluster.startAll();
   const { leader } = await cluster.healed();
@@ -35,7 +35,7 @@ test("a cluster or its nodes get other names in the file: nothing empty is found
   await writeFile(file, configText({ ...plan, cluster: basename(renamed) }));
   for (const id of cluster.ids) cluster.configs.set(id, file);
   cluster.plan = { ...plan, cluster: basename(renamed) };
-  // One record is of one cluster.
+  // A recording covers only one cluster, so move the existing ones out of the way.
   for (const id of cluster.ids) await rename(cluster.record(id), `${cluster.record(id)}.kept`);
   cluster.startAll();
   await foundNothing(cluster, new RegExp(`cluster: ${plan.cluster}(?![\\w-])`));

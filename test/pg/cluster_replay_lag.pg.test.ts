@@ -4,11 +4,11 @@ import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
-/** Some 60 segments of small records. */
+/** About 60 segments of small records. */
 const BACKLOG = "insert into backlog select generate_series(1, 500000)";
 const HAS_WALRECEIVER = "select exists (select from pg_stat_wal_receiver where status = 'streaming')";
 
-describe("a standby that is behind in replay votes and counts toward the quorum", () => {
+describe("a standby with replay lag votes and counts toward the quorum", () => {
   const shared = sharedCluster({ walSegment: "1MB" });
 
   test("commits continue while its replay is stopped, and its walreceiver takes over later", {
@@ -24,7 +24,7 @@ describe("a standby that is behind in replay votes and counts toward the quorum"
 
     process.kill(startup, "SIGCONT");
     await waitFor(
-      "its walreceiver",
+      "the walreceiver to stream",
       HEAL_MS,
       async () => (await cluster.askPostgres(lagging, HAS_WALRECEIVER)) === "true",
     );
@@ -34,13 +34,13 @@ describe("a standby that is behind in replay votes and counts toward the quorum"
     await load.settle();
   });
 
-  test("what it acknowledged survives its own crash and the loss of the new leader", async ({ expect }) => {
+  test("commits that it acknowledged survive its own crash and the loss of the new leader", async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const { victim, current, lagging } = await failOverWithLag(cluster);
     await cluster.untilLed([victim]);
     await load.goesOn();
-    // The commits of this term are now only in what the interim receiver wrote.
+    // On the lagging node, the commits of this term exist only in WAL that the interim receiver wrote.
     await cluster.killNodes([current, lagging]);
     cluster.start(lagging);
     cluster.start(victim);
@@ -51,10 +51,13 @@ describe("a standby that is behind in replay votes and counts toward the quorum"
   });
 });
 
-/** Kills the leader while one standby has a backlog. That standby's replay is stopped again as soon as it has voted. */
+/**
+ * Kills the leader while one standby has a replay backlog. Suspends that standby's replay again as soon as it has
+ * voted.
+ */
 async function failOverWithLag(cluster: TestCluster) {
   const { leader: victim } = await cluster.healed();
-  // By name alone the lagging node would be elected.
+  // With a tie-break by name alone, the lagging node would be elected.
   const [lagging = "", current = ""] = [...cluster.others(victim)].sort();
   await cluster.askPostgres(victim, "create table if not exists backlog(n int primary key)");
   await cluster.askPostgres(victim, "truncate backlog");
@@ -70,13 +73,13 @@ async function failOverWithLag(cluster: TestCluster) {
   const has = async (id: string, lsn: string) =>
     (await cluster.askPostgres(id, `select ${lsn}() >= '${end}'`)) === "true";
   await waitFor("the backlog to arrive", HEAL_MS, () => has(lagging, "pg_last_wal_receive_lsn"));
-  await waitFor("the other standby to replay it", HEAL_MS, () => has(current, "pg_last_wal_replay_lsn"));
+  await waitFor("the other standby to replay the backlog", HEAL_MS, () => has(current, "pg_last_wal_replay_lsn"));
   const [promises, votes] = ["promised", "recruited"].map((mark) => cluster.marks(lagging, mark).length);
   await cluster.killNode(victim);
   await waitFor("the election", HEAL_MS, () => cluster.marks(lagging, "promised").length > (promises ?? 0));
   const hasVoted = () =>
     cluster.marks(lagging, "recruited").some(({ data }, i) => i >= (votes ?? 0) && "replay_lsn" in data);
-  // The signal may find the process with a lock that every query needs.
+  // SIGSTOP may suspend the startup process while it holds a lock that every query needs.
   const answers = () => Promise.race([has(lagging, "pg_last_wal_replay_lsn").then(() => true), sleep(500, false)]);
   const replayALittle = async () => {
     process.kill(startup, "SIGCONT");

@@ -21,12 +21,12 @@ async function founded(context: TestContext) {
   return { cluster, names, leader, term };
 }
 
-/** The address to which Postgres of this follower connects. */
+/** Returns the IP address in the follower's primary_conninfo. */
 async function upstreamOf(cluster: TestCluster, id: string): Promise<string | null> {
   return settingOf((await cluster.askPostgres(id, "show primary_conninfo")) ?? "", "hostaddr");
 }
 
-test("the name server is away, and the leader's Postgres dies: another node takes writes", async (context) => {
+test("fails over during a DNS outage", async (context) => {
   const { cluster, names, leader } = await founded(context);
   const load = await loadOn(cluster);
   const unblockLookups = await names.blockLookups();
@@ -36,13 +36,13 @@ test("the name server is away, and the leader's Postgres dies: another node take
   const failover = cluster.untilLed([leader]).then(() => load.goesOn());
   await within("a failover without a DNS lookup", FAILOVER_MS, failover);
   unblockLookups();
-  // The old leader finds the new one too.
+  // The old leader also finds the new leader without DNS.
   await cluster.healed();
   await names.comeBack();
   await load.settle();
 });
 
-test("connections between sidecars end while names are away, and are made again", async (context) => {
+test("sidecars reconnect to each other during a DNS outage", async (context) => {
   const { cluster, names, leader, term } = await founded(context);
   const [follower = ""] = cluster.others(leader);
   await names.goAway();
@@ -50,12 +50,12 @@ test("connections between sidecars end while names are away, and are made again"
   const before = ended();
   const frozen = cluster.sidecarOf(follower);
   sendSignal(frozen, "SIGSTOP");
-  await waitFor("its connections to be given up", HEAL_MS, () => ended() >= before + 2);
+  await waitFor("the connections to the frozen sidecar to time out", HEAL_MS, () => ended() >= before + 2);
   sendSignal(frozen, "SIGCONT");
   expect(await cluster.healed()).toMatchObject({ leader, term });
 });
 
-test("a leader comes back under another address, and its followers stream from there", async (context) => {
+test("followers stream from the new address of a leader whose DNS record changes", async (context) => {
   const { cluster, names, leader, term } = await founded(context);
   const [follower = ""] = cluster.others(leader);
   const load = await loadOn(cluster);

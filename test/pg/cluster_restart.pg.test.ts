@@ -5,27 +5,26 @@ import { order } from "./cluster/cohort_order.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
-describe("a sidecar is started again, and its Postgres has gone on", () => {
-  // A killed sidecar cannot ask for a longer lease first. So it must be back within its lease, on a busy machine too.
+describe("a sidecar restarts while PostgreSQL keeps running", () => {
+  // A killed sidecar cannot request a lease extension, so it must restart within its lease, even on a busy machine.
   const shared = sharedCluster({ detect: "10s" });
 
-  test("all three, one after the other, by SIGTERM and under load: no term, no error, no Postgres less", {
+  test("a rolling restart with SIGTERM under load causes no election, client error or PostgreSQL restart", {
     tags: ["gate"],
   }, async () => {
     const cluster = shared();
     const { leader, term } = await cluster.healed();
     const load = await loadOn(cluster);
     const before = postmasters(cluster);
-    // At the start clients look for the leader, and the followers refuse them. Do not count that.
+    // Initially the clients search for the leader and the followers refuse them. Do not count those errors.
     const troubles = () => load.ledger.get("refused").length + load.ledger.get("unknown").length;
     const troubled = troubles();
     for (const id of [...cluster.others(leader), leader]) {
       expect(await cluster.stopSidecar(id)).toBe("exit code 0");
       expect(postmasters(cluster)).toEqual(before);
-      // After a silence that would else cause a suspicion, the followers still name the leader, and say why it is
-      // silent.
+      // Even after the failure detection timeout, the followers still report this leader and why it is unresponsive.
       if (id === leader)
-        await cluster.untilStatus("the leader's sidecar to be missed", ({ leader: named, nodes }) => {
+        await cluster.untilStatus("the leader's sidecar to be reported as unresponsive", ({ leader: named, nodes }) => {
           const node = nodes.find((n) => n.id === id);
           return named === id && (node?.seen_age_ms ?? 0) > 11_000 && node?.why_not != null;
         });
@@ -41,7 +40,7 @@ describe("a sidecar is started again, and its Postgres has gone on", () => {
     for (const id of cluster.ids) expect(cluster.marks(id, "adopted").length, id).toBe(1);
   });
 
-  test("killed on each role, and after the rules have changed: started again at once it goes on, in the same term", async () => {
+  test("reattaches in the same term after a kill in either role, also after a ruleset change", async () => {
     const cluster = shared();
     const { leader, term } = await cluster.healed();
     const load = await loadOn(cluster);
@@ -53,14 +52,15 @@ describe("a sidecar is started again, and its Postgres has gone on", () => {
       const adopted = cluster.marks(id, "adopted").length;
       await end();
       cluster.start(id);
-      await waitFor(`${id} to go on`, HEAL_MS, () => cluster.marks(id, "adopted").length > adopted);
+      await waitFor(`${id} to reattach`, HEAL_MS, () => cluster.marks(id, "adopted").length > adopted);
       const after = await cluster.healed();
       expect([after.leader, after.term]).toEqual([leader, term]);
       expect(postmasters(cluster)).toEqual(before);
       await load.goesOn();
     };
     for (const id of [follower, leader]) await goesOn(id, () => cluster.killSidecar(id));
-    // The rulesets in the log do not tell whether the leader has left the old rules. Its restart record does.
+    // The rulesets in the WAL do not show whether the leader has stopped enforcing the old one. Its restart record
+    // does.
     expect(await order(cluster, "remove", other)).toMatchObject({ code: 0, ok: true });
     await goesOn(leader, () => cluster.stopSidecar(leader));
     expect(await order(cluster, "join", other)).toMatchObject({ code: 0, ok: true });
@@ -71,29 +71,37 @@ describe("a sidecar is started again, and its Postgres has gone on", () => {
   });
 });
 
-describe("a sidecar that is gone for too long", () => {
+describe("a sidecar is down for too long", () => {
   const shared = sharedCluster();
 
-  test("killed or frozen, and not started again: its fuse stops Postgres, and the others elect", async () => {
+  test("the watchdog of a killed or frozen sidecar fences PostgreSQL, and the other nodes elect a leader", async () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const killed = await cluster.leader();
     await cluster.killSidecar(killed);
-    await waitFor("the fuse of the killed sidecar to fire", HEAL_MS, () => cluster.postgresOf(killed).length === 0);
+    await waitFor(
+      "the watchdog of the killed sidecar to fence PostgreSQL",
+      HEAL_MS,
+      () => cluster.postgresOf(killed).length === 0,
+    );
     await cluster.untilLed([killed]);
     cluster.start(killed);
     const { leader: frozen } = await cluster.healed();
     const before = postmasters(cluster)[frozen];
     const sidecar = cluster.sidecarOf(frozen);
     sendSignal(sidecar, "SIGSTOP");
-    await waitFor("the fuse of the frozen sidecar to fire", HEAL_MS, () => cluster.postgresOf(frozen).length === 0);
+    await waitFor(
+      "the watchdog of the frozen sidecar to fence PostgreSQL",
+      HEAL_MS,
+      () => cluster.postgresOf(frozen).length === 0,
+    );
     await cluster.untilLed([frozen]);
     sendSignal(sidecar, "SIGCONT");
     await load.settle();
     expect(postmasters(cluster)[frozen]).not.toBe(before);
   });
 
-  test("its Postgres was ended meanwhile, and its leader: it starts safely, and the others elect", async () => {
+  test("does not reattach if its PostgreSQL died and another leader was elected in the meantime", async () => {
     const cluster = shared();
     const { leader } = await cluster.healed();
     const load = await loadOn(cluster);
@@ -108,7 +116,7 @@ describe("a sidecar that is gone for too long", () => {
   });
 });
 
-/** The process id of each node's postmaster. */
+/** Returns the postmaster PID of each node. */
 function postmasters(cluster: TestCluster): Record<string, number | undefined> {
   return Object.fromEntries(cluster.ids.map((id) => [id, cluster.postgresOf(id)[0]?.pid]));
 }

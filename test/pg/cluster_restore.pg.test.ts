@@ -11,7 +11,7 @@ import { askRestored, backUp, recommendedCommand } from "./cluster/restored.js";
 import { ownCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
-test("a backlog, a switchover and a failover: a restore with the defaults has the newest row", async (context) => {
+test("a default restore has the newest row after an archive backlog, a switchover and a failover", async (context) => {
   const cluster = await ownCluster(context);
   const user = await chooseOsUser({});
   const archive = join(cluster.home.dir, "archive");
@@ -29,20 +29,20 @@ test("a backlog, a switchover and a failover: a restore with the defaults has th
   const { pgPort, dataDir } = cluster.node(first);
   await backUp({ host: "127.0.0.1", port: pgPort }, join(dataDir, "pgdata"), backup);
 
-  // The archive takes nothing, the leader says so, and hands over with a backlog.
+  // Archiving fails, the leader reports that, and it switches over with a backlog.
   await writeFile(shut, "");
   const waiting: string[] = [];
   for (let n = 2; n <= 5; n++) {
     await write(cluster, first, `insert into rows_written values (${n})`);
     waiting.push((await cluster.askPostgres(first, "select pg_walfile_name(pg_switch_wal())")) ?? "");
   }
-  await waitFor("status to tell of it", HEAL_MS, async () => {
+  await waitFor("status to report the archive failure", HEAL_MS, async () => {
     const { stdout } = await quorate(["status", "-c", cluster.home.config, "-o", "json"]);
     return stdout.includes("archive_fails") && stdout.includes("the archive is shut");
   });
   expect((await quorate(["switchover", "-c", cluster.home.config])).code).toBe(0);
   const second = await cluster.untilLed([first]);
-  // A standby removes what it takes for archived at its next restartpoints.
+  // At its next restartpoints, a standby removes the WAL that it considers archived.
   for (const id of [second, ...cluster.others(second)]) await write(cluster, id, "checkpoint");
   await rm(shut);
   await archived(cluster, archive, waiting);
@@ -74,11 +74,11 @@ async function archived(cluster: TestCluster, archive: string, files: readonly s
   );
 }
 
-/** Waits for the node, whose door opens a moment after it is established or follows. */
+/** Runs `sql` with retries, because a node accepts clients only shortly after it becomes leader or follower. */
 async function write(cluster: TestCluster, id: string, sql: string): Promise<void> {
   let refused = "";
   await waitFor(
-    () => `${id} to take "${sql}": ${refused}`,
+    () => `${id} to accept "${sql}": ${refused}`,
     HEAL_MS,
     () =>
       cluster.askPostgres(id, sql).then(

@@ -25,7 +25,7 @@ async function historiesOf(cluster: TestCluster, id: string): Promise<string[]> 
 
 const CHECKPOINTED = "select timeline_id from pg_control_checkpoint()";
 
-/** Waits until the leader has checkpointed in its term: else pg_rewind could not rewind it later. */
+/** Waits until the leader has completed a checkpoint in its term. Otherwise pg_rewind could not rewind it later. */
 async function untilCheckpointed(cluster: TestCluster): Promise<void> {
   const { leader, term } = await cluster.healed();
   await waitFor(`${leader} to checkpoint`, HEAL_MS, async () => {
@@ -35,12 +35,14 @@ async function untilCheckpointed(cluster: TestCluster): Promise<void> {
 
 const CAN_REWIND = await canRewind();
 
-describe("a leader that diverged comes back where its data is rewound", () => {
+describe("a diverged former leader rejoins with pg_rewind", () => {
   skipAllIf(!CAN_REWIND, "this PostgreSQL has no pg_rewind");
-  // Without PostgreSQL no cluster could start.
+  // Do not start a cluster if the tests are skipped.
   const shared = CAN_REWIND ? sharedCluster() : () => expect.unreachable();
 
-  test("in place: it streams, votes again, and has what the others have", { tags: ["gate"] }, async () => {
+  test("is rewound in place, then streams, votes and has the same data as the other nodes", {
+    tags: ["gate"],
+  }, async () => {
     const cluster = shared();
     await untilCheckpointed(cluster);
     const load = await loadOn(cluster);
@@ -49,18 +51,18 @@ describe("a leader that diverged comes back where its data is rewound", () => {
     await cluster.healed();
     expect(cluster.marks(victim, "rewinding").map(({ text }) => text)).toHaveLength(1);
     expect(cluster.marks(victim, "rewound")).toHaveLength(1);
-    expect(cluster.marks(victim, "swapped").length, "clones, the first one aside").toBeLessThanOrEqual(1);
+    expect(cluster.marks(victim, "swapped").length, "clones, including the initial one").toBeLessThanOrEqual(1);
     const votes = cluster.marks(victim, "caught_up_from_the_past");
     expect(votes).toHaveLength(1);
     expect(existsSync(rewindMarkerPath(join(cluster.node(victim).dataDir, "pgdata")))).toBe(false);
-    // A leader needs the history files of all timelines up to its own, since followers ask for them:
+    // A leader needs the history files of all timelines up to its own, because followers request them:
     // docs/development/postgres.md#trap-10
     const { leader } = await cluster.healed();
     expect(await historiesOf(cluster, victim)).toEqual(expect.arrayContaining(await historiesOf(cluster, leader)));
     await load.settle();
   });
 
-  test("or dies during the rewind: Postgres never starts on the remains, and a clone takes their place", async () => {
+  test("is recloned after a kill during the rewind, and never starts on the partly rewound data", async () => {
     const cluster = shared();
     await untilCheckpointed(cluster);
     const load = await loadOn(cluster);
@@ -68,7 +70,7 @@ describe("a leader that diverged comes back where its data is rewound", () => {
     const marker = rewindMarkerPath(join(cluster.node(victim).dataDir, "pgdata"));
     cluster.start(victim);
     const met = await freezeAt({ sidecar: cluster.sidecarOf(victim), path: marker, text: "", deadlineMs: HEAL_MS });
-    expect(met, "the rewind had begun").toBe(true);
+    expect(met, "the rewind had started").toBe(true);
     await cluster.killNode(victim);
     expect(existsSync(marker)).toBe(true);
     const clones = cluster.marks(victim, "cloning").length;

@@ -1,4 +1,4 @@
-/** Administrators change the roles, passwords and the database that the sidecars stand on. */
+/** Tests changes by administrators to the roles, passwords and database that the sidecars depend on. */
 import { afterAll, describe, expect, test } from "vitest";
 import { connect, hangUp } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
@@ -11,7 +11,7 @@ const VARIABLE = "QUORATE_REPLICATION_PASSWORD";
 const MANY_RESTARTS_MS = 400_000;
 const END_STREAMS = "select count(pg_terminate_backend(pid)) from pg_stat_replication";
 
-describe("what the sidecars stand on inside the database", () => {
+describe("roles and databases that the sidecars depend on", () => {
   const shared = sharedCluster();
   afterAll(() => {
     delete process.env[VARIABLE];
@@ -27,7 +27,7 @@ describe("what the sidecars stand on inside the database", () => {
     }
   }
 
-  /** The leader dies for good, another one leads, and the old one comes back. */
+  /** Kills the leader, waits for a new leader, and restarts the old one. */
   async function failOver(cluster: TestCluster, leader: string): Promise<string> {
     await cluster.killNode(leader);
     const next = await cluster.untilLed([leader]);
@@ -35,7 +35,7 @@ describe("what the sidecars stand on inside the database", () => {
     return next;
   }
 
-  test("the followers' role is spoilt by SQL: they stream again, and the next leader is found", async () => {
+  test("repairs a replication role that was broken by SQL, so that streaming and failover work", async () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const leader = await cluster.leader();
@@ -52,7 +52,7 @@ describe("what the sidecars stand on inside the database", () => {
     await cluster.healed();
   });
 
-  test("the superuser may not log in any more: the next leader is found, and a new sidecar gets in", async () => {
+  test("failover and sidecar restarts work when the superuser can no longer log in", async () => {
     const cluster = shared();
     const leader = await cluster.leader();
     await as(cluster, leader, "postgres", ["create role boss superuser login"]);
@@ -76,7 +76,7 @@ describe("what the sidecars stand on inside the database", () => {
   });
 
   test(
-    "the replication password is rotated node by node, in either order; an outdated file does not put it back",
+    "rotates the replication password node by node in either order; an outdated file does not revert it",
     async () => {
       const cluster = shared();
       const load = await loadOn(cluster);
@@ -97,10 +97,10 @@ describe("what the sidecars stand on inside the database", () => {
         // In the second round one node keeps its old configuration.
         for (const id of order) if (!leaderFirst || id !== outdated) await restart(id);
         leader = await cluster.leader();
-        // On a busy machine a restart takes so long that another node leads. A leader applies its own configuration alone.
+        // On a busy machine a slow restart can cause a failover, and a leader applies only its own configuration.
         if (leaderFirst && leader === outdated) await restart(outdated);
         leader = await cluster.leader();
-        await waitFor(`the followers to log in by the ${password} password`, HEAL_MS, () =>
+        await waitFor(`replication to accept the password ${password}`, HEAL_MS, () =>
           replicationLogsIn(cluster.node(leader).pgPort, password),
         );
         await as(cluster, leader, "postgres", [END_STREAMS]);
@@ -114,11 +114,11 @@ describe("what the sidecars stand on inside the database", () => {
     MANY_RESTARTS_MS,
   );
 
-  test("database postgres is dropped: its leader makes it again, with the rules", async () => {
+  test("recreates a dropped postgres database together with the ruleset", async () => {
     const cluster = shared();
     const leader = await cluster.leader();
     await as(cluster, leader, "postgres", ["drop database postgres with (force)"], "template1");
-    await waitFor("the rules to be back on every node", HEAL_MS, async () => {
+    await waitFor("the ruleset to be restored on every node", HEAL_MS, async () => {
       const ask = (id: string) =>
         cluster.askPostgres(id, "select count(*) from quorate.current_ruleset").catch(() => null);
       return (await Promise.all(cluster.ids.map(ask))).every((count) => count === "1");

@@ -11,28 +11,29 @@ import { mayMountDisks, SmallDisk } from "./cluster/small_disk.js";
 import { waitFor } from "./cluster/waiting.js";
 
 const DISK_MB = 400;
-/** Less than two WAL segments, and enough to go on for a while. */
+/** Less than two WAL segments, but enough to keep running for a while. */
 const LEFT_MB = 24;
 
-test("the disk of the leader alone is full: it hands over, writes go on, and it comes back once there is room", async (context) => {
+test("a leader with a full disk switches over, and rejoins once disk space is available", async (context) => {
   context.skip(!mayMountDisks(), "cannot mount file systems");
   const made = await TestCluster.create();
   const [id = ""] = made.ids;
   const { dataDir } = made.node(id);
   const disk = new SmallDisk(dataDir, DISK_MB);
   const cluster = await ownCluster(context, made);
-  // Hooks run last to first: the mount has to go before the folder does.
+  // Hooks run in reverse order, so this unmounts before the directory is removed.
   onTestFinished(async () => {
     await cluster.killNode(id);
     disk.unmount();
   });
   cluster.startAll();
   const first = await cluster.healed();
-  if (first.leader !== id) throw new Error(`${first.leader} founded the cluster, not ${id}`);
+  if (first.leader !== id)
+    throw new Error(`expected ${id} to be the bootstrap node, but the leader is ${first.leader}`);
   const load = await loadOn(cluster);
 
   disk.shrink(LEFT_MB);
-  const status = await cluster.untilStatus("the full disk to be told of", ({ nodes }) =>
+  const status = await cluster.untilStatus("the full disk to be reported", ({ nodes }) =>
     JSON.stringify(nodes.find((node) => node.id === id)).includes("disk_full"),
   );
   expect(JSON.stringify(status)).toContain('"lacks_room":true');
@@ -46,11 +47,11 @@ test("the disk of the leader alone is full: it hands over, writes go on, and it 
   await load.settle();
 });
 
-test("a witness whose disk is full, and that is killed then, has every row that it has acknowledged", async (context) => {
+test("a witness that is killed with a full disk keeps every row that it acknowledged", async (context) => {
   context.skip(!mayMountDisks(), "cannot mount file systems");
   const made = await TestCluster.create(3, {}, lastIsWitness);
   const witness = "n3";
-  // With less than 1 GB of room it is not healthy.
+  // A witness with less than 1 GB of free space is not healthy.
   const disk = new SmallDisk(made.node(witness).dataDir, 4 * DISK_MB);
   const cluster = await ownCluster(context, made);
   onTestFinished(async () => {
@@ -65,7 +66,7 @@ test("a witness whose disk is full, and that is killed then, has every row that 
   await load.goesOn();
 
   disk.shrink(0);
-  // It has one segment in store.
+  // The witness has one preallocated segment.
   for (let i = 0; i < 2; i++)
     await cluster.askPostgres(leader, "select pg_switch_wal(), pg_create_restore_point('more')");
   await cluster.untilStatus("the disk of the witness to be full", ({ nodes }) =>
@@ -83,7 +84,7 @@ test("a witness whose disk is full, and that is killed then, has every row that 
   await load.settle();
 });
 
-test("the state file is written on a disk without any room", async ({ skip }) => {
+test("writes the state file on a completely full disk", async ({ skip }) => {
   skip(!mayMountDisks(), "cannot mount file systems");
   const path = await realpath(await mkdtemp(join(tmpdir(), "quorate-room-")));
   onTestFinished(() => rm(path, { recursive: true }));
@@ -94,7 +95,7 @@ test("the state file is written on a disk without any room", async ({ skip }) =>
   const [config, node] = [{ cluster: "shop" }, { id: "n1" }] as unknown as Parameters<typeof openState>;
   const { durable, persist } = await openState(config, node, path, reserve);
   const written = () => new Promise<Error | null>((done) => persist(durable, done));
-  // Whoever fills the disk takes what is left of each slice, too.
+  // The process that fills the disk also consumes the remainder of each released part of the reserve.
   for (let i = 0; i < 10; i++) {
     disk.shrink(0);
     expect(disk.freeMb).toBe(0);

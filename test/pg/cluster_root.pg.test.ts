@@ -10,11 +10,11 @@ import { waitFor } from "./cluster/waiting.js";
 
 const SECRET = "# only root may read this\n";
 
-/** A process of root that must live: `fuse.json` names processes that a new sidecar ends. */
+/** Starts a root process that must survive. A new sidecar kills the processes listed in `fuse.json`. */
 function rootsProcess(): ChildProcess & { readonly pid: number } {
   const child = spawn("sleep", ["600"], { stdio: "ignore" });
   onTestFinished(() => void child.kill("SIGKILL"));
-  if (child.pid === undefined) throw new Error("sleep could not be started");
+  if (child.pid === undefined) throw new Error("could not start sleep");
   return child as ChildProcess & { readonly pid: number };
 }
 
@@ -28,7 +28,7 @@ function groupsOf(pid: number): readonly number[] {
   return line.trim().split(" ").map(Number).sort();
 }
 
-test("a sidecar that root starts becomes Postgres' user, who gains nothing by links in the directories of the node", async (context) => {
+test("a sidecar started as root switches to the PostgreSQL user, who gains no privileges through symlinks", async (context) => {
   context.skip(process.geteuid?.() !== 0, "requires root");
   const cluster = await ownCluster(context);
   cluster.startAll();
@@ -54,7 +54,7 @@ test("a sidecar that root starts becomes Postgres' user, who gains nothing by li
     await lchown(place, uid, gid);
   }
   cluster.start(id);
-  await waitFor("the sidecar to find that Postgres cannot start", HEAL_MS, () =>
+  await waitFor("the sidecar to report that PostgreSQL cannot start", HEAL_MS, () =>
     cluster.log(id).some(({ text }) => text.includes("EACCES")),
   );
   await cluster.stopSidecar(id, "SIGINT");

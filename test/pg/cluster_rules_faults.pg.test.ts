@@ -7,12 +7,12 @@ import { namesOf, writePolicy, zonesOf } from "./cluster/labelled.js";
 import { loadOn, ownCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
-/** What a leader logs while it changes the rules, in this order. */
+/** The events that a leader logs during a ruleset change, in order. */
 const PHASES = ["change_asked", "change_joint", "change_proposed", "change_marked", "change_done"];
-/** A hang of the sidecar that its fuse and its lease survive. */
+/** A sidecar hang short enough that neither the fencing watchdog nor the lease expires. */
 const FROZEN_MS = 300;
 
-test("the leader is killed in each phase of a change to zones: its successor finishes it, or it never happened", async (context) => {
+test("a policy change is either completed or has no effect if the leader is killed in any phase", async (context) => {
   const cluster = await ownCluster(context, await TestCluster.create(4));
   await writePolicy(cluster, "majority", zonesOf("aabb"));
   cluster.startAll();
@@ -42,7 +42,7 @@ const POLICIES: Readonly<Record<string, unknown>> = {
   "zones:2": { spread: "zone", at_least: 2 },
 };
 
-test("six nodes of which two may lead, each with followers of its own: one replaces the other", async (context) => {
+test("fails over between the two eligible leaders of six nodes, each with its own synchronous standbys", async (context) => {
   const cluster = await ownCluster(context, await TestCluster.create(6));
   const leaders = { n1: { at_least: 1, of: ["n2", "n3"] }, n4: { at_least: 1, of: ["n5", "n6"] } };
   await writePolicy(cluster, { leaders }, {});
@@ -57,7 +57,10 @@ test("six nodes of which two may lead, each with followers of its own: one repla
   ] as const) {
     await cluster.killNode(dies);
     await load.goesOn();
-    const { leader, enforced } = await cluster.untilStatus(`${leads} to lead`, (status) => status.leader === leads);
+    const { leader, enforced } = await cluster.untilStatus(
+      `${leads} to become leader`,
+      (status) => status.leader === leads,
+    );
     expect(namesOf(enforced?.names)).toBe(leader === "n1" ? "ANY 1 n2 n3" : "ANY 1 n5 n6");
     cluster.start(dies);
     await cluster.healed();
@@ -65,14 +68,14 @@ test("six nodes of which two may lead, each with followers of its own: one repla
   await load.settle();
 });
 
-test("the leader's sidecar is killed, or hangs, while a follower dies that commits need: they go on", async (context) => {
+test("commits continue if a required follower dies while the leader's sidecar is killed or hangs", async (context) => {
   const cluster = await ownCluster(context, await TestCluster.create(4));
   const nodes = zonesOf("abbc");
   await writePolicy(cluster, { zones: 3 }, { ...nodes, n1: { ...nodes.n1, priority: 9 } });
   cluster.startAll();
   const load = await loadOn(cluster);
   for (const fault of ["killed", "hangs"] as const) {
-    // Only with n1 in front the setting needs one of n2 and n3, and can do without it.
+    // Only with n1 as leader does the setting require one of n2 and n3, which the other can replace.
     if ((await cluster.healed()).leader !== "n1")
       await quorate(["switchover", "--to", "n1", "-c", cluster.home.config]);
     const { leader, enforced } = await cluster.healed();
@@ -95,7 +98,7 @@ test("the leader's sidecar is killed, or hangs, while a follower dies that commi
   await load.settle();
 });
 
-test("one node takes the place of another in one step while clients write", async (context) => {
+test("replaces one member with another in a single step while clients write", async (context) => {
   const cluster = await ownCluster(context, await TestCluster.founded());
   const load = await loadOn(cluster);
   const leader = await cluster.leader();
@@ -110,6 +113,6 @@ test("one node takes the place of another in one step while clients write", asyn
     nodes.some(({ id, voter, streaming }) => id === comes && voter && streaming === true),
   );
   expect(ruleset?.cohort).toEqual(cluster.ids.filter((id) => id !== leaves).sort());
-  // The load reads on the nodes that were there when it began.
+  // The load reads from the nodes that existed when it started.
   await load.settleOn([leader], leader);
 });

@@ -16,7 +16,7 @@ interface Restarted {
 
 const RAISED = { name: "max_connections", from: "100", to: "120" };
 
-describe("settings are changed in the configuration", () => {
+describe("changing PostgreSQL settings in the configuration", () => {
   const shared = sharedCluster({ detect: "4s" });
 
   async function restart(cluster: TestCluster, ...args: string[]) {
@@ -24,7 +24,7 @@ describe("settings are changed in the configuration", () => {
     return { code, json: JSON.parse(stdout) as Restarted, stderr };
   }
 
-  test("what a reload brings is in force, what needs a restart is shown and restarted one by one, under load", {
+  test("applies reloadable settings, reports pending restarts, and restarts node by node under load", {
     tags: ["gate"],
   }, async () => {
     const cluster = shared();
@@ -39,7 +39,7 @@ describe("settings are changed in the configuration", () => {
       await cluster.healed();
     }
     expect(postmasters(cluster)).toEqual(before);
-    const shown = await cluster.untilStatus("all three to wait for a restart", ({ nodes }) =>
+    const shown = await cluster.untilStatus("all nodes to report a pending restart", ({ nodes }) =>
       nodes.every(({ pending_restart }) => pending_restart?.length === 1),
     );
     for (const { id, pending_restart } of shown.nodes) {
@@ -60,7 +60,7 @@ describe("settings are changed in the configuration", () => {
     }
     expect((await cluster.healed()).term).toBe(term);
 
-    // Settings also wait if a user changes Postgres' own files. Those do not beat the settings of the sidecar.
+    // Edits to PostgreSQL's own files also cause a pending restart, but do not override the sidecar's settings.
     const dataDir = join(cluster.node(leader).dataDir, "pgdata");
     await appendFile(
       join(dataDir, "postgresql.conf"),
@@ -68,7 +68,7 @@ describe("settings are changed in the configuration", () => {
     );
     await appendFile(join(dataDir, "postgresql.auto.conf"), "\nmax_connections = 20\n");
     await cluster.askPostgres(leader, "select pg_reload_conf()");
-    const told = await cluster.untilStatus("what was altered to be seen", ({ nodes }) => {
+    const told = await cluster.untilStatus("the edited setting to be reported", ({ nodes }) => {
       const node = nodes.find(({ id }) => id === leader);
       return node?.pending_restart?.length === 2;
     });
@@ -82,7 +82,7 @@ describe("settings are changed in the configuration", () => {
     const after = await cluster.healed();
     expect(after.term).toBe((term ?? 0) + 1);
     expect(await cluster.askPostgres(leader, "show max_connections")).toBe("120");
-    await cluster.untilStatus("nothing to wait any more", ({ nodes }) =>
+    await cluster.untilStatus("no restart to be pending", ({ nodes }) =>
       nodes.every(({ pending_restart }) => pending_restart?.length === 0),
     );
     for (const id of cluster.ids) expect(cluster.marks(id, "adopted").length, id).toBe(1);
@@ -90,12 +90,14 @@ describe("settings are changed in the configuration", () => {
     expect([none.code, none.json]).toMatchObject([0, { ok: true, restarted: false }]);
   });
 
-  test("a follower without which no commit could complete is not restarted, unless the operator insists", async () => {
+  test("refuses to restart a follower that the quorum requires, unless --force is given", async () => {
     const cluster = shared();
     const { leader, term } = await cluster.healed();
     const [gone = "", needed = ""] = cluster.others(leader);
     await cluster.killNode(gone);
-    await cluster.untilStatus("it to be missed", ({ nodes }) => nodes.some((n) => n.id === gone && !n.reachable));
+    await cluster.untilStatus("the killed follower to be unreachable", ({ nodes }) =>
+      nodes.some((n) => n.id === gone && !n.reachable),
+    );
     const before = postmasters(cluster)[needed];
     const { code, json } = await restart(cluster, needed);
     expect([code, json.refusal]).toMatchObject([4, { code: "commits_would_wait", missing: [gone] }]);
@@ -108,7 +110,7 @@ describe("settings are changed in the configuration", () => {
   });
 });
 
-/** The process id of each node's postmaster, found by its data directory. */
+/** Returns the postmaster PID of each node, looked up by data directory. */
 function postmasters(cluster: TestCluster): Record<string, number | undefined> {
   return Object.fromEntries(cluster.ids.map((id) => [id, cluster.postgresOf(id)[0]?.pid]));
 }

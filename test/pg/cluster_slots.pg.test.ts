@@ -9,7 +9,7 @@ import { waitFor, waitForValue } from "./cluster/waiting.js";
 const { major } = await clusterBinaries();
 const SYNCHRONIZES = major >= 17;
 
-describe("replication slots of users", () => {
+describe("user-created replication slots", () => {
   const shared = sharedCluster({ settings: { ...SMALL, wal_level: "logical" } });
 
   const slotsOf = (cluster: TestCluster, id: string, more = "true") =>
@@ -38,7 +38,7 @@ describe("replication slots of users", () => {
     return stdout;
   }
 
-  test("physical ones are on every node, move on, survive a switchover, and end everywhere when they are dropped", {
+  test("physical slots are copied to every node, advance, survive a switchover and are dropped everywhere", {
     tags: ["gate"],
   }, async () => {
     const cluster = shared();
@@ -50,11 +50,11 @@ describe("replication slots of users", () => {
     const next = (await cluster.healed()).leader;
     expect(next).not.toBe(leader);
     expect(await slotsOf(cluster, next)).toBe("barman unused");
-    // These rule a follower's stream, and on a leader the subscriptions of users.
+    // These settings govern streaming on a follower, but user subscriptions on a leader.
     const timeouts =
       "select current_setting('wal_receiver_timeout') || ' ' || current_setting('wal_retrieve_retry_interval')";
     await waitFor(
-      "the leader to have Postgres' own",
+      "the leader to use PostgreSQL's default timeouts",
       HEAL_MS,
       async () => (await cluster.askPostgres(next, timeouts)) === "1min 5s",
     );
@@ -74,7 +74,7 @@ describe("replication slots of users", () => {
     await untilAll(cluster, cluster.ids, "");
   });
 
-  test("logical ones that are marked for failover go on after a switchover and a failover, with every row once", {
+  test("logical failover slots survive a switchover and a failover without missing a row", {
     tags: ["gate-newest"],
   }, async ({ skip }) => {
     skip(!SYNCHRONIZES, "requires PostgreSQL 17");
@@ -91,8 +91,8 @@ describe("replication slots of users", () => {
         `select string_agg(substring(data from 'n\\[integer\\]:(\\d+)'), ' ') from pg_logical_slot_get_changes('cdc', null, null) where data like '%INSERT%'`,
       );
     const copied = async (leader: string) => {
-      // A copy becomes permanent once the consumer has moved beyond the point where it began.
-      await waitFor("the followers' copies", HEAL_MS, async () => {
+      // A synchronized slot becomes persistent once the consumer has advanced past its starting point.
+      await waitFor("the slot to be synchronized to the followers", HEAL_MS, async () => {
         await cluster.askPostgres(leader, "select pg_log_standby_snapshot()");
         await read(leader);
         const copies = cluster.others(leader).map((id) => slotsOf(cluster, id, "synced"));
@@ -110,7 +110,7 @@ describe("replication slots of users", () => {
     const { leader: second, term } = await cluster.healed();
     await cluster.askPostgres(second, "insert into sold values (3)");
     expect((await read(second))?.split(" ").slice(-2)).toEqual(["2", "3"]);
-    // The old leader gives up its own slot, and gets a copy of the new leader's.
+    // The old leader drops its own slot and synchronizes that of the new leader.
     await copied(second);
 
     await cluster.askPostgres(second, "insert into sold values (4)");
@@ -123,11 +123,11 @@ describe("replication slots of users", () => {
     await untilAll(cluster, cluster.ids, "");
   });
 
-  test("other logical ones are named before a failover; afterwards they hold nothing back on the old leader", async () => {
+  test("other logical slots are reported in advance, and dropped on the old leader after a switchover", async () => {
     const cluster = shared();
     const { leader } = await cluster.healed();
     await cluster.askPostgres(leader, "select pg_create_logical_replication_slot('lonely', 'test_decoding')");
-    const told = await waitForValue("status to name it", HEAL_MS, async () => {
+    const told = await waitForValue("status to report the slot", HEAL_MS, async () => {
       const text = await troubles(cluster);
       return /logical_slot_(ends_with_leader|kept_by_leader_alone)/.test(text) ? text : null;
     });
@@ -139,17 +139,17 @@ describe("replication slots of users", () => {
     await cluster.healed();
   });
 
-  test("a subscription whose rows a failover loses is named, until its apply worker waits for the other nodes", async () => {
+  test("reports a subscription that would lose rows in a failover until it commits synchronously", async () => {
     const cluster = shared();
     const { leader } = await cluster.healed();
     const sql = (statement: string) => cluster.askPostgres(leader, statement);
-    // No publisher is needed: the worker tries again and again to log in.
+    // No publisher is needed: the apply worker keeps trying to connect.
     const from = `host=${HOST} port=${cluster.node(leader).pgPort} dbname=missing`;
     await sql(`create subscription inbox connection '${from}' publication p with (connect = false)`);
     expect(await troubles(cluster)).not.toContain("inbox");
     await sql("alter subscription inbox enable");
     const telling = (code: string) =>
-      waitForValue(`status to tell of ${code}`, HEAL_MS, async () => {
+      waitForValue(`status to report ${code}`, HEAL_MS, async () => {
         const text = await troubles(cluster);
         return text.includes(code) ? text : null;
       });

@@ -11,18 +11,18 @@ import { loadOn, ownCluster } from "./cluster/scenarios.js";
 import { waitForValue } from "./cluster/waiting.js";
 
 const PART = 0.1;
-/** `initdb` alone takes over half a minute on a tenth of a core. */
+/** `initdb` alone takes more than 30 s on 10% of a CPU. */
 const PATIENCE_MS = 240_000;
-/** For one cause. */
+/** The most terms that a single failure may use. */
 const TERMS_MAX = 3;
 
 test(
-  "three nodes with a tenth of a core each found a cluster, and fail over",
+  "three nodes with 10% of a CPU each bootstrap and fail over",
   async (context) => {
     context.skip(!canRation(), "cannot limit CPU time with cgroups");
     const made = await TestCluster.create();
     const parts = new Map(made.ids.map((id) => [id, new PartOfACore(id, PART)]));
-    // Hooks run last to first: the processes end before their groups are removed.
+    // Hooks run in reverse order, so the processes are killed before their cgroups are removed.
     onTestFinished(() => {
       for (const part of parts.values()) part.giveBack();
     });
@@ -39,7 +39,7 @@ test(
     const { leader, term } = await led(1);
     expect(term).toBeLessThanOrEqual(1 + TERMS_MAX);
     const followers = cluster.others(leader ?? "");
-    await waitForValue("a follower that streams", PATIENCE_MS, async () => {
+    await waitForValue("a streaming follower", PATIENCE_MS, async () => {
       const status = await cluster.status();
       return status?.nodes.some(({ id, streaming }) => followers.includes(id) && streaming === true) === true || null;
     });
@@ -51,10 +51,10 @@ test(
   3 * PATIENCE_MS,
 );
 
-/** A leader that took long to be established bears four times `detect`. */
+/** A leader that was slow to be established tolerates a stall of four times `timings.detect`. */
 const STALL_S = 10;
 
-test("the disks of both followers stop for longer than `detect`: the leader stays, and writes go on after it", async (context) => {
+test("keeps the leader and resumes writes after both followers' disks stall for longer than `detect`", async (context) => {
   context.skip(process.geteuid?.() !== 0, "requires root");
   context.skip(!existsSync("/dev/loop-control"), "no loop devices");
   const made = await TestCluster.create();
@@ -62,7 +62,7 @@ test("the disks of both followers stop for longer than `detect`: the leader stay
   const disks = new StallingDisks(files);
   for (const id of made.ids) await disks.mount(made.node(id).dataDir);
   const cluster = await ownCluster(context, made);
-  // Hooks run last to first: the disks have to go before the folder does.
+  // Hooks run in reverse order, so this unmounts the disks before the directory is removed.
   onTestFinished(async () => {
     for (const id of cluster.ids) await cluster.killNode(id);
     await disks.unmount();

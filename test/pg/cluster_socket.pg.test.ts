@@ -8,10 +8,10 @@ import { quorate } from "./cluster/command.js";
 import { loadOn, ownCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
-/** With it the path of a socket in the state directory has more than 108 bytes. */
+/** Makes the path of a socket in the state directory exceed the limit of 108 bytes. */
 const LONG = join(...Array<string>(6).fill("a_long_name"));
 
-test("paths are too long for sockets, and a cleaner removes all their folders: a switchover goes well, and clients find the sockets again", async (context) => {
+test("switches over and restores the sockets after the socket directories of long paths are removed", async (context) => {
   const cluster = await ownCluster(context, await TestCluster.create());
   const { config, dir } = cluster.home;
   const nodes = cluster.plan.nodes.map((node) => ({ ...node, dataDir: join(dir, LONG, node.id) }));
@@ -22,7 +22,7 @@ test("paths are too long for sockets, and a cleaner removes all their folders: a
     return { folder, inside: join(dataDir, "state/socket"), socket: socketFile(folder, pgPort) };
   });
   onTestFinished(async () => {
-    // Nodes in deeper folders than usual are not found by the end of the cluster.
+    // The cluster's cleanup does not find nodes in directories that are nested this deeply.
     await cluster.killNodes(cluster.ids);
     for (const { folder } of addresses) await rm(folder, { recursive: true, force: true });
   });
@@ -39,6 +39,6 @@ test("paths are too long for sockets, and a cleaner removes all their folders: a
   expect(code, stdout + stderr).toBe(0);
   const after = await cluster.healed();
   expect([after.leader, after.term]).toEqual([next, (before.term ?? 0) + 1]);
-  for (const { socket } of addresses) await waitFor(`${socket} to be there`, HEAL_MS, () => existsSync(socket));
+  for (const { socket } of addresses) await waitFor(`${socket} to exist`, HEAL_MS, () => existsSync(socket));
   await load.settle();
 });

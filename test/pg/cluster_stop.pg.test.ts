@@ -7,10 +7,10 @@ import { readControlData } from "../../src/postgres/data_directory/control_data.
 import type { TestCluster } from "./cluster/cluster.js";
 import { loadOn, ownCluster, sharedCluster } from "./cluster/scenarios.js";
 
-describe("a sidecar is stopped", () => {
+describe("stopping a sidecar", () => {
   const shared = sharedCluster();
 
-  test("SIGTERM of the leader's, with --stop-postgres, and SIGHUP: it hands over first; SIGINT: it fences, and the others elect", {
+  test("a leader switches over on SIGHUP or SIGTERM with --stop-postgres, and fences PostgreSQL on SIGINT", {
     tags: ["gate"],
   }, async () => {
     const cluster = shared();
@@ -19,19 +19,19 @@ describe("a sidecar is stopped", () => {
     expect(await cluster.stopSidecar(stopped)).toBe("exit code 0");
     cluster.start(stopped, ["--stop-postgres"]);
     expect((await cluster.healed()).leader).toBe(stopped);
-    // As containers do it, and as a reboot does.
+    // A container runtime sends SIGTERM, and a reboot sends SIGHUP.
     const then = await handsOver(cluster, stopped, "SIGTERM");
     await load.goesOn();
     const next = await handsOver(cluster, then, "SIGHUP");
     await load.goesOn();
-    // The leader itself tells the others that it left office, so they need not wait for a silence.
+    // The leader notifies the others that it stepped down, so they need not wait for the failure detection timeout.
     expect(await cluster.stopSidecar(next, "SIGINT")).toBe("exit code 130");
     expect(cluster.postgresOf(next)).toEqual([]);
     const last = await cluster.untilLed([next]);
     expect(suspectedBy(cluster, next).length).toBeGreaterThan(0);
     cluster.start(next);
     await cluster.healed();
-    // A follower has nobody to hand over to, and stops cleanly: its next start replays nothing.
+    // A follower needs no switchover and shuts down cleanly, so its next start needs no crash recovery.
     const [follower = ""] = cluster.others(last);
     await cluster.stopSidecar(follower);
     cluster.start(follower, ["--stop-postgres"]);
@@ -42,7 +42,7 @@ describe("a sidecar is stopped", () => {
     await load.settle();
   });
 
-  test("a second one on a running node's state directory is refused; the cluster does not notice", async () => {
+  test("a second sidecar on a running node's state directory is refused without affecting the cluster", async () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const { leader, term } = await cluster.healed();
@@ -55,8 +55,8 @@ describe("a sidecar is stopped", () => {
   });
 });
 
-describe("a node comes back with less than it had", () => {
-  test("without its data directory, then without anything: refused by name, the others go on, and it is cloned", async (context) => {
+describe("a node restarts after losing data", () => {
+  test("does not vote without its data directory or state, reports why, and is recloned after a full wipe", async (context) => {
     const cluster = await ownCluster(context);
     cluster.startAll();
     const load = await loadOn(cluster);
@@ -69,13 +69,13 @@ describe("a node comes back with less than it had", () => {
     await rename(pgdata, aside);
     cluster.start(wiped);
     await cluster.untilStatus(
-      "the loss of its data to be named",
+      "the lost data directory to be reported",
       refuses(wiped, ({ why_not }) => why_not === DATA_DIRECTORY_LOST),
     );
     expect(cluster.postgresOf(wiped)).toEqual([]);
     await load.goesOn();
 
-    // Bring its data back: the node votes again.
+    // With its data restored, the node votes again.
     await cluster.killNode(wiped);
     await rename(aside, pgdata);
     cluster.start(wiped);
@@ -85,7 +85,7 @@ describe("a node comes back with less than it had", () => {
     await rm(dataDir, { recursive: true, force: true });
     cluster.start(wiped);
     await cluster.untilStatus(
-      "the wiped node to be named",
+      "the wiped node to be reported as a non-member",
       refuses(wiped, ({ member }) => member === false),
     );
     await load.goesOn();
@@ -93,34 +93,34 @@ describe("a node comes back with less than it had", () => {
     // The two other nodes survive the death of their leader's postmaster.
     const victim = await cluster.untilLed();
     await cluster.killPostmaster(victim);
-    await cluster.untilStatus("the two to be whole again", ({ leader, established, nodes }) =>
+    await cluster.untilStatus("the two other nodes to recover", ({ leader, established, nodes }) =>
       nodes.every(
         ({ id, role, voter, streaming }) =>
           id === wiped || (voter && established && (id === leader || (role === "follower" && streaming))),
       ),
     );
     await load.goesOn();
-    // Once it has cloned, its leader makes it a member again.
+    // Once the wiped node has cloned, the leader makes it a member again.
     await cluster.healed();
     cluster.expectOneLeaderPerTerm();
     await load.settle();
   });
 });
 
-/** Stops a leader's sidecar and Postgres, and starts both again. @returns the next leader. */
+/** Stops a leader's sidecar and PostgreSQL, restarts both, and returns the next leader. */
 async function handsOver(cluster: TestCluster, stopped: string, signal: "SIGTERM" | "SIGHUP"): Promise<string> {
   const { term } = await cluster.healed();
   const drained = cluster.marks(stopped, "drained").length;
   expect(await cluster.stopSidecar(stopped, signal)).toBe("exit code 0");
   expect(cluster.postgresOf(stopped)).toEqual([]);
   await expectCleanEnd(cluster, stopped);
-  // By the time the sidecar ended, another leader was established, which has the whole log.
+  // Before the sidecar exited, another leader with the complete WAL was established.
   const next = await cluster.untilLed([stopped]);
   expect(cluster.marks(stopped, "drained").length).toBe(drained + 1);
   cluster.start(stopped);
   const after = await cluster.healed();
   expect(after.leader).toBe(next);
-  // A busy machine may have needed a second election for it.
+  // A busy machine may have needed a second election.
   expect(after.term).toBeGreaterThan(Number(term));
   return next;
 }
@@ -130,12 +130,12 @@ async function expectCleanEnd(cluster: TestCluster, node: string): Promise<void>
   expect(state).toBe("shut down in recovery");
 }
 
-/** The notes of nodes that heard from this leader itself that it left office. */
+/** Returns the events of nodes that this leader notified directly when it stepped down. */
 function suspectedBy(cluster: TestCluster, leader: string) {
   return cluster.logs().filter(({ mark, data }) => mark === "suspected_first_hand" && data.leader === leader);
 }
 
-/** True if a leader is established, and the status says why this node does not vote. */
+/** Matches a status with an established leader in which this node is a non-voter for the given cause. */
 function refuses(id: string, hasCause: (node: DemoStatusNode) => boolean): (status: DemoStatus) => boolean {
   return ({ leader, established, nodes }) => {
     const node = nodes.find((candidate) => candidate.id === id);

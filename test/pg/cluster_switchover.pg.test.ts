@@ -11,7 +11,7 @@ interface Handover {
   readonly refusal: { readonly code: string } | null;
 }
 
-describe("an operator orders", () => {
+describe("administrative requests", () => {
   const shared = sharedCluster();
 
   async function order(...args: string[]) {
@@ -19,9 +19,7 @@ describe("an operator orders", () => {
     return { code, json: JSON.parse(stdout) as Handover, stderr };
   }
 
-  test("switchover under load: the roles are swapped, nothing is lost, nobody clones", { tags: ["gate"] }, async ({
-    expect,
-  }) => {
+  test("switchover under load swaps the roles without data loss or cloning", { tags: ["gate"] }, async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const before = await cluster.healed();
@@ -42,7 +40,7 @@ describe("an operator orders", () => {
     expect(cluster.logs().filter(({ mark }) => mark === "drained")).toHaveLength(2);
   });
 
-  test("a follower that was away meanwhile streams from the next leader, which kept its WAL as a follower", async ({
+  test("a follower that is down during a switchover streams from the WAL that the new leader retained", async ({
     expect,
   }) => {
     const cluster = shared();
@@ -52,12 +50,12 @@ describe("an operator orders", () => {
     const slot = (what: string) =>
       cluster.askPostgres(target, `select ${what} from pg_replication_slots where slot_name like 'quorate_${away}_%'`);
     await waitFor(
-      "the follower to keep a slot for the other one",
+      "the follower to create a slot for the other follower",
       HEAL_MS,
       async () => (await slot("count(*)")) === "1",
     );
     const first = await slot("restart_lsn");
-    await waitFor("the slot to be moved", HEAL_MS, async () => {
+    await waitFor("the slot to advance", HEAL_MS, async () => {
       await cluster.askPostgres(leader, "checkpoint");
       await cluster.askPostgres(target, "checkpoint");
       return (await slot(`restart_lsn > '${first}'`)) === "true";
@@ -70,10 +68,10 @@ describe("an operator orders", () => {
       await cluster.askPostgres(leader, "select pg_switch_wal()");
       await cluster.askPostgres(id, "checkpoint");
     }
-    expect(await slot("restart_lsn"), "of one that is away").toBe(kept);
+    expect(await slot("restart_lsn"), "restart_lsn while the follower is down").toBe(kept);
     const { json } = await order("switchover", "--to", target);
     expect(json).toMatchObject({ ok: true, leader: target });
-    expect(await slot("restart_lsn"), "as it was kept").toBe(kept);
+    expect(await slot("restart_lsn"), "restart_lsn after the switchover").toBe(kept);
     await load.goesOn();
     cluster.start(away);
     await load.settle();
@@ -81,9 +79,9 @@ describe("an operator orders", () => {
     expect(cluster.marks(away, "cloning")).toHaveLength(clones);
   });
 
-  test("failover although no node suspects the leader; some orders are refused", { tags: ["gate"] }, async ({
-    expect,
-  }) => {
+  test("failover replaces a healthy leader, and a switchover to the current leader is refused", {
+    tags: ["gate"],
+  }, async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const { leader, term } = await cluster.healed();
@@ -95,7 +93,7 @@ describe("an operator orders", () => {
     await load.settle();
   });
 
-  test("pause: a dead leader is not replaced, not after a restart either; resume elects", { tags: ["gate"] }, async ({
+  test("pause prevents failover even across a sidecar restart, and resume elects a leader", { tags: ["gate"] }, async ({
     expect,
   }) => {
     const cluster = shared();
@@ -107,7 +105,10 @@ describe("an operator orders", () => {
     await cluster.killNode(leader);
     await cluster.killSidecar(kept);
     cluster.start(kept);
-    const blocked = await cluster.untilStatus("the pause to be what blocks", (s) => s.blocked?.code === "paused");
+    const blocked = await cluster.untilStatus(
+      "status to report the pause as the blocker",
+      (s) => s.blocked?.code === "paused",
+    );
     expect([blocked.leader, blocked.paused]).toEqual([null, true]);
     expect((await order("resume")).code).toBe(0);
     await cluster.untilLed([leader]);

@@ -10,7 +10,7 @@ import { mayMount } from "./cluster/own_names.js";
 import { ownCluster } from "./cluster/scenarios.js";
 import { waitForValue } from "./cluster/waiting.js";
 
-test("the disk of the data is new, and that of a tablespace is not: status names the command, and then the tablespace is where it was", async (context) => {
+test("reclones a wiped node whose tablespace disk survived, after the command that status prints", async (context) => {
   context.skip(!(await mayMount()), "cannot create a mount namespace");
   const cluster = await ownCluster(context, await TestCluster.create());
   const disks = await OwnDisks.give(cluster);
@@ -26,7 +26,7 @@ test("the disk of the data is new, and that of a tablespace is not: status names
   const { dataDir } = cluster.node(victim);
   for (const name of await readdir(dataDir)) await rm(join(dataDir, name), { recursive: true });
   cluster.start(victim);
-  const command = await waitForValue("status to name the command", HEAL_MS, async () => {
+  const command = await waitForValue("status to print the command", HEAL_MS, async () => {
     const { stdout } = await quorate(["status", "-c", cluster.home.config]);
     return /`sudo (mv [^`]+)`/.exec(stdout)?.[1] ?? null;
   });

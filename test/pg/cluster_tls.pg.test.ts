@@ -10,7 +10,7 @@ import { quorate } from "./cluster/command.js";
 import { ownCluster } from "./cluster/scenarios.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
-/** The configuration of a cluster whose nodes lie on one machine: each names the folder that `tls init` made for it. */
+/** Configures each node with the certificate directory that `tls init` creates for it on this machine. */
 async function withTls(cluster: TestCluster): Promise<void> {
   const { config } = cluster.home;
   const document = parseDocument(await readFile(config, "utf8"));
@@ -29,7 +29,7 @@ async function untilHealthy(
   cluster: TestCluster,
   except: string | null,
 ): Promise<StatusJson & { readonly leader: string }> {
-  return waitForValue("`quorate status` to end with 0", HEAL_MS, async () => {
+  return waitForValue("`quorate status` to exit with code 0", HEAL_MS, async () => {
     const { code, stdout } = await quorate(["status", "-c", cluster.home.config, "-o", "json"]);
     if (code !== 0) return null;
     const status = JSON.parse(stdout) as StatusJson;
@@ -38,7 +38,7 @@ async function untilHealthy(
   });
 }
 
-test("a cluster founded over mTLS fails over, renews its certificates while it runs, and hears no node without one", async (context) => {
+test("a cluster with mTLS fails over, renews certificates online and rejects a peer without a certificate", async (context) => {
   const cluster = await ownCluster(context);
   await withTls(cluster);
   const init = (...args: string[]) => quorate(["tls", "init", "-c", cluster.home.config, ...args]);
@@ -63,14 +63,14 @@ test("a cluster founded over mTLS fails over, renews its certificates while it r
   const after = await untilHealthy(cluster, leader);
   cluster.expectOneLeaderPerTerm();
   await waitFor(
-    "the renewed certificate to be read",
+    "the renewed certificate to be loaded",
     HEAL_MS,
     () => cluster.marks(renewed, "tls_reloaded").length === 1,
   );
   const { warnings } = await untilHealthy(cluster, null);
   expect(warnings).toContainEqual(expect.stringMatching(new RegExp(`${renewed}.* (19|20) `)));
 
-  // All nodes have the passwords that the founder made.
+  // All nodes have the passwords that the bootstrap node generated.
   const passwords = cluster.ids.map((id) =>
     readFile(join(cluster.node(id).dataDir, "state", "credentials.json"), "utf8"),
   );

@@ -8,10 +8,10 @@ import { waitFor, waitForValue } from "./cluster/waiting.js";
 const WAITING =
   "select count(*) from pg_stat_activity where wait_event = 'SyncRep' and backend_type = 'client backend'";
 
-describe("a leader dies with commits waiting for their quorum: no client ever reads undecided rows", () => {
+describe("no client reads undecided rows after a leader dies with commits waiting for a quorum", () => {
   const shared = sharedCluster();
 
-  test("no other node has its rows: they vanish when it clones, unread", async () => {
+  test("rows that only the old leader has are discarded unread when it reclones", async () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const victim = await cluster.leader();
@@ -24,7 +24,7 @@ describe("a leader dies with commits waiting for their quorum: no client ever re
     const leader = await cluster.untilLed([victim]);
     await load.goesOn();
     expect(waiting.filter((n) => load.readers.seen.has(n))).toEqual([]);
-    // Start the old leader again, with the rows in its log, while readers try to connect.
+    // Restart the old leader, whose WAL contains the rows, while readers try to connect.
     cluster.start(victim);
     await load.settle();
     const kept = await cluster.askPostgres(
@@ -35,7 +35,7 @@ describe("a leader dies with commits waiting for their quorum: no client ever re
     expect(waiting.filter((n) => load.readers.seen.has(n))).toEqual([]);
   });
 
-  test("it is started again alone: its door stays shut until the others have decided on its rows", async () => {
+  test("an old leader restarted alone rejects clients until the other nodes have decided on its rows", async () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const victim = await cluster.leader();
@@ -53,7 +53,7 @@ describe("a leader dies with commits waiting for their quorum: no client ever re
     await load.settle();
   });
 
-  test("only its postmaster dies, and its sidecar starts it again: the same", async () => {
+  test("the old leader also rejects clients if only its postmaster died and was restarted", async () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const victim = await cluster.leader();
@@ -63,7 +63,7 @@ describe("a leader dies with commits waiting for their quorum: no client ever re
     const [killed] = cluster.postgresOf(victim);
     await cluster.killPostmaster(victim);
     await unknownOutcomes(load);
-    await waitFor("its Postgres to run again", HEAL_MS, () => {
+    await waitFor("PostgreSQL to restart", HEAL_MS, () => {
       const [postmaster] = cluster.postgresOf(victim);
       return postmaster !== undefined && postmaster.pid !== killed?.pid;
     });
@@ -73,7 +73,7 @@ describe("a leader dies with commits waiting for their quorum: no client ever re
     await load.settle();
   });
 
-  test("both followers' walreceivers are frozen when it dies: the WAL that they have received decides", async () => {
+  test("with both walreceivers frozen at the crash, the WAL that they received decides the outcome", async () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const victim = await cluster.leader();
@@ -90,23 +90,23 @@ describe("a leader dies with commits waiting for their quorum: no client ever re
   });
 });
 
-/** Waits until the last node runs, and names the nodes that it needs. */
+/** Waits until PostgreSQL runs on the remaining node and status reports the given nodes as missing. */
 async function untilNamedMissing(cluster: TestCluster, left: string, missing: readonly string[]): Promise<void> {
-  await cluster.untilStatus("the missing nodes to be named", ({ blocked, nodes }) => {
+  await cluster.untilStatus("the missing nodes to be reported", ({ blocked, nodes }) => {
     const alone = nodes.find(({ id }) => id === left);
     return alone?.postgres === "running" && missing.every((id) => blocked?.missing.includes(id));
   });
 }
 
-/** Waits until a client's commit waits on this leader, which has no follower any more. */
+/** Waits until a client's commit blocks on this leader, which has no working follower. */
 async function untilCommitsWait(cluster: TestCluster, load: Load, leader: string): Promise<void> {
   await waitFor("commits to wait", HEAL_MS, async () => Number(await cluster.askPostgres(leader, WAITING)) > 0);
   expect(load.ledger.get("acked").length).toBeGreaterThan(0);
 }
 
-/** The rows whose clients were cut off: at least those that waited. */
+/** Returns the rows whose clients were disconnected. They include all commits that were waiting. */
 async function unknownOutcomes(load: Load): Promise<readonly number[]> {
-  return waitForValue("the clients to have been cut off", HEAL_MS, () => {
+  return waitForValue("the clients to be disconnected", HEAL_MS, () => {
     const unknown = load.ledger.get("unknown");
     return unknown.length > 0 ? [...unknown] : null;
   });

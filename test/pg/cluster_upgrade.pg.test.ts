@@ -11,12 +11,12 @@ const known = await hasReleased();
 
 const program = releasedPrograms(known);
 
-/** Sidecars of a released version, healed. The cluster is gone when the test is over. */
+/** Starts a healthy cluster of a released version, which is destroyed when the test ends. */
 async function releasedCluster(version: Released, more: Partial<ClusterPlan> = {}, nodes = 3): Promise<TestCluster> {
   const cluster = await TestCluster.create(nodes, more);
   onTestFinished(() => cluster.destroy());
   onTestFailed(() => {
-    process.stderr.write(`what the sidecars had to say:\n${cluster.story()}\n`);
+    process.stderr.write(`sidecar logs:\n${cluster.story()}\n`);
   });
   for (const id of cluster.ids) cluster.programs.set(id, program(version));
   cluster.startAll();
@@ -27,11 +27,12 @@ async function releasedCluster(version: Released, more: Partial<ClusterPlan> = {
 const postmasters = (cluster: TestCluster) => cluster.ids.map((id) => cluster.postgresOf(id)[0]?.pid);
 
 test.for(RELEASED)(
-  "a cluster of %s is upgraded node by node: no term, no Postgres less",
+  "a rolling upgrade from %s causes no election and no PostgreSQL restart",
   { tags: ["gate"] },
   async (version, context) => {
     context.skip(!known, "the git history lacks the released commits (git fetch --unshallow)");
-    // A busy machine silences a sidecar for longer than the default. That would be a failover.
+    // On a busy machine a sidecar can be unresponsive for longer than the default timeout, which would cause a
+    // failover.
     const cluster = await releasedCluster(version, { detect: "10s" });
     const { leader, term } = await cluster.healed();
     const before = postmasters(cluster);
@@ -45,7 +46,7 @@ test.for(RELEASED)(
       await load.goesOn();
     }
     expect(postmasters(cluster)).toEqual(before);
-    // What only old sidecars have written is read by new ones alone.
+    // The new sidecars must be able to fail over with state that only old sidecars wrote.
     await cluster.killNode(leader);
     await cluster.untilLed([leader]);
     await load.goesOn();
@@ -55,7 +56,7 @@ test.for(RELEASED)(
   },
 );
 
-test("two nodes of an earlier version get a witness as soon as both are upgraded, and lose either of them then", async ({
+test("two nodes can add a witness once both are upgraded, and then tolerate the loss of either node", async ({
   skip,
 }) => {
   skip(!known, "the git history lacks the released commits (git fetch --unshallow)");
@@ -72,7 +73,7 @@ test("two nodes of an earlier version get a witness as soon as both are upgraded
   await upgrade(leader);
   const witness = await cluster.grow("n3", { witness: true });
   cluster.start(witness);
-  await cluster.untilStatus("the witness to be heard", ({ nodes }) => nodes.some(({ id }) => id === witness));
+  await cluster.untilStatus("the witness to appear in status", ({ nodes }) => nodes.some(({ id }) => id === witness));
   const early = await order(cluster, "join", witness);
   expect(early).toMatchObject({ ok: false, refusal: { reason: expect.stringContaining(follower) } });
   await upgrade(follower);
@@ -80,7 +81,7 @@ test("two nodes of an earlier version get a witness as soon as both are upgraded
   for (const id of [follower, leader]) {
     await cluster.healed();
     await cluster.killNode(id);
-    await cluster.untilStatus("the other node to lead", (now) => now.established && now.leader !== id);
+    await cluster.untilStatus("the other node to be the leader", (now) => now.established && now.leader !== id);
     await load.goesOn();
     cluster.start(id);
   }
@@ -88,8 +89,8 @@ test("two nodes of an earlier version get a witness as soon as both are upgraded
 });
 
 /**
- * The new sidecars have a role of their own, and need the superuser no more: also on a follower whose Postgres an old
- * sidecar started, with an hba file that does not know the role.
+ * Checks that upgraded sidecars use their own role and no longer need the superuser. This includes a follower whose
+ * PostgreSQL an old sidecar started, with an hba file that does not list the role.
  */
 async function expectOwnRole(cluster: TestCluster, restarted: string): Promise<void> {
   const { leader } = await cluster.healed();
@@ -107,7 +108,7 @@ async function expectOwnRole(cluster: TestCluster, restarted: string): Promise<v
   await as(leader, "postgres", "create role boss superuser login");
   await as(leader, "boss", "alter role postgres nologin");
   await as(follower, "boss", "select pg_terminate_backend(pid) from pg_stat_activity where pid <> pg_backend_pid()");
-  await waitFor("the sidecar to come back by its own role", HEAL_MS, async () => (await as(follower, "boss")) >= 2);
+  await waitFor("the sidecar to reconnect with its own role", HEAL_MS, async () => (await as(follower, "boss")) >= 2);
   await as(leader, "boss", "alter role postgres login");
   await cluster.healed();
 }

@@ -10,19 +10,19 @@ import { adoptPlain, plainWithStandbys } from "./cluster/plain.js";
 import { loadOn, ownCluster, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
-/** `QUORATE_TEST_ROUNDS=30` plays more of them. */
+/** Set `QUORATE_TEST_ROUNDS=30` for more rounds. */
 const ROUNDS = Number(process.env.QUORATE_TEST_ROUNDS ?? 1);
 const WITNESS = "n3";
 
-describe("two nodes with data and a witness", () => {
+describe("two data nodes and a witness", () => {
   const shared = sharedCluster({}, lastIsWitness);
 
-  test("know all letters, although the host of the witness has no locale to tell of", async ({ expect }) => {
+  test("convert the case of non-ASCII characters although the witness reports no locale", async ({ expect }) => {
     const cluster = shared();
     expect(await cluster.askPostgres(await cluster.leader(), "select lower('MÜLLER')")).toBe("müller");
   });
 
-  test("tell all that a report asks for", { tags: ["gate"] }, async ({ expect }) => {
+  test("provide everything that quorate report collects", { tags: ["gate"] }, async ({ expect }) => {
     const { home, ids } = shared();
     const logs = ids.flatMap((id) => ["--log", join(home.logs, `${id}.log`)]);
     const archive = ["-o", join(home.dir, "report.tar.gz"), "--json"];
@@ -30,14 +30,14 @@ describe("two nodes with data and a witness", () => {
     expect(reportShape.parse(JSON.parse(stdout)).missing, stderr).toEqual([]);
   });
 
-  test("let a commit with remote_apply wait for the node that can show it", async ({ expect }) => {
+  test("make a remote_apply commit wait for the data node, not the witness", async ({ expect }) => {
     const cluster = shared();
     const leader = await cluster.leader();
     const follower = cluster.others(leader).find((id) => id !== WITNESS) ?? "";
     await cluster.askPostgres(follower, "select pg_wal_replay_pause()");
     const isPaused = async () =>
       (await cluster.askPostgres(follower, "select pg_get_wal_replay_pause_state()")) === "paused";
-    await waitFor("the replay to pause", HEAL_MS, isPaused);
+    await waitFor("replay to pause", HEAL_MS, isPaused);
     let hasReturned = false;
     const commit = "select set_config('synchronous_commit', 'remote_apply', true), lo_create(4711)";
     const committed = cluster.askPostgres(leader, commit).then(() => {
@@ -47,7 +47,7 @@ describe("two nodes with data and a witness", () => {
       select exists (select from pg_stat_activity where wait_event = 'SyncRep')
          and (select count(*) from pg_stat_replication where flush_lsn = pg_current_wal_flush_lsn()) = 2`;
     const isDecided = async () => hasReturned || (await cluster.askPostgres(leader, waitsAllTheSame)) === "true";
-    await waitFor("both to have the commit", HEAL_MS, isDecided);
+    await waitFor("the follower and the witness to flush the commit", HEAL_MS, isDecided);
     const early = hasReturned;
     await cluster.askPostgres(follower, "select pg_wal_replay_resume()");
     await committed;
@@ -55,7 +55,7 @@ describe("two nodes with data and a witness", () => {
     expect(await cluster.askPostgres(follower, "select count(*) from pg_largeobject_metadata")).toBe("1");
   });
 
-  test("the leader's disk is lost while the other node is away: the witness has every acknowledged row", {
+  test("recover every acknowledged row from the witness if the leader's disk is lost with the follower down", {
     tags: ["gate"],
     timeout: (ROUNDS + 2) * 180_000,
   }, async ({ expect }) => {
@@ -89,7 +89,7 @@ describe("two nodes with data and a witness", () => {
   });
 });
 
-test("control: where the witness is lost as well, the same loss costs acknowledged rows, and the load tells them", async (context) => {
+test("control: if the witness is lost too, acknowledged rows are lost and the load check detects it", async (context) => {
   const { expect } = context;
   const cluster = await ownCluster(context, await TestCluster.founded({}, lastIsWitness));
   const load = await loadOn(cluster);
@@ -104,14 +104,17 @@ test("control: where the witness is lost as well, the same loss costs acknowledg
     await rm(cluster.node(id).dataDir, { recursive: true });
   }
   cluster.start(follower);
-  await cluster.untilStatus("the follower to miss the others", ({ blocked }) => blocked?.code === "not_enough");
+  await cluster.untilStatus(
+    "the follower to report the missing quorum",
+    ({ blocked }) => blocked?.code === "not_enough",
+  );
   const { code, stderr } = await quorate(["give-up", ...gone, "--yes", "-c", cluster.home.config]);
   expect(code, stderr).toBe(0);
   await load.goesOn();
   await expect(load.settleOn([follower], follower)).rejects.toThrow(`acknowledged rows that ${follower} lacks`);
 });
 
-test("a primary and its standby are adopted together with a witness", async (context) => {
+test("adopts a primary and its standby together with a witness", async (context) => {
   const { expect } = context;
   const cluster = await ownCluster(context, await TestCluster.create(3, {}, lastIsWitness));
   await plainWithStandbys(cluster, ["n2"]);
@@ -121,19 +124,19 @@ test("a primary and its standby are adopted together with a witness", async (con
   expect([leader, nodes.find(({ id }) => id === WITNESS)?.role]).toEqual(["n1", "witness"]);
   await cluster.killNode("n1");
   expect(await cluster.untilLed(["n1"])).toBe("n2");
-  // A leader lets clients in a moment after it is established.
+  // A leader accepts clients only shortly after it is established.
   const rows = () => cluster.askPostgres("n2", "select count(*) from kept").catch(() => null);
-  expect(await waitForValue("n2 to let clients in", HEAL_MS, rows)).toBe("1000");
+  expect(await waitForValue("n2 to accept clients", HEAL_MS, rows)).toBe("1000");
 });
 
-test("a witness joins two nodes, stands in for either of them, and is removed again", async (context) => {
+test("a witness joins two nodes, keeps the quorum when either fails, and can be removed", async (context) => {
   const { expect } = context;
   const cluster = await ownCluster(context, await TestCluster.create(2));
   cluster.startAll();
   await cluster.healed();
   const witness = await cluster.grow(WITNESS, { witness: true });
   cluster.start(witness);
-  await cluster.untilStatus("the witness to be heard", ({ nodes }) => nodes.some(({ id }) => id === witness));
+  await cluster.untilStatus("the witness to appear in status", ({ nodes }) => nodes.some(({ id }) => id === witness));
   expect(await order(cluster, "join", witness)).toMatchObject({ code: 0, ok: true });
   const { leader, nodes, uri } = await cluster.healed();
   expect(nodes.map(({ id, role }) => [id, role]).filter(([id]) => id === witness)).toEqual([[witness, "witness"]]);

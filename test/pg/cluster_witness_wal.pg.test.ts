@@ -18,9 +18,9 @@ const KILLS = Number(process.env.QUORATE_TEST_ROUNDS ?? byDepth(8, 20));
 
 const followerOf = (cluster: TestCluster, leader: string) => cluster.others(leader).find((id) => id !== WITNESS) ?? "";
 const untilTrouble = (cluster: TestCluster, code: string) =>
-  cluster.untilStatus(`the trouble ${code}`, ({ nodes }) => JSON.stringify(nodes).includes(code));
+  cluster.untilStatus(`problem ${code} to be reported`, ({ nodes }) => JSON.stringify(nodes).includes(code));
 
-/** Three nodes, of which the witness has a disk of its own. */
+/** Starts three nodes, with the witness on a separate small file system. */
 async function withSmallDisk(context: Parameters<typeof ownCluster>[0]) {
   const made = await TestCluster.create(3, {}, lastIsWitness);
   await appendFile(made.home.config, `rejoin: { keep_wal: ${KEEP_WAL_MB}MB }\n`);
@@ -35,7 +35,7 @@ async function withSmallDisk(context: Parameters<typeof ownCluster>[0]) {
   return { cluster, disk, leader, follower: followerOf(cluster, leader) };
 }
 
-test("a witness keeps more than keep_wal for a node that is away, and gives up none of it once the leader is lost", async (context) => {
+test("a witness retains WAL beyond keep_wal for a node that is down, even after the leader is lost", async (context) => {
   context.skip(!mayMountDisks(), "cannot mount file systems");
   const { cluster, disk, leader, follower } = await withSmallDisk(context);
   const load = await loadOn(cluster);
@@ -46,7 +46,7 @@ test("a witness keeps more than keep_wal for a node that is away, and gives up n
   }
   await cluster.killNode(leader);
   await rm(cluster.node(leader).dataDir, { recursive: true });
-  // Others fill the disk while it alone has these commits.
+  // Other processes fill the disk while only the witness has these commits.
   disk.shrink(100);
   await untilTrouble(cluster, "witness_room");
   cluster.start(follower);
@@ -61,7 +61,7 @@ test("a witness keeps more than keep_wal for a node that is away, and gives up n
   await load.settle();
 });
 
-test("a witness whose disk stays full says so, and goes on with the same log once there is room", async (context) => {
+test("a witness reports a full disk, and resumes without recloning once disk space is available", async (context) => {
   context.skip(!mayMountDisks(), "cannot mount file systems");
   const { cluster, disk, leader } = await withSmallDisk(context);
   const load = await loadOn(cluster);
@@ -78,7 +78,7 @@ test("a witness whose disk stays full says so, and goes on with the same log onc
 });
 
 test.for(["1MB", "64MB"])(
-  "WAL of all kinds, in segments of %s, comes from a witness as the leader wrote it",
+  "a follower recovers all kinds of WAL records from a witness, with segments of %s",
   async (walSegment, context) => {
     const made = await TestCluster.create(3, { walSegment }, lastIsWitness);
     await made.configure({ wal_compression: "on", max_prepared_transactions: "5" });
@@ -96,7 +96,7 @@ test.for(["1MB", "64MB"])(
       "select pg_switch_wal()",
       "commit prepared 'first'",
       "begin; insert into t values (-1, 'stays prepared'); prepare transaction 'second'",
-      // One record that is longer than all that a witness reads again after a start.
+      // A single record that is longer than the WAL that a witness rescans at startup.
       "select pg_logical_emit_message(true, 'large', repeat('x', 70 * 1024 * 1024))",
     ])
       await client.query(statement);
@@ -107,7 +107,7 @@ test.for(["1MB", "64MB"])(
       await cluster.askPostgres(leader, all),
       await cluster.askPostgres(leader, "select pg_current_wal_flush_lsn()"),
     ];
-    await cluster.untilStatus("the witness to have all", ({ nodes }) =>
+    await cluster.untilStatus("the witness to flush all WAL", ({ nodes }) =>
       nodes.some(({ id, flush_lsn }) => id === WITNESS && parseLsn(flush_lsn ?? "0/0") >= parseLsn(end ?? "")),
     );
     await cluster.killNodes([leader, WITNESS]);
@@ -119,7 +119,7 @@ test.for(["1MB", "64MB"])(
   },
 );
 
-test("a witness that is killed again and again while it makes segments has every acknowledged row", async (context) => {
+test("a witness that is killed repeatedly while it creates segments keeps every acknowledged row", async (context) => {
   const cluster = await ownCluster(context, await TestCluster.founded({ walSegment: "1MB" }, lastIsWitness));
   const load = await loadOn(cluster);
   const leader = await cluster.leader();
@@ -142,7 +142,7 @@ test("a witness that is killed again and again while it makes segments has every
   expect(cluster.marks(WITNESS, "cloning")).toHaveLength(1);
 });
 
-test("a witness joins a quiet cluster that archives, and has had several leaders within one segment", async (context) => {
+test("a witness joins an idle cluster with archiving that had several leaders within one segment", async (context) => {
   const made = await TestCluster.create(2);
   await made.configure({ archive_command: "true" });
   const cluster = await ownCluster(context, made);
@@ -154,7 +154,7 @@ test("a witness joins a quiet cluster that archives, and has had several leaders
   }
   await cluster.healed();
   cluster.start(await cluster.grow(WITNESS, { witness: true }));
-  await cluster.untilStatus("the witness to be heard", ({ nodes }) => nodes.some(({ id }) => id === WITNESS));
+  await cluster.untilStatus("the witness to appear in status", ({ nodes }) => nodes.some(({ id }) => id === WITNESS));
   expect(await order(cluster, "join", WITNESS)).toMatchObject({ code: 0, ok: true });
   expect(cluster.marks(WITNESS, "clone_failed")).toEqual([]);
 });

@@ -8,16 +8,17 @@ import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { namesOf, writePolicy, zonesOf } from "./cluster/labelled.js";
 import { loadOn, ownCluster } from "./cluster/scenarios.js";
 
-/** Longer than a leader needs to choose another setting. */
+/** Longer than a leader needs to choose another synchronous_standby_names. */
 const LONG_MS = 4000;
 
-test("copies in three zones: commits go on without a node that has a neighbour, and wait while a zone has none", async (context) => {
+test("a three-zone policy tolerates losing one of two nodes in a zone, and blocks if a zone has none", async (context) => {
   const cluster = await ownCluster(context, await TestCluster.create(4));
   const nodes = zonesOf("abbc");
   await writePolicy(cluster, { zones: 3 }, { ...nodes, n1: { ...nodes.n1, priority: 9 } });
   cluster.startAll();
   expect((await cluster.healed()).leader).toBe("n1");
-  // No `ANY k` says "one of n2 and n3, and n4": the leader names one of the two, and the other one if that is gone.
+  // No `ANY k` expresses "n4 and one of n2 and n3". The leader lists one of the two, and switches to the other if that
+  // one fails.
   const needs =
     (id: string) =>
     ({ enforced }: DemoStatus) =>
@@ -31,12 +32,12 @@ test("copies in three zones: commits go on without a node that has a neighbour, 
   await load.goesOn();
   await cluster.untilStatus(`a setting without the frozen ${needed}`, needs(other));
   for (const entry of frozen) sendSignal(entry, "SIGCONT");
-  await cluster.untilStatus(`${needed} to be heard again`, ({ nodes: all }) => all.every((node) => node.reachable));
+  await cluster.untilStatus(`${needed} to be reachable again`, ({ nodes: all }) => all.every((node) => node.reachable));
   await cluster.killNode(other);
   await load.goesOn();
   await cluster.untilStatus(`a setting without the dead ${other}`, needs(needed));
 
-  // The last copy of zone b is gone: Postgres acknowledges nothing.
+  // The last node of zone b is down, so PostgreSQL acknowledges no commit.
   await cluster.killNode(needed);
   const client = await connect({ host: HOST, port: cluster.node("n1").pgPort }, CONNECT_PATIENTLY_MS);
   let outcome = "";
@@ -51,7 +52,7 @@ test("copies in three zones: commits go on without a node that has a neighbour, 
   );
   await sleep(LONG_MS);
   expect(outcome).toBe("");
-  const blocked = await cluster.untilStatus("the reason to be told", (status) => status.blocked !== null);
+  const blocked = await cluster.untilStatus("the blocker to be reported", (status) => status.blocked !== null);
   expect(blocked.blocked?.missing).toEqual(expect.arrayContaining(["n2", "n3"]));
 
   cluster.start(needed);
