@@ -136,7 +136,7 @@ function timelineName(term: number): string {
   return term.toString(16).toUpperCase().padStart(8, "0");
 }
 
-/** Inserts 100 rows. Retries, because a leader accepts clients only shortly after it is established. */
+/** Inserts 100 rows. Retries, because a leader opens client access shortly after it is established. */
 async function insert(cluster: TestCluster, id: string, hundred: number): Promise<void> {
   const from = (hundred - 1) * 100 + 1;
   const rows = `insert into archived select generate_series(${from}, ${from + 99}) on conflict do nothing`;

@@ -143,7 +143,7 @@ describe("quorate/feed", () => {
     for (const id of others) cluster.start(id);
     for (const one of [client, read]) hangUp(one);
     const next = await cluster.untilLed([leader]);
-    // A leader accepts clients only shortly after it is established.
+    // A leader opens client access shortly after it is established.
     const found = await waitForValue("the next leader to accept clients", HEAL_MS, () =>
       cluster.askPostgres(next, "select string_agg(n::text, ' ') from undecided").catch(() => null),
     );

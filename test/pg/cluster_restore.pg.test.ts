@@ -74,7 +74,7 @@ async function archived(cluster: TestCluster, archive: string, files: readonly s
   );
 }
 
-/** Runs `sql` with retries, because a node accepts clients only shortly after it becomes leader or follower. */
+/** Runs `sql` with retries, because a node opens client access shortly after it becomes leader or follower. */
 async function write(cluster: TestCluster, id: string, sql: string): Promise<void> {
   let refused = "";
   await waitFor(

@@ -124,7 +124,7 @@ test("adopts a primary and its standby together with a witness", async (context)
   expect([leader, nodes.find(({ id }) => id === WITNESS)?.role]).toEqual(["n1", "witness"]);
   await cluster.killNode("n1");
   expect(await cluster.untilLed(["n1"])).toBe("n2");
-  // A leader accepts clients only shortly after it is established.
+  // A leader opens client access shortly after it is established.
   const rows = () => cluster.askPostgres("n2", "select count(*) from kept").catch(() => null);
   expect(await waitForValue("n2 to accept clients", HEAL_MS, rows)).toBe("1000");
 });
