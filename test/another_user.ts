@@ -1,12 +1,12 @@
 import { spawn } from "node:child_process";
 import { expect, onTestFinished } from "vitest";
 
-/** The usual id of `nobody`. */
+/** The usual uid of `nobody`. */
 export const ANOTHER_USER = 65534;
 
 /**
- * Runs a program as another user, in the place of a sidecar. It gets the port, and prints `listens` once it has taken it.
- * @returns what it has printed so far.
+ * Runs a script as another user in place of a sidecar. The script receives the port and prints `listens` once bound.
+ * @returns a function that returns the output so far.
  */
 export async function listenAsAnotherUser(program: string, port: number): Promise<() => string> {
   const stranger = spawn(process.execPath, ["-e", program, String(port)], {

@@ -7,9 +7,9 @@ import type { BackupSource, StartBackup } from "../src/postgres/clone/base_backu
 import { servedCluster } from "./cli/served_cluster.js";
 
 const ROOT = join(import.meta.dirname, "..");
-/** Node would take the same port for the debugger of each process. */
+/** By default, Node.js uses the same debugger port for every process. */
 const FREE_PORT = "--inspect-port=0";
-/** Sends the signal before any file of ours is loaded, and waits until the debugger is open. */
+/** Sends the signal before any Quorate module is loaded, and waits until the debugger is listening. */
 const EARLY_SIGNAL = `data:text/javascript,${encodeURIComponent(`
 import inspector from "node:inspector";
 process.kill(process.pid, "SIGUSR1");
@@ -18,7 +18,7 @@ while (inspector.url() === undefined) await new Promise((done) => setTimeout(don
 
 interface Watched {
   readonly child: ChildProcess;
-  /** All that it has written to standard error. */
+  /** The standard error output so far. */
   readonly said: () => string;
 }
 
@@ -35,7 +35,7 @@ function watched(child: ChildProcess): Watched {
   return { child, said: () => said };
 }
 
-/** A command that goes on until it is ended, and has begun. */
+/** Starts a long-running command and waits for its first output. */
 async function command(...options: readonly string[]): Promise<Watched> {
   const { file } = await servedCluster();
   const args = [FREE_PORT, ...options, join(ROOT, "bin", "quorate.js"), "watch", "-c", file];
@@ -53,14 +53,14 @@ function takesConnections(port: number): Promise<boolean> {
   });
 }
 
-/** As much of an order as the child reads before it connects. */
+/** The fields of the request that the child reads before it connects. */
 function cloneFrom(port: number): Partial<StartBackup> {
   const source: BackupSource = { host: "127.0.0.1", port, user: "nobody", password: null };
   return { source, applicationName: "test", connectTimeoutMs: 60_000, identity: null };
 }
 
 describe("SIGUSR1", () => {
-  test("is a line on standard error, and opens no debugger", async () => {
+  test("logs a line to standard error and does not start the debugger", async () => {
     const { child, said } = await command();
     const lines = () => said().match(/^.*SIGUSR1.*$/gm)?.length;
     for (const times of [1, 2]) {
@@ -71,14 +71,14 @@ describe("SIGUSR1", () => {
     expect(child.exitCode ?? child.signalCode).toBe(null);
   });
 
-  test("that came before our first line: the debugger is shut again", async () => {
+  test("closes the debugger if the signal arrived before Quorate was loaded", async () => {
     const { said } = await command("--import", EARLY_SIGNAL);
     const [, port = ""] = /^Debugger listening on ws:\/\/127\.0\.0\.1:(\d+)\//m.exec(said()) ?? [];
     expect(port).not.toBe("");
     await expect.poll(() => takesConnections(Number(port))).toBe(false);
   });
 
-  test("to the child that writes a clone is a line in the sidecar's log", async () => {
+  test("writes a line to the sidecar's log when sent to the base backup process", async () => {
     const source = createServer().listen(0, "127.0.0.1");
     onTestFinished(() => void source.close());
     await once(source, "listening");

@@ -2,16 +2,16 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { onTestFinished } from "vitest";
 
-/** Requests for a password: https://www.postgresql.org/docs/current/protocol-message-formats.html */
+/** Password request messages: https://www.postgresql.org/docs/current/protocol-message-formats.html */
 export const ASKS = {
-  "the password itself": Buffer.from([0x52, 0, 0, 0, 8, 0, 0, 0, 3]),
-  "an MD5 of the password": Buffer.from([0x52, 0, 0, 0, 12, 0, 0, 0, 5, 1, 2, 3, 4]),
+  "a cleartext password": Buffer.from([0x52, 0, 0, 0, 8, 0, 0, 0, 3]),
+  "an MD5 password": Buffer.from([0x52, 0, 0, 0, 12, 0, 0, 0, 5, 1, 2, 3, 4]),
 };
 const SSL_REQUEST = 80877103;
 
 /**
- * Listens in the place of Postgres, and answers each login as it is told. It keeps what it hears.
- * @param place a path, or nothing for a port of loopback.
+ * A fake PostgreSQL server that responds to each startup packet through a callback and records all bytes received.
+ * @param path a Unix socket path; if omitted, the server listens on a loopback port.
  */
 export async function nosyServer(answer: (startup: string) => Buffer, place?: string) {
   const heard: Buffer[] = [];
@@ -20,7 +20,7 @@ export async function nosyServer(answer: (startup: string) => Buffer, place?: st
     socket.on("data", (bytes) => {
       heard.push(bytes);
       if (bytes.length === 8 && bytes.readInt32BE(4) === SSL_REQUEST) socket.write("N");
-      // A startup packet begins with its length, and any other one with a letter.
+      // A startup packet begins with its length, every other message with a type byte.
       else if (bytes[0] === 0) socket.write(answer(bytes.toString("latin1")));
     });
   });

@@ -5,7 +5,7 @@ import type { ClockPort } from "../src/runtime/ports.js";
 import { LoopSource } from "../src/sidecar/status_source.js";
 import { Scripted } from "./runtime/scripted_ports.js";
 
-/** The scripted clock stands still until a test turns it; waiting turns it here. */
+/** The scripted clock does not advance by itself. Here, waiting advances it. */
 function sourceOf(scripted: Scripted, observedMs = () => scripted.nowMs): LoopSource {
   const clock: Pick<ClockPort, "nowMs" | "after"> = {
     nowMs: () => scripted.nowMs,
@@ -21,7 +21,7 @@ function sourceOf(scripted: Scripted, observedMs = () => scripted.nowMs): LoopSo
     turns: new Turns(),
     observedMs,
     snapshot: () => {
-      throw new Error("nobody asked for it");
+      throw new Error("unexpected call of snapshot");
     },
   });
 }
@@ -33,8 +33,8 @@ const RECRUIT = {
   request: { term: 5n, attempt: { node: "n2", nonce: "x" }, seen: null },
 } as const;
 
-describe("a look through the loop", () => {
-  test("turns the loop: what it tells is what the loop knows now", async () => {
+describe("status from the main loop", () => {
+  test("runs a step, so that the status is current", async () => {
     const scripted = new Scripted();
     scripted.autoPersist = true;
     scripted.loop.start();
@@ -44,7 +44,7 @@ describe("a look through the loop", () => {
     expect(scripted.loop.state.volatile.nowMs).toBe(10_000);
   });
 
-  test("many at once cost one step", async () => {
+  test("shares one step among concurrent requests", async () => {
     const scripted = new Scripted();
     scripted.autoPersist = true;
     scripted.loop.start();
@@ -56,7 +56,7 @@ describe("a look through the loop", () => {
     expect(scripted.loop.state.volatile.nowMs).toBe(10_000);
   });
 
-  test("a disk that hangs makes it stuck, and a disk that is slow does not", async () => {
+  test("is stuck on a hung disk but not on a slow one", async () => {
     const scripted = new Scripted();
     scripted.loop.start();
     scripted.loop.deliver(RECRUIT);
@@ -68,14 +68,14 @@ describe("a look through the loop", () => {
     expect((await waiting).kind).toBe("seen");
   });
 
-  test("a loop that has ended is stuck for good", async () => {
+  test("is stuck permanently after the loop has ended", async () => {
     const scripted = new Scripted();
     scripted.loop.start();
     scripted.loop.end();
     expect((await sourceOf(scripted).look()).kind).toBe("stuck");
   });
 
-  test("a Postgres that was not seen for long is not called alive", async () => {
+  test("does not report PostgreSQL as alive if the last observation is too old", async () => {
     const scripted = new Scripted();
     scripted.loop.start();
     const { state } = scripted.loop;
@@ -88,7 +88,7 @@ describe("a look through the loop", () => {
     const aliveAfter = async (ms: number) => {
       const clock = { nowMs: () => 0, after: () => () => undefined };
       const snapshot = () => {
-        throw new Error("nobody asked for it");
+        throw new Error("unexpected call of snapshot");
       };
       const look = await new LoopSource({ loop, clock, turns: new Turns(), snapshot, observedMs: () => -ms }).look();
       return look.kind === "seen" && look.view.own.alive;

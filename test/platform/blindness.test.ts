@@ -9,7 +9,7 @@ import { NEEDS_ROOT } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";
 
 const run = promisify(execFile);
-/** The usual id of `nobody`. Any user but root would do. */
+/** The usual uid of `nobody`. Any user other than root works. */
 const UID = 65534;
 const MODULE = new URL("../../src/platform/proc_table.ts", import.meta.url).href;
 const PROGRAM = `
@@ -19,7 +19,7 @@ const PROGRAM = `
   process.stdout.write(JSON.stringify({ listed }));
 `;
 
-/** Runs the program as root without CAP_SYS_PTRACE, as in most containers. */
+/** Runs the script as root without CAP_SYS_PTRACE, as in most containers. */
 async function blind(dataDir: string, env: Readonly<Record<string, string>> = {}): Promise<Said> {
   const node = [process.execPath, "--import", "tsx", "--input-type=module", "-e", PROGRAM, dataDir];
   const given = Object.entries(env).map(([name, value]) => `${name}=${value}`);
@@ -27,7 +27,7 @@ async function blind(dataDir: string, env: Readonly<Record<string, string>> = {}
   return JSON.parse(stdout) as Said;
 }
 
-/** Whoever prints into it waits for ever. */
+/** Returns a full pipe, so that a write to it blocks forever. */
 async function fullPipe(): Promise<number> {
   const path = join(await tempDir(), "pipe");
   await run("mkfifo", [path]);
@@ -39,15 +39,15 @@ async function fullPipe(): Promise<number> {
 }
 
 interface Said {
-  /** The processes, or why there is no list. */
+  /** The processes, or the error message. */
   readonly listed: readonly { readonly pid: number }[] | string;
 }
 
-describe("root that may not look at another user's processes", NEEDS_ROOT, () => {
+describe("listing processes as root without CAP_SYS_PTRACE", NEEDS_ROOT, () => {
   let child: ChildProcess | undefined;
   afterEach(() => child?.kill("SIGKILL"));
 
-  /** A process with the name `postgres` and a directory of its own, like a postmaster. */
+  /** Starts a process named `postgres` in its own directory, like a postmaster. */
   async function fakePostgres(
     gid = UID,
     named = true,
@@ -70,13 +70,13 @@ describe("root that may not look at another user's processes", NEEDS_ROOT, () =>
       gid,
       stdio: ["pipe", stdout, "ignore"],
     });
-    if (child.pid === undefined) throw new Error("it did not start");
+    if (child.pid === undefined) throw new Error("could not start the fake postgres process");
     return { dataDir, pid: child.pid };
   }
 
-  // By the second name the units of some distributions start it.
+  // The systemd units of some distributions start it as `postmaster`.
   it.each(["postgres", "postmaster"])(
-    "finds a Postgres that it cannot see itself, through a child that runs as that user: %s",
+    "finds another user's %s process through a child that runs as that user",
     async (name) => {
       const { dataDir, pid } = await fakePostgres(UID, true, ["-c", "read"], "ignore", name);
       expect(listByDataDir(dataDir).map((process) => process.pid)).toEqual([pid]);
@@ -85,24 +85,24 @@ describe("root that may not look at another user's processes", NEEDS_ROOT, () =>
       await rm(dataDir, { recursive: true });
       await mkdir(dataDir);
       await chown(dataDir, UID, UID);
-      expect((await blind(dataDir)).listed, "one that works elsewhere").toEqual([]);
+      expect((await blind(dataDir)).listed, "a process in another working directory").toEqual([]);
     },
   );
 
-  it("fails without bash if no command line tells, and never returns an empty list", async () => {
+  it("fails instead of returning an empty list without bash and without -D on the command line", async () => {
     const { dataDir, pid } = await fakePostgres(UID, false);
     const said = await blind(dataDir, { PATH: "/nonexistent" });
     expect(said.listed).toMatch(new RegExp(`\\b${pid}\\b`));
     expect(said.listed).toContain(dataDir);
   });
 
-  it("takes no program for a server that only prints its version", async () => {
+  it("ignores a process that only prints its version", async () => {
     const { dataDir, pid } = await fakePostgres(UID, false, ["--version"], await fullPipe());
     expect((await blind(dataDir, { PATH: "/nonexistent" })).listed).toEqual([]);
-    expect(title(pid), "it still runs").toContain("--version");
+    expect(title(pid), "the process is still running").toContain("--version");
   });
 
-  it("tells by its command line where a Postgres of the same user works that runs with another group", async () => {
+  it("uses the command line to find the data directory of a server that runs with another group", async () => {
     const { dataDir, pid } = await fakePostgres(1);
     const own = join(dataDir, "..", "own");
     await mkdir(own);
@@ -115,7 +115,7 @@ describe("root that may not look at another user's processes", NEEDS_ROOT, () =>
     expect(JSON.parse((await look(own)).stdout)).toEqual({ listed: [] });
   });
 
-  it("ignores the Postgres of another user", async () => {
+  it("ignores a server of a user other than the owner of the data directory", async () => {
     const { dataDir } = await fakePostgres();
     await chown(dataDir, 1, 1);
     expect((await blind(dataDir, { PATH: "/nonexistent" })).listed).toEqual([]);

@@ -2,8 +2,8 @@ import { tmpdir } from "node:os";
 import { describe, expect, it } from "vitest";
 import { checkRoom, NoRoom, obstacleTo } from "../../src/platform/disk_room.js";
 
-describe("room on a disk", () => {
-  it("is enough for little data, and not for more than is free", () => {
+describe("disk space check", () => {
+  it("accepts a small size and rejects more than the free space", () => {
     expect(obstacleTo(tmpdir(), 1, 0)).toBeNull();
     expect(obstacleTo(tmpdir(), 2 ** 60, 0)).toMatch(/\d+ MB.*\d+ MB/);
     expect(obstacleTo(tmpdir(), 1, 2 ** 60)).not.toBeNull();

@@ -11,35 +11,50 @@ const HOSTNAME = "208 176 254:0 /docker/1/hostname /etc/hostname rw - ext4 /dev/
 const DATA = "/var/lib/postgresql/15/main";
 
 test.each([
-  ["a container with files of the host", DATA, [ROOT, HOSTNAME], true],
-  ["one that has the directory as a volume", DATA, [ROOT, `209 176 254:0 ${DATA} /data rw - ext4 /dev/vda rw`], false],
-  ["one that has a folder above it", DATA, [ROOT, "209 176 254:0 /var/lib /x rw - ext4 /dev/vda rw"], false],
+  ["a container with single files mounted from the host", DATA, [ROOT, HOSTNAME], true],
   [
-    "one that has another folder of that name",
+    "a container with the directory as a volume",
+    DATA,
+    [ROOT, `209 176 254:0 ${DATA} /data rw - ext4 /dev/vda rw`],
+    false,
+  ],
+  [
+    "a container with a parent directory as a volume",
+    DATA,
+    [ROOT, "209 176 254:0 /var/lib /x rw - ext4 /dev/vda rw"],
+    false,
+  ],
+  [
+    "a container with the same path on another device",
     DATA,
     [ROOT, `209 176 254:1 ${DATA} ${DATA} rw - ext4 /dev/vdb rw`],
     true,
   ],
-  ["one whose root is a folder of the same disk", DATA, ["176 117 254:0 /lxc/c1 / rw - ext4 /dev/vda rw"], true],
   [
-    "a volume of another disk",
+    "a container whose root is a directory on the same device",
+    DATA,
+    ["176 117 254:0 /lxc/c1 / rw - ext4 /dev/vda rw"],
+    true,
+  ],
+  [
+    "a volume on a second device",
     "/var/lib/my data/pg",
     [ROOT, "209 176 254:1 /vol/pg /data rw - ext4 /dev/vdb rw"],
     false,
   ],
   [
-    "a disk without that folder",
+    "a volume that does not contain the directory",
     "/var/lib/my data/pg",
     [ROOT, "209 176 254:1 /vol/pg2 /d rw - ext4 /dev/vdb rw"],
     true,
   ],
-  ["a process of the host", DATA, HOST.split("\n"), false],
-  ["one that has changed its root to a folder", DATA, [HOSTNAME], false],
+  ["a process on the host", DATA, HOST.split("\n"), false],
+  ["a process in a chroot", DATA, [HOSTNAME], false],
 ])("%s: %s", (_, path, theirs, shutOut) => {
   expect(lacks(theirs.join("\n"), HOST, path)).toBe(shutOut);
 });
 
-test("a process of this machine, and one that is gone, are not shut out", async () => {
+test("a local process and an exited process do not count as isolated from the directory", async () => {
   const directory = await tempDir();
   expect([isShutOut(process.pid, directory), isShutOut(2 ** 30, directory)]).toEqual([false, false]);
 });

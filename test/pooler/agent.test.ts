@@ -31,7 +31,7 @@ async function agentOf(
   return { agent, pgbouncer, configOf };
 }
 
-test("a node that was added to the configuration is heard when it leads", async () => {
+test("routes to a leader that was added to the configuration at run time", async () => {
   const [first, second] = [await sidecar(), await sidecar()];
   const { agent, pgbouncer, configOf } = await agentOf([{ id: "n1", port: first.port }]);
   first.desk.publish({ state: "serves", term: 2n, askedMs: null, port: 5001 });
@@ -48,7 +48,7 @@ test("a node that was added to the configuration is heard when it leads", async 
   await expect.poll(text).toContain("port=5002");
 });
 
-test("a leader whose connection breaks while it waits for an answer hears it again", async () => {
+test("resends the pause response after the connection to the leader is lost", async () => {
   const { desk, port, told } = await sidecar();
   const { pgbouncer } = await agentOf([{ id: "n1", port }]);
   desk.publish({ state: "serves", term: 2n, askedMs: null, port });
@@ -56,25 +56,25 @@ test("a leader whose connection breaks while it waits for an answer hears it aga
   desk.publish({ state: "leaves", term: 2n, askedMs: 77, port });
   await expect.poll(() => told.at(-1)?.[0]).toMatchObject({ name: "app1", answer: { askedMs: 77, held: true } });
   told.length = 0;
-  // Its streams end, and the same agent listens anew.
+  // Closing the desk ends its streams, and the same agent reconnects.
   desk.close();
   await expect.poll(() => told.map(([pooler]) => pooler?.answer?.held)).toEqual([undefined, true]);
 });
 
-test("a cluster that asks for the clients of a single Postgres does not wait for a pooler that has none of them", async () => {
+test("confirms a migration pause at once if the pooler has no clients of the standalone source", async () => {
   const { desk, port, told } = await sidecar();
   const { pgbouncer } = await agentOf([{ id: "n1", port }], 100);
   desk.publish({ state: "serves", term: 2n, askedMs: null, port });
   await expect.poll(() => pgbouncer.asked).toContain("RELOAD");
   const part = { serves: false, turn: 0 };
   desk.publish({ state: "closed", term: 2n, askedMs: null, port, part });
-  // It holds its clients in vain, and gives up.
+  // The agent pauses clients until the timeout, then resumes them.
   await expect.poll(() => pgbouncer.asked.slice(pgbouncer.asked.indexOf("PAUSE"))).toContain("RESUME");
   desk.publish({ state: "closed", term: 2n, askedMs: 77, port, part });
   await expect.poll(() => told.at(-1)?.[0]?.answer).toEqual({ askedMs: 77, held: true, running: "" });
 });
 
-test("a follower that leaves hears at once from a pooler that leads no reader to followers", async () => {
+test("confirms a follower's drain at once if no reads are routed to followers", async () => {
   const { desk, port, told } = await sidecar();
   const { pgbouncer } = await agentOf([{ id: "n2", port }]);
   desk.publish({ state: "leaves", term: 0n, askedMs: 77, port });
@@ -82,7 +82,7 @@ test("a follower that leaves hears at once from a pooler that leads no reader to
   expect(pgbouncer.asked).not.toContain("PAUSE");
 });
 
-test("a follower that leaves waits for its own readers alone, once PgBouncer leads no new one there", async () => {
+test("confirms a follower's drain after rerouting reads, waiting only for that follower's clients", async () => {
   const [leader, follower] = [await sidecar(), await sidecar()];
   const nodes = [leader, follower].map(({ port }, i) => ({ id: `n${i + 1}`, port }));
   const { pgbouncer } = await agentOf(nodes, 60_000, [{ name: "shop_ro", database: "shop" }]);

@@ -23,7 +23,7 @@ async function started(file = "quorate.ini") {
   return { pgbouncer, bouncer, file: options.file, reads: options.reads };
 }
 
-test("an agent that ends while it leads the clients to the next leader lets them go", async () => {
+test("resumes clients if the agent stops while switching to the next leader", async () => {
   const { pgbouncer, bouncer } = await started();
   bouncer.want({ hold: true, targets: N1 });
   await expect.poll(() => bouncer.isHeld).toBe(true);
@@ -37,7 +37,7 @@ test("an agent that ends while it leads the clients to the next leader lets them
   expect(pgbouncer.paused).toBe(false);
 });
 
-test("news that comes while the agent ends has no client held", async () => {
+test("ignores a pause request that arrives while the agent is stopping", async () => {
   const { pgbouncer, bouncer } = await started();
   bouncer.want({ hold: true, targets: N1 });
   await expect.poll(() => bouncer.isHeld).toBe(true);
@@ -47,7 +47,7 @@ test("news that comes while the agent ends has no client held", async () => {
   expect(pgbouncer.paused).toBe(false);
 });
 
-test("an agent that ends lets the clients go, also if it cannot write where the leader is", async () => {
+test("resumes clients on shutdown even if the include file cannot be written", async () => {
   const { pgbouncer, bouncer } = await started("missing/quorate.ini");
   bouncer.want({ hold: true, targets: N1 });
   await expect.poll(() => bouncer.isHeld).toBe(true);
@@ -56,7 +56,7 @@ test("an agent that ends lets the clients go, also if it cannot write where the 
   expect(pgbouncer.paused).toBe(false);
 });
 
-test("clients that are just let go do not count as held for the next question", async () => {
+test("does not report clients as paused for a new request while RESUME is in progress", async () => {
   const { pgbouncer, bouncer } = await started();
   bouncer.want({ hold: true, targets: N1 });
   await expect.poll(() => bouncer.isHeld).toBe(true);
@@ -71,16 +71,16 @@ test("clients that are just let go do not count as held for the next question", 
   await expect.poll(() => bouncer.isHeld).toBe(true);
 });
 
-test("a PgBouncer that has missed where the leader is reads it from the next agent", async () => {
+test("reloads PgBouncer on startup even if the include file is already up to date", async () => {
   const { pgbouncer, bouncer, file, reads } = await started();
-  // The agent before has written the file, and died before PgBouncer read it.
+  // The previous agent wrote the file and died before PgBouncer reloaded it.
   await writeFile(file, hostsText(N2, reads));
   bouncer.want({ hold: false, targets: N2 });
   await expect.poll(() => pgbouncer.asked).toContain("RELOAD");
   expect(await readFile(file, "utf8")).toContain("host=10.0.0.2");
 });
 
-test("a transaction on a follower holds no change of the leader up, and is not ended by it", async () => {
+test("a transaction on a follower neither delays a leader change nor is terminated by it", async () => {
   const { pgbouncer, bouncer } = await started();
   const readers = [{ host: "10.0.0.3", port: 5432 }];
   bouncer.want({ hold: false, targets: { ...N1, readers } });
@@ -103,7 +103,7 @@ test("a transaction on a follower holds no change of the leader up, and is not e
   expect(pgbouncer.asked.filter((query) => query.startsWith("KILL_CLIENT"))).toEqual([]);
 });
 
-test("a transaction on a leader that froze is ended, whether or not clients were held, and none at the next one", async () => {
+test("terminates transactions on the old leader even without a pause, and none on the new leader", async () => {
   const { bouncer, pgbouncer } = await started();
   bouncer.want({ hold: false, targets: N1 });
   await expect.poll(() => pgbouncer.asked).toContain("RELOAD");

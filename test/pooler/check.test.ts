@@ -3,7 +3,7 @@ import { parseLines } from "../../src/pooler/database_lines.js";
 import { hostsText } from "../../src/pooler/hosts_file.js";
 import { judgeConfig, judgeVersion } from "../../src/pooler/settings.js";
 
-/** As SHOW CONFIG of 1.18 has it for the configuration that Debian installs. */
+/** SHOW CONFIG of PgBouncer 1.18 with Debian's default configuration. */
 const DEBIAN = new Map<string, unknown>([
   ["pool_mode", "session"],
   ["server_login_retry", "15"],
@@ -23,7 +23,7 @@ const SET_UP = new Map<string, unknown>([
 const whats = (findings: ReturnType<typeof judgeConfig>) => findings.map(({ kind, next }) => `${kind}: ${next}`);
 
 describe("quorate pooler --check", () => {
-  it("names what a PgBouncer as Debian installs it lacks", () => {
+  it("reports the settings to change in Debian's default configuration", () => {
     expect(whats(judgeConfig(DEBIAN, 60_000))).toEqual([
       "wrong: pool_mode = transaction",
       "wrong: server_login_retry = 0.1",
@@ -40,13 +40,13 @@ describe("quorate pooler --check", () => {
     expect(judgeConfig(SET_UP, 60_000)).toEqual([]);
   });
 
-  it("names what a version cannot do", () => {
+  it("reports missing features of old versions", () => {
     expect(["1.18.0", "1.20", "1.22.1", "1.24.0", "1.25.2", "2.0"].map((one) => judgeVersion(one).length)).toEqual([
       1, 1, 1, 0, 0, 0,
     ]);
   });
 
-  it("describes only what a version lacks", { tags: ["wording"] }, () => {
+  it("describes only the features that the version lacks", { tags: ["wording"] }, () => {
     expect(judgeVersion("1.20")[0]?.what).toMatch(/prepared/);
     expect(judgeVersion("1.22.1")[0]?.what).not.toMatch(/prepared/);
   });
@@ -63,11 +63,11 @@ describe("quorate pooler --check", () => {
   });
 });
 
-describe("the file that PgBouncer includes", () => {
+describe("PgBouncer include file", () => {
   const leader = { host: "10.0.0.1", port: 5432 };
   const reads = [{ name: "shop_ro", database: "shop" }];
 
-  it("leads all databases to the leader, and those for reads to the followers", () => {
+  it("routes read databases to the followers and all others to the leader", () => {
     const readers = ["10.0.0.2", "10.0.0.3"].map((host) => ({ host, port: 5432 }));
     expect(hostsText({ leader, readers }, reads).split("\n").slice(1)).toEqual([
       "shop_ro = host=10.0.0.2,10.0.0.3 port=5432 dbname='shop'",
@@ -76,7 +76,7 @@ describe("the file that PgBouncer includes", () => {
     ]);
   });
 
-  it("leads reads to the leader if no follower serves, and to followers of one port otherwise", () => {
+  it("routes reads to the leader without followers, and otherwise to followers that share a port", () => {
     expect(hostsText({ leader, readers: [] }, reads)).toContain("shop_ro = host=10.0.0.1 port=5432");
     const readers = [
       { host: "10.0.0.2", port: 5433 },
@@ -85,7 +85,7 @@ describe("the file that PgBouncer includes", () => {
     expect(hostsText({ leader, readers }, reads)).toContain("shop_ro = host=10.0.0.2 port=5433");
   });
 
-  it("keeps the options of the administrator's lines, and replaces their address", () => {
+  it("keeps the options of user-defined entries and replaces their address", () => {
     const lines = parseLines(`[databases]
 ; a comment
 shop = host=10.0.0.9 port = 6000 pool_size=50 connect_query='select ''host=x'''
@@ -104,11 +104,11 @@ shop_ro = pool_size=5
   });
 
   it.each(["shop", "shop = password=secret x", "shop = password='secret", "[users]", "%include other.ini"])(
-    "rejects the line %s, and does not quote it",
+    "rejects the line %s without quoting it in the error",
     (line) => expect(() => parseLines(`a =\n${line}`)).toThrow(/^(?!.*(shop|secret|users|other\.ini)).*\b2\b/),
   );
 
-  it("quotes what people call their databases", () => {
+  it("quotes database names", () => {
     expect(hostsText({ leader, readers: [] }, [{ name: "my-shop", database: "o'brien" }])).toContain(
       "my-shop = host=10.0.0.1 port=5432 dbname='o''brien'",
     );

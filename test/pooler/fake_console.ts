@@ -9,16 +9,16 @@ import { addressOf, optionOf, parseLines } from "../../src/pooler/database_lines
 const READY = message("Z", Buffer.from("I"));
 const DONE = Buffer.concat([message("C", text("DONE")), READY]);
 
-/** The console of a PgBouncer that leads no client anywhere. */
+/** A fake PgBouncer admin console that proxies no connections. */
 export class FakeConsole {
   readonly asked: string[] = [];
-  /** As SHOW SERVERS has them. While one has a client, PAUSE does not answer. */
+  /** The rows of SHOW SERVERS. PAUSE does not return while a server is linked to a client. */
   servers: readonly Row[] = [];
   clients: readonly Row[] = [];
   paused = false;
-  /** As of the last RELOAD of `quorate.ini`. The fallback has created `shop`. */
+  /** The databases as of the last RELOAD of `quorate.ini`. The fallback entry appears as `shop`. */
   private databases: readonly Row[] = [];
-  /** Called before each answer. */
+  /** Called before each response. */
   before: (query: string) => Promise<void> | void = () => undefined;
   private readonly sockets = new Set<Socket>();
 
@@ -31,7 +31,7 @@ export class FakeConsole {
     const server = createServer();
     const fake = new FakeConsole({ folder, port: 6432 });
     server.on("connection", (socket) => fake.serve(socket));
-    // Under another name no process is found that listens there, so no guard sends a signal to this one.
+    // Listen under another name, so that the socket lookup finds no process and no guard signals the test process.
     await new Promise<void>((done) => server.listen(join(folder, "other"), done));
     await symlink(join(folder, "other"), join(folder, ".s.PGSQL.6432"));
     onTestFinished(async () => {
@@ -42,7 +42,7 @@ export class FakeConsole {
     return fake;
   }
 
-  /** Ends all connections, and goes on as it was. */
+  /** Closes all connections and keeps the state. */
   cut(): void {
     for (const socket of this.sockets) socket.destroy();
   }

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { identify } from "../../src/platform/proc_table.js";
 import { Guard } from "../../src/pooler/guard.js";
 
-/** A process that says when it gets the signal which is PgBouncer's RESUME. */
+/** Starts a process that prints a line on SIGUSR2, which PgBouncer treats as RESUME. */
 async function standIn() {
   const script =
     'process.on("SIGUSR2", () => console.log("resumed")); setInterval(() => {}, 1000); console.log("ready")';
@@ -20,17 +20,17 @@ async function standIn() {
   });
   await expect.poll(() => said).toBe("ready\n");
   const found = identify(child.pid ?? 0);
-  if (found === null) throw new Error("the stand-in has ended");
+  if (found === null) throw new Error("the fake PgBouncer process has exited");
   return { found, said: () => said };
 }
 
-/** A bash that has only just begun does not yet. */
+/** Bash does not ignore SIGTERM until the script has set its trap. */
 async function ignoresTerm(pid: number | undefined): Promise<boolean> {
   const status = await readFile(`/proc/${pid}/status`, "utf8");
   return (BigInt(`0x${/^SigIgn:\s*(\w+)/m.exec(status)?.[1]}`) & (1n << 14n)) !== 0n;
 }
 
-test("clients that are held are let go when the agent ends, also if all processes of its unit were told to end", async () => {
+test("resumes paused clients when the agent exits, even if the whole unit received SIGTERM", async () => {
   const { found, said } = await standIn();
   const guard = Guard.watch(found, "unused");
   guard.hold(60);
@@ -41,7 +41,7 @@ test("clients that are held are let go when the agent ends, also if all processe
   await expect.poll(() => guard.runs).toBe(false);
 });
 
-test("clients that were let go already are left alone", async () => {
+test("sends no signal if clients were already resumed", async () => {
   const { found, said } = await standIn();
   const guard = Guard.watch(found, "unused");
   guard.hold(60);

@@ -13,13 +13,13 @@ const says = (node: string, state: Route["state"], term: bigint, askedMs: number
   route: { state, term, askedMs, port: 5432 },
 });
 
-/** Tells this news in turn, one each second. */
+/** Applies the events in order, one per second. */
 function following(...news: readonly News[]): Holder {
   return news.reduce<Holder>((holder, one, i) => hear(holder, one, 1_000 * i, HOLD_MS), freshHolder(NODES));
 }
 
-describe("clients", () => {
-  it("are held from the leader's word that it leaves, until the next one serves", () => {
+describe("client routing", () => {
+  it("pauses clients from the leader's step-down notice until the next leader accepts clients", () => {
     const leads = [says("n1", "serves", 2n), says("n2", "reads", 2n)];
     expect(following(...leads)).toMatchObject({ leader: { node: "n1", host: "10.0.0.1", port: 5432 }, heldMs: null });
     const leaves = [...leads, says("n1", "leaves", 2n, 77)];
@@ -30,17 +30,17 @@ describe("clients", () => {
     expect(following(...closed, says("n2", "serves", 3n))).toMatchObject({ leader: { node: "n2" }, heldMs: null });
   });
 
-  it("go on where they were if the leader stays", () => {
+  it("resumes on the same leader if it does not step down", () => {
     const stays = following(says("n1", "serves", 2n), says("n1", "leaves", 2n, 77), says("n1", "serves", 2n));
     expect([stays.leader?.node, stays.heldMs, askedBy(stays)]).toEqual(["n1", null, null]);
   });
 
-  it("are never led to an earlier leader that does not know yet that it is one", () => {
+  it("never routes to a deposed leader that still reports itself as leader", () => {
     const late = following(says("n1", "serves", 2n), says("n2", "serves", 3n), says("n1", "serves", 2n));
     expect(late).toMatchObject({ leader: { node: "n2", term: 3n }, heldMs: null });
   });
 
-  it("go on while the sidecar of their leader is restarted, as long as its Postgres answers", () => {
+  it("does not pause during a restart of the leader's sidecar while its PostgreSQL responds", () => {
     const lost = [says("n1", "serves", 2n), { kind: "lost", node: "n1" }] as const;
     expect(following(...lost).heldMs).toBe(null);
     expect(toTry(following(...lost))).toEqual([{ node: "n1", host: "10.0.0.1", port: 5432 }]);
@@ -49,19 +49,19 @@ describe("clients", () => {
     expect(following(...lost, answers, { ...answers, answers: false }).heldMs).toBe(3_000);
   });
 
-  it("are held if the leader was leaving when it was last heard, whatever its Postgres answers", () => {
+  it("stays paused if the leader last reported stepping down, even if its PostgreSQL responds", () => {
     const lost = [says("n1", "serves", 2n), says("n1", "leaves", 2n), { kind: "lost", node: "n1" }] as const;
     expect(following(...lost, { kind: "tried", node: "n1", answers: true }).heldMs).toBe(1_000);
   });
 
-  it("are left alone before any leader was heard: the agent may merely not reach it", () => {
+  it("does not pause before any leader has reported, since it may only be unreachable from the agent", () => {
     expect(following(says("n2", "reads", 2n), { kind: "lost", node: "n1" })).toMatchObject({
       leader: null,
       heldMs: null,
     });
   });
 
-  it("are led to the leader of a cluster that was founded anew, whose terms are lower", () => {
+  it("routes to the leader of a cluster that was bootstrapped again with lower terms", () => {
     const before = [says("n1", "serves", 7n), says("n1", "closed", 0n), says("n2", "serves", 2n)];
     expect(following(...before)).toMatchObject({ leader: { node: "n1" }, heldMs: 1_000 });
     expect(following(...before, says("n1", "reads", 2n))).toMatchObject({
@@ -75,7 +75,7 @@ describe("clients", () => {
     });
   });
 
-  it("find a leader that the configuration names later, and stay where they are if it names theirs no more", () => {
+  it("routes to a leader added to the configuration, and does not pause if the leader is removed", () => {
     const led = following(says("n1", "serves", 2n));
     const wider = withNodes(led, { ...NODES, n3: { host: "10.0.0.3" } });
     const next = hear(wider, says("n3", "serves", 3n), 9_000, HOLD_MS);
@@ -87,7 +87,7 @@ describe("clients", () => {
     });
   });
 
-  it("wait no longer than they may, and are not held again until another leader serves", () => {
+  it("resumes after the pause timeout and does not pause again until there is a new leader", () => {
     const held = following(says("n1", "serves", 2n), says("n1", "closed", 0n));
     const later = hear(held, { kind: "time" }, 1_000 + HOLD_MS, HOLD_MS);
     expect(later).toMatchObject({ heldMs: null, gaveUp: true });
@@ -99,7 +99,7 @@ describe("clients", () => {
   });
 });
 
-describe("whatever the nodes say, in whatever order", () => {
+describe("for any sequence of events", () => {
   const node = fc.constantFrom("n1", "n2", "n3", "constructor");
   const route = fc.record({
     state: fc.constantFrom<Route["state"]>("serves", "leaves", "reads", "closed"),
@@ -114,13 +114,13 @@ describe("whatever the nodes say, in whatever order", () => {
     fc.constant({ kind: "time" } as const),
   );
 
-  it("no client is held for longer than it may be, and none is led to a lower term of the same cluster", () => {
+  it("no pause exceeds the timeout, and routing never moves to a lower term of the same cluster", () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(news, fc.nat(HOLD_MS)), { maxLength: 60 }), (told) => {
         let [holder, nowMs] = [freshHolder(NODES), 0];
         for (const [one, ms] of told) {
           nowMs += ms;
-          // The agent looks at the clock by itself.
+          // The agent also generates timer events.
           const before = hear(holder, { kind: "time" }, nowMs, HOLD_MS);
           holder = hear(before, one, nowMs, HOLD_MS);
           if (holder.heldMs !== null) expect(nowMs - holder.heldMs).toBeLessThan(HOLD_MS);

@@ -6,7 +6,7 @@ import { NotifySocket } from "../platform/systemd/notify_socket.js";
 import { FakeConsole } from "./fake_console.js";
 import { sidecar } from "./sidecar.js";
 
-test("systemd hears that the service is ready once PgBouncer knows the leader", async () => {
+test("notifies systemd of readiness only after PgBouncer has loaded the leader's address", async () => {
   const [socket, pgbouncer, { desk, port }] = await Promise.all([
     NotifySocket.listen(),
     FakeConsole.start(),

@@ -6,7 +6,7 @@ import { PoolerDesk } from "../../src/transport/pooler_desk.js";
 
 export const HOST = "127.0.0.1";
 
-/** What a sidecar shows to agents. */
+/** Starts the part of a sidecar that pooler agents connect to. */
 export async function sidecar() {
   const server = new Server();
   const told: (readonly Pooler[])[] = [];

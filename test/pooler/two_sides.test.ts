@@ -10,7 +10,7 @@ import { hostsText } from "../../src/pooler/hosts_file.js";
 import { SINGLE_NODE, singleAt } from "../../src/pooler/single_postgres.js";
 import { tempDir } from "../temp_dir.js";
 
-/** Two clusters between which databases move. The old one has had more leaders, which says nothing. */
+/** The source and target clusters of a migration. The source has the higher term, which must not affect routing. */
 const NODES = { old: { host: "10.0.0.1", side: 0 }, fresh: { host: "10.0.0.2", side: 1 } };
 type Side = keyof typeof NODES;
 const TERMS = { old: 9n, fresh: 2n };
@@ -27,14 +27,14 @@ function following(...news: readonly News[]): Holder {
   return news.reduce<Holder>((holder, one, i) => hear(holder, one, 1_000 * i, HOLD_MS), freshHolder(NODES));
 }
 
-describe("clients whose databases move to another cluster", () => {
+describe("client routing during a migration between clusters", () => {
   const before = [says("fresh", null), says("old", null), says("old", noted("open", 0))];
   const copied = [...before, says("fresh", noted("follows", 0))];
   const asked = [...copied, says("old", noted("open", 0), 77)];
   const left = [...asked, says("old", noted("shut", 0)), says("old", noted("follows", 1))];
   const moved = [...left, says("fresh", noted("open", 1))];
 
-  it("stay where they are while the other one is empty, or gets a copy, also if their leader is gone", () => {
+  it("stays on the source while the target is empty or copying, even if the source has no leader", () => {
     expect(following(says("fresh", null))).toMatchObject({ leader: null, heldMs: null });
     for (const told of [before, copied]) {
       expect(following(...told)).toMatchObject({ leader: { node: "old" }, heldMs: null });
@@ -43,7 +43,7 @@ describe("clients whose databases move to another cluster", () => {
     }
   });
 
-  it("are held when the move asks for it, and go on where the databases are", () => {
+  it("pauses on request and resumes on the cluster that accepts writes", () => {
     expect(askedBy(following(...asked))).toEqual({ node: "old", askedMs: 77 });
     expect(following(...asked).heldMs).toBe(4_000);
     expect(following(...left)).toMatchObject({ leader: { node: "old" }, heldMs: 4_000 });
@@ -52,13 +52,13 @@ describe("clients whose databases move to another cluster", () => {
     expect(following(...moved, ...back)).toMatchObject({ leader: { node: "old", term: 9n }, heldMs: null });
   });
 
-  it("stay with the new one when the move is over, also behind an agent that begins only then", () => {
+  it("stays on the target after the migration, also for an agent that starts afterwards", () => {
     const over = [says("old", noted("left", 1)), says("fresh", null)];
     expect(following(...moved, ...over)).toMatchObject({ leader: { node: "fresh" }, heldMs: null });
     expect(following(...over)).toMatchObject({ leader: { node: "fresh" }, heldMs: null });
   });
 
-  it("stay with the old one after the way back, whatever a node that is gone had said before", () => {
+  it("stays on the source after a rollback, ignoring the last report of an unreachable node", () => {
     const nodes = { ...NODES, gone: { host: "10.0.0.3", side: 1 } };
     const reads: Route = { state: "reads", term: 2n, askedMs: null, port: 5432 };
     const news: readonly News[] = [
@@ -72,11 +72,11 @@ describe("clients whose databases move to another cluster", () => {
     expect(over).toMatchObject({ leader: { node: "old" }, heldMs: null });
   });
 
-  it("are only ever sent to a side that was open when it was last heard, and find the one that is", () => {
+  it("routes only to a cluster last reported as open, and eventually to the one that is open", () => {
     const step = fc.record({
       side: fc.constantFrom<Side>("old", "fresh"),
       name: fc.constantFrom<StepName>("shut", "takeBack", "leave", "enter"),
-      /** Which of the two is heard next, while news is on its way. */
+      /** The cluster whose next queued report is delivered. */
       heard: fc.constantFrom<Side | null>("old", "fresh", null),
     });
     fc.assert(
@@ -99,7 +99,7 @@ describe("clients whose databases move to another cluster", () => {
         };
         for (const { side, name, heard } of steps) {
           const other = doors[side === "old" ? "fresh" : "old"];
-          // The command opens a side once the other one has left.
+          // The command opens a cluster only after the other one has handed over.
           const may = name !== "enter" || (other.state === "follows" && other.turn > doors[side].turn);
           const next = may ? take(doors[side], name, { turn: doors[side].turn, attempt: "a" }) : null;
           if (next !== null) sent[side].push(next);
@@ -116,7 +116,7 @@ describe("clients whose databases move to another cluster", () => {
   });
 });
 
-describe("clients of a single Postgres whose databases move to a cluster", () => {
+describe("client routing during a migration from a standalone server", () => {
   const single = { host: "10.0.0.9", port: 5432, left: false };
   const heard = (left: boolean, ...news: readonly News[]) =>
     news.reduce<Holder>(
@@ -129,24 +129,24 @@ describe("clients of a single Postgres whose databases move to a cluster", () =>
   const asked = [...follows, says("fresh", wanted, 77)];
   const moved = [...asked, says("fresh", noted("open", 1))];
 
-  it("stay there before and during the copy", () => {
+  it("stays on the source before and during the copy", () => {
     expect(heard(false, says("fresh", null))).toMatchObject({ leader: at, heldMs: null });
     expect(heard(false, ...follows)).toMatchObject({ leader: at, heldMs: null });
   });
 
-  it("are held when the cluster asks for it, which hears the answer", () => {
+  it("pauses at the target's request and responds to the target", () => {
     expect(heard(false, ...asked)).toMatchObject({ leader: at, heldMs: 2_000 });
     expect(askedBy(heard(false, ...asked))).toEqual({ node: "fresh", askedMs: 77 });
     expect(heard(false, ...asked, says("fresh", noted("follows", 0)))).toMatchObject({ leader: at, heldMs: null });
   });
 
-  it("go on in the cluster, also after the end of the move, and behind an agent that begins only then", () => {
+  it("routes to the target after cutover and completion, also for an agent that starts afterwards", () => {
     expect(heard(false, ...moved)).toMatchObject({ leader: { node: "fresh" }, heldMs: null });
     expect(heard(false, ...moved, says("fresh", null))).toMatchObject({ leader: { node: "fresh" }, heldMs: null });
     expect(heard(true, says("fresh", null))).toMatchObject({ leader: { node: "fresh" }, heldMs: null });
   });
 
-  it("are known to have moved by the file of PgBouncer alone if a move led them there", async () => {
+  it("infers a cutover from the include file only if a migration wrote it", async () => {
     const file = join(await tempDir(), "quorate.ini");
     const [old, leader] = [
       { host: "10.0.0.9", port: 5432 },
@@ -159,7 +159,7 @@ describe("clients of a single Postgres whose databases move to a cluster", () =>
     expect([singleAt(old, file).left, singleAt({ ...old, port: 5433 }, file).left]).toEqual([true, false]);
   });
 
-  it("return only when the cluster says that the old side is open", () => {
+  it("routes back only after the target reports that the source is open", () => {
     const shut = [...moved, says("fresh", { ...noted("open", 1), wish: "b" }, 88), says("fresh", noted("shut", 1))];
     expect(heard(false, ...shut)).toMatchObject({ leader: { node: "fresh" }, heldMs: 4_000 });
     const left = [...shut, says("fresh", { ...noted("follows", 2), wish: "b" }, 88)];
@@ -167,7 +167,7 @@ describe("clients of a single Postgres whose databases move to a cluster", () =>
     expect(heard(false, ...left, says("fresh", noted("follows", 2)))).toMatchObject({ leader: at, heldMs: null });
   });
 
-  it("go where the leader of the cluster says, whatever its other nodes still believe", () => {
+  it("follows the report of the target's leader and ignores stale reports of other nodes", () => {
     const nodes = { fresh: NODES.fresh, other: { host: "10.0.0.3", side: 1 } };
     const reads: Route = { state: "reads", term: 2n, askedMs: null, port: 5432 };
     const other = (notes: MoveNotes | null): News => ({

@@ -27,8 +27,8 @@ const REFUSED: readonly (readonly [name: string, value: string, reason: RegExp])
   ["search_path", "a\nb", /one line/],
 ];
 
-describe("settings of Postgres", () => {
-  test.each(REFUSED)("%s = %s is refused", (name, value) => {
+describe("PostgreSQL settings", () => {
+  test.each(REFUSED)("%s = %s is rejected", (name, value) => {
     expect(refuseSetting(name, value, 7)).toBeDefined();
   });
 
@@ -54,7 +54,7 @@ describe("settings of Postgres", () => {
     ["cluster_name", "shop"],
     ["log_line_prefix", "%t [%p]: db=%d,user=%u "],
     ["constructor", "x"],
-  ])("%s = %s is passed on", (name, value) => {
+  ])("%s = %s is accepted", (name, value) => {
     expect(refuseSetting(name, value, 7)).toBeUndefined();
   });
 });

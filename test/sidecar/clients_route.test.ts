@@ -4,7 +4,7 @@ import { ClientsRoute } from "../../src/sidecar/clients_route.js";
 import { Script } from "../datadriven/script.js";
 import { World } from "../datadriven/world.js";
 
-test("clients are held as soon as the sidecar hears its Postgres no more, and go on when it does", () => {
+test("reports closed while the sidecar's PostgreSQL is unresponsive, and recovers afterwards", () => {
   const world = new World();
   new Script(world).run("cluster n1 n2 n3\nstart n1 n2 n3\nadvance 3000");
   const stateOf = (id: string) => world.machine(id).loop?.state as State;
@@ -15,13 +15,13 @@ test("clients are held as soon as the sidecar hears its Postgres no more, and go
   expect(seen()).toEqual(["closed", "closed"]);
   route.postgresHeard = true;
   expect(seen()).toEqual(["serves", "reads"]);
-  // A leader that hands over has asked a question, and awaits the answer to it.
+  // During a switchover, the leader has requested a pause and is waiting for the response.
   new Script(world).run("poolers n1 app1\nswitchover n1 over to n2\nsettle");
   route.postgresHeard = false;
   expect(route.route(stateOf("n1"))).toMatchObject({ state: "leaves", askedMs: expect.any(Number) });
 });
 
-test("no reader is led to a follower with the label noloadbalance, and a leader with it serves", () => {
+test("the noloadbalance label excludes a follower from reads and does not affect a leader", () => {
   const world = new World();
   new Script(world).run("cluster n1 n2 n3\nstart n1 n2 n3\nadvance 3000");
   const routeWith = (id: string, noloadbalance: string) => {

@@ -17,7 +17,7 @@ function watcher(terms = vi.fn(async () => [TERM] as never)) {
   return { lately, after, terms };
 }
 
-test("keeps a sight every ten seconds, and one at each change", () => {
+test("records a sample every ten seconds and at each change", () => {
   const { lately, after } = watcher();
   for (let i = 0; i < 20; i++) after(1000);
   expect(lately.seen().sights).toHaveLength(2);
@@ -28,7 +28,7 @@ test("keeps a sight every ten seconds, and one at each change", () => {
   expect(sights[0]).toMatchObject({ waits: false, behind: { n1: 0, n2: 256 } });
 });
 
-test("remembers an hour, and no future when the clock is set back", () => {
+test("keeps one hour, and drops future samples when the clock is set back", () => {
   const { lately, after } = watcher();
   for (let ms = 0; ms <= 2 * SIGHTS_KEPT_MS; ms += 10_000) after(10_000);
   expect(lately.seen().sights).toHaveLength(SIGHTS_KEPT_MS / 10_000);
@@ -36,7 +36,7 @@ test("remembers an hour, and no future when the clock is set back", () => {
   expect(lately.seen().sights.at(-1)?.at_ms).toBe(lately.seen().nowMs);
 });
 
-test("asks a Postgres that hangs once, and keeps what it knew if it cannot be asked", async () => {
+test("queries a hung PostgreSQL only once, and keeps the last terms if a query fails", async () => {
   const hanging = watcher(vi.fn(() => new Promise<never>(() => {})));
   for (let i = 0; i < 9; i++) hanging.after(10_000);
   expect(hanging.terms).toHaveBeenCalledTimes(1);

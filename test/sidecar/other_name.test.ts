@@ -7,7 +7,7 @@ import { lockDirectory } from "../../src/store/lock.js";
 import { StateFile } from "../../src/store/state_file.js";
 import { tempDir } from "../temp_dir.js";
 
-/** A folder as hosts have it, in which n1 has data of cluster shop. */
+/** Creates the usual directory layout of a host, in which n1 has data of cluster shop. */
 async function hostOfShop() {
   const root = await tempDir();
   const stateDir = join(root, "shop", "n1", "state");
@@ -24,18 +24,18 @@ async function hostOfShop() {
   return { stateDir, look };
 }
 
-test("a node whose cluster got another name finds its data under the old one", async () => {
+test("finds a node's data under the old name of a renamed cluster", async () => {
   const { look } = await hostOfShop();
   expect(await look("store")).toEqual({ cluster: "shop", node: "n1" });
 });
 
-test("a node that got another name finds its data under the old one, and not that of another node of the file", async () => {
+test("finds a renamed node's data under its old name, unless that is another configured node", async () => {
   const { look } = await hostOfShop();
   expect(await look("shop", "db1")).toEqual({ cluster: "shop", node: "n1" });
   expect(await look("shop", "db1", false, false, ["n1", "db1"])).toBeNull();
 });
 
-test("a new cluster, another node, and a cluster that has its own data find nothing", async () => {
+test("finds nothing for a new cluster, another node, or a node that has its own data", async () => {
   const { look } = await hostOfShop();
   expect(await look("store", "n1", true)).toBeNull();
   expect(await look("store", "n2")).toBeNull();
@@ -43,7 +43,7 @@ test("a new cluster, another node, and a cluster that has its own data find noth
   expect(await look("shop")).toBeNull();
 });
 
-test("a cluster whose sidecar runs here is another one", async () => {
+test("ignores a cluster whose sidecar is running on this host", async () => {
   const { stateDir, look } = await hostOfShop();
   const locked = await lockDirectory(stateDir);
   expect(await look("store")).toBeNull();

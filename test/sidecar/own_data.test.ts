@@ -5,7 +5,7 @@ import { freshDurable } from "../../src/core/state/durable.js";
 import { holdsOthersData, missingMount, refuseOthersPlace } from "../../src/sidecar/own_data.js";
 import { tempDir } from "../temp_dir.js";
 
-/** Somebody's Postgres, as far as a look from outside goes. */
+/** Creates a directory that looks like a PostgreSQL data directory. */
 async function postgresIn(folder: string): Promise<string> {
   await mkdir(folder, { recursive: true });
   await writeFile(join(folder, "PG_VERSION"), "15\n");
@@ -14,21 +14,21 @@ async function postgresIn(folder: string): Promise<string> {
 
 const refusal = (code: string, path: string) => ({ code, message: expect.stringContaining(path) });
 
-describe("the place of a new node", () => {
+describe("data_dir of a new node", () => {
   const refused = (data_dir: string) =>
     refuseOthersPlace({ id: "n1", data_dir, postgres: { data_dir: null } }).then(
       () => null,
       (error: unknown) => error,
     );
 
-  test("is not the data directory of a Postgres, as Patroni has it, and not a folder in one", async () => {
+  test("must not be a PostgreSQL data directory, as in Patroni, or be inside one", async () => {
     const main = await postgresIn(join(await tempDir(), "15/main"));
     expect(await refused(main)).toMatchObject(refusal("data_dir_in_pgdata", main));
     expect(await refused(join(main, "quorate/n1"))).toMatchObject(refusal("data_dir_in_pgdata", main));
     expect(await readdir(main)).toEqual(["PG_VERSION"]);
   });
 
-  test("is named if the folder is the pgdata that a node of Quorate made", async () => {
+  test("is suggested in the error if the path is the pgdata of an existing node", async () => {
     const node = await tempDir();
     await postgresIn(join(node, "pgdata"));
     await mkdir(join(node, "state"));
@@ -40,7 +40,7 @@ describe("the place of a new node", () => {
     expect(await refused(node)).toBeNull();
   });
 
-  test("may be missing, empty, or anywhere if the node has its state there", async () => {
+  test("may be missing, empty, or any directory that already holds the node's state", async () => {
     const folder = await tempDir();
     expect(await refused(join(folder, "a/b"))).toBeNull();
     expect(await refused(folder)).toBeNull();
@@ -51,7 +51,7 @@ describe("the place of a new node", () => {
   });
 });
 
-describe("a mount point without its disk", () => {
+describe("unmounted disk detection", () => {
   const fstab = [
     "# a comment /srv/pg",
     "UUID=1 / ext4 defaults 0 1",
@@ -72,12 +72,12 @@ describe("a mount point without its disk", () => {
     expect(missingMount(path, fstab, mounted(...points.split(" ")))).toBe(missing);
   });
 
-  test("is not known where the kernel tells of no mounts", () => {
+  test("reports nothing if the mount table is unavailable", () => {
     expect(missingMount("/srv/pg/n1", fstab, null)).toBeNull();
   });
 });
 
-describe("the data of a node", () => {
+describe("data directory of a node", () => {
   const user = { name: "me", uid: process.geteuid?.() ?? 0 };
   const fresh = freshDurable("shop", "n1", "abc");
   const refused = (ground: Parameters<typeof holdsOthersData>[0]) =>
@@ -86,7 +86,7 @@ describe("the data of a node", () => {
       (error: unknown) => error,
     );
 
-  test("is what its state file knows of", async () => {
+  test("is accepted only if the state file records data", async () => {
     const dataDir = await postgresIn(join(await tempDir(), "pgdata"));
     expect(await refused({ durable: fresh, dataDir, user })).toMatchObject(refusal("unknown_data", dataDir));
     expect(await refused({ durable: { ...fresh, hadData: true }, dataDir, user })).toBeNull();
@@ -94,14 +94,14 @@ describe("the data of a node", () => {
     expect(await refused({ durable: fresh, dataDir: `${dataDir}.none`, user })).toBeNull();
   });
 
-  test("belongs to the user of the sidecar", async () => {
+  test("must be owned by the sidecar's user", async () => {
     const dataDir = await postgresIn(join(await tempDir(), "pgdata"));
     const other = { name: "other", uid: user.uid + 1 };
     const error = await refused({ durable: { ...fresh, hadData: true }, dataDir, user: other });
     expect(error).toMatchObject(refusal("wrong_data_owner", dataDir));
   });
 
-  test("is refused before an interrupted swap is finished, if the node knows of none", async () => {
+  test("with an interrupted swap is rejected if the state file records no data", async () => {
     const dataDir = join(await tempDir(), "pgdata");
     await writeFile(`${dataDir}.swap`, "{}");
     expect(await refused({ durable: fresh, dataDir, user })).toMatchObject(refusal("unknown_data", dataDir));

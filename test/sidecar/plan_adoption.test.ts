@@ -20,14 +20,14 @@ const FACTS = {
   idle_slots: ["old_standby"],
 };
 
-test("the configuration for a Postgres of Debian carries what it can, and says what it cannot", async () => {
+test("the configuration generated for a Debian cluster keeps supported settings and lists the rest", async () => {
   const plan = planOf(FACTS, [
     { name: "DateStyle", value: "ISO, DMY" },
     { name: "shared_preload_libraries", value: "pg_stat_statements" },
     { name: "wal_level", value: "replica" },
     { name: "archive_command", value: "(disabled)" },
     { name: "listen_addresses", value: "*" },
-    // The configuration would refuse it for three nodes.
+    // The configuration would reject this value for three nodes.
     { name: "max_wal_senders", value: "5" },
     { name: "primary_conninfo", value: "host=10.0.0.9 user=standby password='open sesame'" },
     { name: "hba_file", value: "/etc/postgresql/15/main/pg_hba.conf" },
@@ -65,7 +65,7 @@ test("the configuration for a Postgres of Debian carries what it can, and says w
   });
 });
 
-test("a manager's name of the cluster is kept, and a file that says who is who has to be copied", () => {
+test("keeps a cluster name set by a manager, and notes that pg_ident.conf must be copied", () => {
   const IDENT = "/etc/postgresql/15/main/pg_ident.conf";
   const rows = [
     { name: "cluster_name", value: "shop" },
@@ -77,7 +77,7 @@ test("a manager's name of the cluster is kept, and a file that says who is who h
   expect(plan.notes).toContainEqual(expect.stringContaining(IDENT));
 });
 
-test("the name that Debian gives a cluster of Patroni is kept, although it begins with a digit", () => {
+test("keeps Debian's name for a Patroni cluster, although it begins with a digit", () => {
   const plan = planOf(FACTS, [{ name: "cluster_name", value: "15-main" }]);
   expect(configFor(plan, "10.0.0.1")).toMatch(/^cluster: 15-main$/m);
 });
@@ -86,6 +86,6 @@ test.each([
   ["10.0.0.1", "10.0.0.1"],
   ["localhost", "laptop"],
   [null, "laptop"],
-])("the first node is where the Postgres is, also if that is asked from elsewhere: %s", (host, first) => {
+])("uses the PostgreSQL host for the first node, even when run remotely: %s", (host, first) => {
   expect(configFor({ ...planOf(FACTS, []), host }, "laptop")).toContain(`  n1:\n    host: ${first}\n`);
 });

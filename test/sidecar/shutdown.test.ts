@@ -30,7 +30,7 @@ test("a leader without a possible successor stops waiting", async () => {
   expect(await stalledHandover(() => false, 200)).toBe(false);
 });
 
-test("a leader whose host stops does not wait for an operator's switchover that still waits", async () => {
+test("a leader that is shutting down cancels a switchover that is still waiting", async () => {
   const told: Event[] = [];
   const volatile = { leading: { stage: "established" }, leaderTransfer: { stage: "waiting", cause: "a new disk" } };
   const loop = {

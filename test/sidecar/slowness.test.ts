@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Trouble } from "../../src/core/messages/postgres_facts.js";
 import { Slowness } from "../../src/sidecar/slowness.js";
 
-test("a machine is slow for `detect` after three delays, until they are long ago", () => {
+test("reports the host as too slow for timings.detect after three delays, until they age out", () => {
   let told: readonly Trouble[] = [];
   const slowness = new Slowness(1500, (troubles) => {
     told = troubles;

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { ClusterConfig, NodeConfig } from "../../src/config/cluster_config.js";
 import { hbaLines, nextSteps, startCommand } from "../../src/sidecar/leave/steps.js";
 
-test("the command that starts a plain Postgres survives a shell, whatever its folders are called", () => {
+test("the command that starts a standalone PostgreSQL quotes paths for the shell", () => {
   const user = { name: "postgres", uid: 999, gid: 999, drop: false };
   const binaries = { binDir: "/opt/pg 15/bin", version: "15.18", major: 15, source: "configured" as const };
   const plain = { binaries, dataDir: "/srv/it's (new)/pgdata", user };
@@ -12,7 +12,7 @@ test("the command that starts a plain Postgres survives a shell, whatever its fo
   expect(startCommand("15 main", plain)).toBe("pg_ctlcluster 15 main start");
 });
 
-test("a witness has no data that could become a standby", () => {
+test("a witness is not offered as a standby", () => {
   const nodes = ["n1", "n2", "n3"].map((id, i) => ({
     id,
     host: `10.0.0.${i + 1}`,

@@ -13,7 +13,7 @@ function open(directory: string, cluster = "shop") {
   return openState({ cluster } as ClusterConfig, { id: "n1" } as NodeConfig, directory, RESERVE);
 }
 
-/** The state directory of a node that has data. */
+/** Creates the state directory of a node that has data. */
 async function withData(): Promise<string> {
   const directory = join(await tempDir(), "state");
   const { durable, persist } = await open(directory);
@@ -22,7 +22,7 @@ async function withData(): Promise<string> {
   return directory;
 }
 
-test("a copy of the state directory is told from the first one, until an operator says that it is the only one", async () => {
+test("detects a copied state directory until the only-copy file is created", async () => {
   const first = await withData();
   const { durable, place } = await open(first);
   expect([durable.place, typeof place]).toEqual([place, "string"]);
@@ -37,7 +37,7 @@ test("a copy of the state directory is told from the first one, until an operato
   expect((await open(copy)).durable.place).toBe(copied.place);
 });
 
-test("a cluster gets another name only if an operator says so, and keeps all else", async () => {
+test("accepts a new cluster name only with the renamed file, and keeps the rest of the state", async () => {
   const directory = await withData();
   await expect(open(directory, "store")).rejects.toMatchObject({ code: "foreign" });
   await writeFile(join(directory, "renamed"), "");

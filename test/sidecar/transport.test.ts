@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { ClusterConfig } from "../../src/config/cluster_config.js";
 import { membershipOf } from "../../src/sidecar/transport.js";
 
-test("before a node knows rules, the members that its file names give orders, and no other certificate", () => {
+test("membership comes from the configuration file until a ruleset is known", () => {
   const nodes = [
     { id: "n1" },
     { id: "n2", observer: true },

@@ -15,20 +15,20 @@ const WORD: Durable = {
   pause: { paused: true, number: 3, by: "n2" },
 };
 
-/** A file as versions before format 3 wrote it: the checksum covers the body alone. */
+/** Parses a file as written before format 3, where the checksum covers only the body. */
 function older(format: number, word: object): Parsed<Durable> {
   const body = Buffer.from(`${JSON.stringify(IDENTITY)}\n${encodeBigintJson(word)}`);
   const head = `QUORATE-STATE ${format} ${body.length} ${createHash("sha256").update(body).digest("hex")}\n`;
   return parseState("f", Buffer.concat([Buffer.from(head), body]), durableCodec);
 }
 
-describe("the state of a node in its file", () => {
-  test("is read as it was written", () => {
+describe("durable state codec", () => {
+  test("survives a round trip", () => {
     const parsed = parseState("f", serializeState(IDENTITY, WORD, durableCodec), durableCodec);
     expect(parsed).toMatchObject({ kind: "ok", value: WORD });
   });
 
-  /** The keys of the file: sidecars of every version read them. */
+  /** The keys in the file, which sidecars of every version read. */
   const FILE_KEYS = { held: true, promises: [{ term: 7n, boot: "b" }] };
 
   test("keeps the keys that every version writes", () => {
@@ -39,7 +39,7 @@ describe("the state of a node in its file", () => {
     expect(durableCodec.decode(text, 3)).toEqual({ ...WORD, hadData: true });
   });
 
-  test("holds where it lies, and which nodes have come to another place", () => {
+  test("stores the directory identity and the relocations of nodes", () => {
     const last = { number: 2, place: "12.34", term: 7n, sidecarStart: "c" };
     const moved: Durable = {
       ...WORD,
@@ -52,21 +52,21 @@ describe("the state of a node in its file", () => {
     expect(() => durableCodec.decode(durableCodec.encode(broken), 3)).toThrow(SyntaxError);
   });
 
-  test("of format 2 is read: elections are not paused, all else is as written", () => {
+  test("reads format 2, with elections not paused", () => {
     const { pause, hadData, ...word } = WORD;
     expect([pause.paused, hadData]).toEqual([true, false]);
     const upgraded = { ...word, hadData: true, pause: NEVER_PAUSED };
     expect(older(2, { ...word, ...FILE_KEYS })).toMatchObject({ kind: "ok", value: upgraded });
   });
 
-  test("of format 1 is read: earlier promises are not known either", () => {
+  test("reads format 1, which also lacks earlier promises", () => {
     const { pause, promises, nonVoter, hadData, ...word } = WORD;
     expect([pause.paused, promises.length, nonVoter, hadData]).toEqual([true, 1, true, false]);
     const upgraded = { ...word, hadData: true, promises: [], nonVoter: false, pause: NEVER_PAUSED };
     expect(older(1, { ...word, held: true })).toMatchObject({ kind: "ok", value: upgraded });
   });
 
-  test("is refused if it lacks a field of its format", () => {
+  test("rejects a file that lacks a field of its format", () => {
     const { pause, ...word } = WORD;
     expect(pause.paused).toBe(true);
     const bytes = serializeState(IDENTITY, word as unknown as Durable, durableCodec);

@@ -15,15 +15,15 @@ async function take(directory: string): Promise<Lock> {
   return result.lock;
 }
 
-/** A lock of a process that is dead by now. */
+/** Writes a lock file with a modified owner, to simulate a process that has exited. */
 async function plantDead(directory: string, changes: object = {}): Promise<void> {
   const lock = await take(directory);
   const owner = JSON.parse(await readFile(lock.path, "utf8")) as object;
   await writeFile(lock.path, JSON.stringify({ ...owner, token: "dead", ...changes }));
 }
 
-describe("lock of a state directory", () => {
-  test("is taken once, refused to a second with the owner's pid, and free after release", async () => {
+describe("state directory lock", () => {
+  test("is exclusive, reports the owner's pid, and is free after release", async () => {
     const directory = await tempDir();
     const lock = await take(directory);
     const second = await lockDirectory(directory);
@@ -34,7 +34,7 @@ describe("lock of a state directory", () => {
     await (await take(directory)).release();
   });
 
-  test("survives kill -9 of its owner: a living one keeps it, a dead one loses it", NEEDS_LINUX, async () => {
+  test("is held while its owner runs, and can be taken after the owner is killed", NEEDS_LINUX, async () => {
     const directory = await tempDir();
     const child = spawn("sleep", ["60"], { stdio: "ignore" });
     const pid = child.pid ?? 0;
@@ -48,19 +48,19 @@ describe("lock of a state directory", () => {
     expect(await readdir(directory)).toEqual([]);
   });
 
-  test("a pid that was used again by somebody else does not keep it", NEEDS_LINUX, async () => {
+  test("is stale if the pid was reused by another process", NEEDS_LINUX, async () => {
     const directory = await tempDir();
     await plantDead(directory, { startTicks: "1" });
     await take(directory);
   });
 
-  test("a lock from before the last boot of the machine is dead", async () => {
+  test("is stale if it predates the last boot", async () => {
     const directory = await tempDir();
     await plantDead(directory, { bootId: "another" });
     await take(directory);
   });
 
-  test("of many that find a dead owner at once, exactly one gets it", async () => {
+  test("is taken by exactly one of many contenders that find it stale", async () => {
     for (let round = 0; round < 20; round++) {
       const directory = await tempDir();
       await plantDead(directory, { startTicks: "1" });
@@ -70,7 +70,7 @@ describe("lock of a state directory", () => {
     }
   });
 
-  test("an heir that died before it had the lock is inherited from in turn", async () => {
+  test("is taken over if an earlier takeover died before completing", async () => {
     const directory = await tempDir();
     await plantDead(directory, { startTicks: "1" });
     const heir = { pid: process.pid, startTicks: "2", bootId: null, token: "heir" };
@@ -84,7 +84,7 @@ describe("lock of a state directory", () => {
     ["zero-filled", "\0".repeat(120)],
     ["truncated", '{"pid":1,"startTi'],
     ["truncated and zero-filled", '{"p\0\0\0\0'],
-  ])("a lock that a power failure left %s is dead, and exactly one of many takes it", async (_, content) => {
+  ])("is stale if a power failure left it %s, and exactly one contender takes it", async (_, content) => {
     const directory = await tempDir();
     await writeFile(join(directory, NAME), content);
     expect(await isLocked(directory)).toBe(false);
@@ -93,7 +93,7 @@ describe("lock of a state directory", () => {
     expect(await readdir(directory)).toEqual([NAME]);
   });
 
-  test("an empty lock with an empty heir file is dead", async () => {
+  test("is stale if both the lock file and the heir file are empty", async () => {
     const directory = await tempDir();
     const token = createHash("sha256").update(NAME).digest("hex").slice(0, 24);
     await writeFile(join(directory, NAME), "");
@@ -102,7 +102,7 @@ describe("lock of a state directory", () => {
     expect(await readdir(directory)).toEqual([]);
   });
 
-  test("a file that is no lock is left alone", async () => {
+  test("leaves a file that is not a lock unchanged", async () => {
     const directory = await tempDir();
     await writeFile(join(directory, NAME), "mine");
     const result = await lockDirectory(directory);

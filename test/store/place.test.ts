@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { placeOf } from "../../src/store/place.js";
 import { tempDir } from "../temp_dir.js";
 
-test("a directory keeps its place when it is renamed, and a copy has another one", async () => {
+test("a directory keeps its identity when renamed, and a copy has a different one", async () => {
   const home = await tempDir();
   const [state, renamed, copy] = ["state", "renamed", "copy"].map((name) => join(home, name)) as [
     string,

@@ -1,4 +1,7 @@
-/** The table in docs/development/code-layout.md#files-and-power-failures: each file is synced, or tolerated when it is damaged. */
+/**
+ * Tests the table in docs/development/code-layout.md#files-and-power-failures: each file is either synced or tolerated
+ * when damaged.
+ */
 import { constants, existsSync } from "node:fs";
 import { chmod, mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -22,7 +25,7 @@ import { StateFile } from "../../src/store/state_file.js";
 import { writeFolder } from "../../src/tls/folder.js";
 import { tempDir } from "../temp_dir.js";
 
-/** Inodes that were synced, so that a later rename does not matter. */
+/** The synced inodes. Tracking inodes makes later renames irrelevant. */
 const synced = vi.hoisted(() => new Set<bigint>());
 
 vi.mock("node:fs/promises", async (original) => {
@@ -61,7 +64,7 @@ async function cacheBinaries(dir: string): Promise<void> {
   await locateNpmBinaries({ packageRoot: join(dir, "home"), user: other, cacheDir: dir });
 }
 
-/** What writes, and the paths that must be synced when it returns. */
+/** The paths that must be synced when each operation returns. */
 const SYNCED: readonly (readonly [readonly string[], (dir: string) => Promise<unknown>])[] = [
   [["quorate.lock"], (dir) => lockDirectory(dir)],
   [
@@ -107,7 +110,7 @@ test.each(SYNCED)("synced: %j", async (paths, write) => {
   expect(missing).toEqual([]);
 });
 
-/** The file, the beginning of its content, and what the next start does with it: true if it copes. */
+/** The file, a prefix of its content, and a check that returns true if the next startup tolerates the damage. */
 const TOLERATED: readonly (readonly [string, string, (dir: string, path: string) => Promise<boolean>])[] = [
   ["quorate.lock", '{"pid":12', async (dir) => (await lockDirectory(dir)).kind === "locked"],
   ["fuse.json", '[{"pid":12', async (dir) => !(await previousFuse(dir))()],
@@ -126,7 +129,7 @@ const TOLERATED: readonly (readonly [string, string, (dir: string, path: string)
       return (await readFile(path, "utf8")) === settingsText([], {});
     },
   ],
-  // The remaining digits name a process that runs and is not PostgreSQL.
+  // The remaining digits are the pid of a running process that is not PostgreSQL.
   ["postmaster.pid", "1", (dataDir, path) => sweepOrphans({ dataDir }).then(() => !existsSync(path))],
   ["socket/.s.PGSQL.5432.lock", "1", (dir, path) => clearSockets(dir, 5432).then(() => !existsSync(path))],
   ["pgdata.rewind", "n", (dir) => isRewindIncomplete(join(dir, "pgdata"))],

@@ -4,7 +4,7 @@ import { durableCodec } from "../../src/store/durable_codec.js";
 import { STATE_FORMAT } from "../../src/store/state_format.js";
 import { goesOn } from "../sim/replay/steps.js";
 
-it("a run goes on with the state that the run before wrote to its file, and with no other", () => {
+it("a replayed run must continue from the state that the previous run persisted", () => {
   const onDisk = freshDurable("shop", "n1", "8fc5602aab9823e1");
   const before = { steps: 1, problem: null, onDisk, inFlight: null };
   const read = durableCodec.decode(durableCodec.encode(onDisk), STATE_FORMAT);

@@ -13,7 +13,7 @@ async function heldReserve() {
   return { reserve, size: async () => (await stat(path)).size, blocks: async () => (await stat(path)).blocks * 512 };
 }
 
-/** A disk that has room once `tries` writes have failed. */
+/** Returns a write that fails `tries` times and then succeeds. */
 function fullFor(tries: number, code = "ENOSPC") {
   let left = tries;
   return async () => {
@@ -22,7 +22,7 @@ function fullFor(tries: number, code = "ENOSPC") {
   };
 }
 
-test("holds real blocks, and takes up again what was given away", async () => {
+test("allocates real blocks, and allocates them again after they were freed", async () => {
   const { reserve, size, blocks } = await heldReserve();
   expect(await blocks()).toBeGreaterThanOrEqual(2 * MB);
   await reserve.free();
@@ -31,7 +31,7 @@ test("holds real blocks, and takes up again what was given away", async () => {
   expect(await size()).toBe(2 * MB);
 });
 
-test("a small write on a full disk gets a slice at a time, and fails once nothing is left", async () => {
+test("frees one slice per retry of a write on a full disk, and fails when exhausted", async () => {
   const { reserve, size } = await heldReserve();
   expect(await reserve.whileFull(fullFor(3))).toBe("written");
   expect(await size()).toBe(2 * MB - 3 * SLICE_BYTES);
@@ -39,13 +39,13 @@ test("a small write on a full disk gets a slice at a time, and fails once nothin
   expect(await size()).toBe(0);
 });
 
-test("any other failure gives nothing away", async () => {
+test("frees nothing on other errors", async () => {
   const { reserve, size } = await heldReserve();
   await expect(reserve.whileFull(fullFor(1, "EIO"))).rejects.toThrow("cannot write it");
   expect(await size()).toBe(2 * MB);
 });
 
-test("without a reserve a full disk is a full disk", async () => {
+test("passes ENOSPC on if no reserve is allocated", async () => {
   const reserve = new Reserve(join(await tempDir(), "reserve"), MB);
   await expect(reserve.whileFull(fullFor(1))).rejects.toThrow("cannot write it");
 });

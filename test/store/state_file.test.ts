@@ -46,18 +46,18 @@ async function codeOf(directory: string): Promise<string> {
 }
 
 describe("state file", () => {
-  test("what was written is read back, with bigints and identity", async () => {
+  test("round-trips the identity and bigint values", async () => {
     const { directory } = await written();
     expect(await open(directory).read()).toEqual({ kind: "ok", identity: IDENTITY, value: VALUE });
   });
 
-  test("only its owner can read it", async () => {
+  test("is readable only by its owner", async () => {
     const { directory, path } = await written();
     expect((await stat(path)).mode & 0o777).toBe(0o600);
     expect((await stat(directory)).mode & 0o777).toBe(0o700);
   });
 
-  test("a file that is cut off anywhere is refused by name, and left as it is", async () => {
+  test("rejects a file truncated at any length, names it and leaves it unchanged", async () => {
     const { directory, path, bytes } = await written();
     for (let length = 0; length < bytes.length; length++) {
       await writeFile(path, bytes.subarray(0, length));
@@ -68,25 +68,25 @@ describe("state file", () => {
     expect(await readFile(path)).toEqual(bytes.subarray(0, -1));
   });
 
-  test("any flipped bit is noticed", async () => {
+  test("detects any flipped bit", async () => {
     const { directory, path, bytes } = await written();
     const header = (bytes.indexOf("\n") + 1) * 8;
     for (let bit = 0; bit < bytes.length * 8; bit += bit < header ? 1 : 5) {
       const flipped = Buffer.from(bytes);
       flipped[bit >> 3] = (flipped[bit >> 3] ?? 0) ^ (1 << (bit & 7));
       await writeFile(path, flipped);
-      // A flip in the digit of the format may make it a newer one: refused as well, with another code.
+      // A flip in the format digit may produce a newer format, which is rejected with a different code.
       expect(["torn", "newer_format"], `bit ${bit}`).toContain(await codeOf(directory));
     }
   });
 
-  test("a file with bytes after its end is refused", async () => {
+  test("rejects trailing bytes", async () => {
     const { directory, path, bytes } = await written();
     await writeFile(path, Buffer.concat([bytes, Buffer.from("x")]));
     expect(await codeOf(directory)).toBe("torn");
   });
 
-  test("another node's or cluster's file is foreign", async () => {
+  test("rejects the file of another node or cluster as foreign", async () => {
     const { directory } = await written();
     for (const other of [open(directory, "n2"), open(directory, "n1", "stage")]) {
       const read = await other.read();
@@ -95,13 +95,13 @@ describe("state file", () => {
     }
   });
 
-  test("a newer format is refused by name", async () => {
+  test("rejects a newer format", async () => {
     const { directory, path, bytes } = await written();
     await writeFile(path, bytes.toString("utf8").replace("QUORATE-STATE 3 ", "QUORATE-STATE 4 "));
     expect(await codeOf(directory)).toBe("newer_format");
   });
 
-  test("whole bytes that the codec does not understand are unreadable, not torn", async () => {
+  test("reports an intact file that the codec rejects as unreadable, not torn", async () => {
     const directory = await tempDir();
     const file = new StateFile({ directory, cluster: "shop", node: "n1", codec: { encode: String, decode: String } });
     await file.read();
@@ -109,14 +109,14 @@ describe("state file", () => {
     expect(await codeOf(directory)).toBe("unreadable");
   });
 
-  test("a temp file left by a crash is ignored and removed", async () => {
+  test("ignores and removes a temporary file left by a crash", async () => {
     const { directory, path } = await written();
     await writeFile(`${path}.tmp`, "half a st");
     expect((await open(directory).read()).kind).toBe("ok");
     expect(await readdir(directory)).toEqual([STATE_FILE_NAME]);
   });
 
-  test("a refused file is never written over", async () => {
+  test("never overwrites a rejected file", async () => {
     const { directory, path } = await written();
     await writeFile(path, "rubbish");
     const file = open(directory);
@@ -125,7 +125,7 @@ describe("state file", () => {
     expect(await readFile(path, "utf8")).toBe("rubbish");
   });
 
-  test("refuses a write before the first read, during another write, and for another node", async () => {
+  test("rejects a write before the first read, during another write, or for another node", async () => {
     const { directory } = await written();
     const file = open(directory);
     await expect(file.write(IDENTITY, VALUE)).rejects.toMatchObject({ code: "not_read" });
@@ -138,11 +138,11 @@ describe("state file", () => {
     expect(await open(directory).read()).toMatchObject({ value: { promised: 8n } });
   });
 
-  test("a failed write leaves the old state and says why", async () => {
+  test("keeps the old state and reports the error if a write fails", async () => {
     const { directory, path } = await written();
     const file = open(directory);
     await file.read();
-    // A directory in the place of the temp file cannot be opened for writing, not even by root.
+    // Even root cannot open a directory at the temporary file's path for writing.
     const { mkdir, rm } = await import("node:fs/promises");
     await mkdir(`${path}.tmp`);
     await expect(file.write(IDENTITY, { ...VALUE, promised: 9n })).rejects.toThrow(/EISDIR/);
@@ -173,7 +173,7 @@ describe("JSON with bigints", () => {
     );
   });
 
-  test("what cannot have been written is refused", () => {
+  test("rejects malformed bigint values", () => {
     expect(() => decodeBigintJson('{"$bigint":"4x"}')).toThrow(SyntaxError);
     expect(() => decodeBigintJson('{"$bigint":4}')).toThrow(SyntaxError);
   });

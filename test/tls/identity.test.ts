@@ -4,13 +4,13 @@ import { expirySoon } from "../../src/tls/material.js";
 
 const DAY_MS = 86_400_000;
 
-describe("the identity in a certificate", () => {
+describe("certificate identity", () => {
   test.each([
     ["URI:quorate://shop/node/n1", { kind: "node", node: "n1" }],
     ["DNS:db1, URI:quorate://shop/node/n-2, IP Address:10.0.0.1", { kind: "node", node: "n-2" }],
     ["URI:quorate://shop/admin", { kind: "admin" }],
     ["URI:quorate://bank/node/n1, URI:quorate://shop/node/n1", { kind: "node", node: "n1" }],
-    // Two identities of one cluster are none.
+    // A certificate with two identities in one cluster has no identity.
     ["URI:quorate://shop/node/n1, URI:quorate://shop/node/n2", null],
     ["URI:quorate://shop/node/n1, URI:quorate://shop/admin", null],
     ["URI:quorate://bank/node/n1", null],
@@ -24,8 +24,8 @@ describe("the identity in a certificate", () => {
     expect(identityOf(names, "shop")).toEqual(identity);
   });
 
-  test("a name whose text contains another one is one name, and a list that cannot be parsed has none", () => {
-    // Node writes a value with a comma or a quote in it as a JSON string.
+  test("ignores a URI embedded in another name, and finds none in an unparsable list", () => {
+    // Node.js formats a value that contains a comma or a quote as a JSON string.
     expect(urisOf('DNS:"a, URI:quorate://shop/node/n1, b"')).toEqual([]);
     expect(urisOf('DNS:"a\\", URI:quorate://shop/node/n1, \\"b", URI:quorate://shop/node/n2')).toEqual([
       "quorate://shop/node/n2",
@@ -34,13 +34,13 @@ describe("the identity in a certificate", () => {
     expect(urisOf("no list at all, URI:quorate://shop/node/n1")).toEqual([]);
   });
 
-  test("only the certificate of a node is accepted for that node", () => {
+  test("accepts only the node's own certificate for a node", () => {
     expect(notNode("URI:quorate://shop/node/n1", "shop", "n1")).toBeUndefined();
     for (const names of ["URI:quorate://shop/node/n2", "URI:quorate://shop/admin", "DNS:db1", undefined])
       expect(notNode(names, "shop", "n1"), names).toBeDefined();
   });
 
-  test("the reason names the wrong identity and the one that is needed", { tags: ["wording"] }, () => {
+  test("the reason names the actual and the expected identity", { tags: ["wording"] }, () => {
     expect(notNode("URI:quorate://shop/node/n2", "shop", "n1")).toBe("is that of n2, not of n1");
     expect(notNode("URI:quorate://shop/admin", "shop", "n1")).toBe("is an administrator's, not that of n1");
     expect(notNode("DNS:db1", "shop", "n1")).toMatch(
@@ -50,7 +50,7 @@ describe("the identity in a certificate", () => {
   });
 });
 
-test("an expiry is reported less than 30 days ahead", () => {
+test("reports an expiry that is less than 30 days away", () => {
   expect([31, 30, 29.5, -1].map((days) => expirySoon(days * DAY_MS, 0) !== null)).toEqual([false, false, true, true]);
 });
 
@@ -59,7 +59,7 @@ test.each([
   [1.5, "expires in 1 day (2027-01-02)"],
   [0.5, "expires within a day (2027-01-01)"],
   [-1, "expired on 2026-12-31"],
-])("%d days before the end", { tags: ["wording"] }, (days, said) => {
+])("describes an expiry in %d days", { tags: ["wording"] }, (days, said) => {
   const nowMs = Date.UTC(2027, 0, 1);
   expect(expirySoon(nowMs + days * DAY_MS, nowMs)).toBe(said);
 });

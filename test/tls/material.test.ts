@@ -34,37 +34,37 @@ async function problems(paths: TlsPaths, who: { cluster: string; node: string | 
   return read.problems.map(({ file, code }) => `${file}: ${code}`);
 }
 
-describe("certificates are checked as the other end of a connection will check them", () => {
-  test("valid ones are read, and no log or JSON contains the key", async () => {
+describe("certificate validation", () => {
+  test("reads valid files, and hides the key from logs and JSON", async () => {
     const read = await readMaterial(await written(await good()), { ...expected, nowMs: Date.now() });
     if (read.kind !== "read") throw new Error(JSON.stringify(read));
     expect(read.material.key).toMatch(/^-----BEGIN PRIVATE KEY-----/);
     expect(inspect(read) + JSON.stringify(read) + inspect({ ...read.material })).not.toMatch(/PRIVATE/);
   });
 
-  test("an administrator's certificate is enough for a command line, but not for a node", async () => {
+  test("accepts an administrator certificate for the CLI but not for a node", async () => {
     const paths = await written(await material({ by: ca, identity: ADMIN }));
     expect(await problems(paths, { cluster: "shop", node: null })).toEqual([]);
     expect(await problems(paths)).toEqual(["cert: wrong_identity", "cert: wrong_key_usage"]);
   });
 
   test.each([
-    ["of another node", { identity: node("n2") }, "wrong_identity"],
-    ["of another cluster", { identity: node("n1"), cluster: "bank" }, "wrong_identity"],
+    ["issued for another node", { identity: node("n2") }, "wrong_identity"],
+    ["issued for another cluster", { identity: node("n1"), cluster: "bank" }, "wrong_identity"],
     ["expired", { identity: node("n1"), nowMs: Date.now() - 9 * DAY_MS, days: 5 }, "expired"],
-    ["of tomorrow", { identity: node("n1"), nowMs: Date.now() + DAY_MS }, "not_yet_valid"],
+    ["not yet valid", { identity: node("n1"), nowMs: Date.now() + DAY_MS }, "not_yet_valid"],
   ])("%s", async (_, change, code) => {
     expect(await problems(await written(await material({ by: ca, ...change })))).toEqual([`cert: ${code}`]);
   });
 
-  test("of another authority", async () => {
+  test("signed by another CA", async () => {
     const trusts = (await authority()).cert;
     expect(await problems(await written(await material({ by: ca, identity: node("n1"), trusts })))).toEqual([
       "cert: unknown_issuer",
     ]);
   });
 
-  test("a file that is missing, junk, of another pair, or readable by others: the message names it", async () => {
+  test("names a file that is missing, malformed, mismatched or readable by others", async () => {
     const paths = await written(await good());
     await writeFile(paths.key, (await good()).key);
     expect(await problems(paths)).toEqual(["key: key_mismatch"]);
@@ -82,7 +82,7 @@ describe("certificates are checked as the other end of a connection will check t
     expect(await problems({ ...paths, key: `${paths.key}.gone` })).toEqual(["key: file_missing"]);
   });
 
-  test("a certificate of a node is no authority", async () => {
+  test("rejects a node certificate as the CA", async () => {
     const shown = await good();
     expect(await problems(await written({ ...shown, key: shown.key, ca: shown.cert }))).toContainEqual(
       "ca: no_authority",
@@ -90,13 +90,13 @@ describe("certificates are checked as the other end of a connection will check t
   });
 });
 
-/** In one step: a reader that looks every 5 ms would find a file half written. */
+/** Replaces a file atomically, since the reloader polls every 5 ms and could read a partial write. */
 async function replace(path: string, text: string): Promise<void> {
   await writeFile(`${path}.new`, text, { mode: 0o600 });
   await rename(`${path}.new`, path);
 }
 
-describe("files that change are read again", () => {
+describe("certificate reloading", () => {
   interface Said {
     readonly level: string;
     readonly mark: string;
@@ -113,7 +113,7 @@ describe("files that change are read again", () => {
     return { source: result.source, said };
   }
 
-  test("the new certificate is used, the listeners are called once, and the log says how long it is valid", async () => {
+  test("uses the new certificate, notifies listeners once and logs the reload", async () => {
     const paths = await written(await good());
     const { source, said } = await opened(paths);
     let heard = 0;
@@ -122,36 +122,36 @@ describe("files that change are read again", () => {
     });
     const next = await good();
     await written(next, join(paths.ca, ".."));
-    await until("read again", () => source.current().cert === next.cert);
+    await until("the reload", () => source.current().cert === next.cert);
     expect(source.current().key).toBe(next.key);
-    await until("heard", () => heard === 1);
+    await until("the notification", () => heard === 1);
     expect(said.filter(({ mark }) => mark === "tls_reloaded").length).toBe(1);
     source.close();
   });
 
-  test("a new key without its certificate leaves the old pair in use, with one message; the certificate ends that", async () => {
+  test("keeps the old pair and warns once until the new key's certificate arrives", async () => {
     const first = await good();
     const paths = await written(first);
     let looks = 0;
     const { source, said } = await opened(paths, () => {
-      // The clock is read at each look.
+      // The clock is read on every poll.
       looks += 1;
       return Date.now();
     });
     const next = await good();
     await replace(paths.key, next.key);
-    await until("said", () => said.some(({ mark }) => mark === "tls_not_reloaded"));
+    await until("the warning", () => said.some(({ mark }) => mark === "tls_not_reloaded"));
     const told = looks;
-    await until("more looks", () => looks > told + 5);
+    await until("more polls", () => looks > told + 5);
     expect(await problems(paths)).toEqual(["key: key_mismatch"]);
     expect(said).toEqual([{ level: "warn", mark: "tls_not_reloaded", text: expect.stringContaining(paths.key) }]);
     expect(source.current().cert).toBe(first.cert);
     await replace(paths.cert, next.cert);
-    await until("read again", () => source.current().cert === next.cert);
+    await until("the reload", () => source.current().cert === next.cert);
     source.close();
   });
 
-  test("a certificate that expires soon is logged at once and every day, as an error after it has expired", async () => {
+  test("logs an upcoming expiry at once and daily, and as an error once expired", async () => {
     let nowMs = Date.now();
     const paths = await written(await material({ by: ca, identity: node("n1"), days: 12 }));
     const { source, said } = await opened(paths, () => nowMs);
@@ -159,9 +159,9 @@ describe("files that change are read again", () => {
     const expiry = () => expect.stringContaining(`${expirySoon(source.current().notAfterMs, nowMs)}`);
     expect(expires()).toMatchObject([{ level: "warn", text: expiry() }]);
     nowMs += DAY_MS;
-    await until("again", () => expires().length === 2);
+    await until("the second warning", () => expires().length === 2);
     nowMs += 20 * DAY_MS;
-    await until("past", () => expires().length === 3);
+    await until("the error", () => expires().length === 3);
     expect(expires()[2]).toMatchObject({ level: "error", text: expiry() });
     source.close();
   });

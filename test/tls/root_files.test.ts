@@ -6,7 +6,7 @@ import { RootFiles } from "../../src/tls/root_files.js";
 import { NEEDS_LINUX } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";
 
-test("its process goes on after SIGUSR1, which people send to the whole service", NEEDS_LINUX, async () => {
+test("the reader process survives SIGUSR1, which may be sent to the whole service", NEEDS_LINUX, async () => {
   const ca = join(await tempDir(), "ca.crt");
   await writeFile(ca, "one\n");
   const files = new RootFiles({ ca, cert: ca, key: ca }, new Set([ca]));

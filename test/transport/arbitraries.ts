@@ -37,11 +37,11 @@ import type { Credentials } from "../../src/runtime/ports.js";
 import type { Envelope } from "../../src/transport/envelope.js";
 import type { WatchingNode } from "../../src/transport/wire/nodes.js";
 
-/** Every message that nodes can send, well-formed. */
+/** Arbitrary text. The rest of this file generates well-formed values of every message that nodes send. */
 
 export const words = (maxLength: number) => fc.string({ unit: "grapheme", maxLength });
 export const id = fc.stringMatching(/^[a-z][a-z0-9-]{0,39}$/);
-/** A name that earlier versions refuse. */
+/** A node name that older versions reject. */
 const newerId = fc.stringMatching(/^[A-Z][A-Za-z0-9_.-]{0,39}$/);
 const drawn = fc.stringMatching(/^[\x21-\x7e]{1,64}$/);
 const lsn = fc.bigInt({ min: 0n, max: (1n << 64n) - 1n });
@@ -142,7 +142,7 @@ const seenOf = (node: fc.Arbitrary<string>) =>
     { node, incarnation: drawn, ...made, end: orNull(fc.record({ sidecarStart: drawn, lsn })), moved },
     { requiredKeys: ["node", "incarnation", "term", "sidecarStart", "end"] },
   );
-/** Those with newer names arrive last. */
+/** Entries with newer node names come last, as they do after decoding. */
 const listWith = <T>(of: (node: fc.Arbitrary<string>) => fc.Arbitrary<T>) =>
   fc
     .tuple(fc.array(of(id), { maxLength: 3 }), fc.array(of(newerId), { maxLength: 1 }))

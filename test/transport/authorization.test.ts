@@ -23,7 +23,7 @@ afterEach(closeAll);
 
 const certificate = (identity: Identity) => material({ by: ca, identity });
 
-/** Resolves once the sidecar has sent a route, or has refused. */
+/** Resolves once the sidecar has sent a route or rejected the pooler. */
 async function register(
   place: Pick<RouteFrom, "node" | "host" | "port" | "cluster">,
   tls: TlsMaterial | null,
@@ -72,10 +72,10 @@ async function sidecar(id: string, peers: readonly ReturnType<typeof address>[] 
   return { party: made, port, roles, seen, target, register: registerAs };
 }
 
-test("a witness takes part as a member and reads the status, but runs no administrative command", async () => {
+test("a witness acts as a member and reads the status, but cannot run administrative commands", async () => {
   const n1 = await sidecar("n1");
   const witness = await sidecar("w", [address("n1", n1.port)]);
-  await until("the witness receives a status", () => witness.party.of("peer_status").length > 0);
+  await until("the witness to receive a status", () => witness.party.of("peer_status").length > 0);
   expect(await fetchStatus(await n1.target(node("w")))).toMatchObject({ ok: true });
   for (const each of [n1, witness]) {
     expect(await giveOrder(await each.target(node("w")), ORDERS.setPause, true)).toMatchObject({ ok: false });
@@ -85,7 +85,7 @@ test("a witness takes part as a member and reads the status, but runs no adminis
   expect(await fetchReport(await witness.target(node("w")))).toMatchObject({ ok: true });
 });
 
-test("only poolers, members and administrators register as a pooler", async () => {
+test("only poolers, members and administrators can register as a pooler", async () => {
   const n1 = await sidecar("n1");
   const callers = { pooler: POOLER, admin: ADMIN, member: node("n2"), observer: node("n3") };
   for (const [name, identity] of Object.entries(callers))
@@ -96,15 +96,15 @@ test("only poolers, members and administrators register as a pooler", async () =
   expect(n1.seen.poolers.map(({ name }) => name)).toEqual(["pooler", "admin"]);
 });
 
-test("the texts of a pooler lose their control characters", async () => {
+test("control characters are removed from a pooler's strings", async () => {
   const n1 = await sidecar("n1");
   const { client } = await n1.register(POOLER, "app\nn2\u001b[8m");
   client.say({ askedMs: 1, held: false, running: "1\r2" });
-  await until("the answer arrives", () => n1.seen.poolers[0]?.answer != null);
+  await until("the response", () => n1.seen.poolers[0]?.answer != null);
   expect(n1.seen.poolers).toMatchObject([{ name: "app n2 [8m", answer: { running: "1 2" } }]);
 });
 
-test("one address registers a limited number of poolers", async () => {
+test("the number of poolers per address is limited", async () => {
   const { desk, port, told } = await deskOnly();
   desk.publish(SERVES);
   const place = { node: "n1", host: HOST, port, cluster: "shop" };

@@ -2,14 +2,14 @@ import type { Server, Socket } from "node:net";
 import { connect, createServer } from "node:net";
 import { HOST } from "./cluster_of_transports.js";
 
-/** A TCP proxy that can stop passing bytes while every connection stays open, as a cut cable does. */
+/** A TCP proxy that can drop all traffic while connections stay open, as in a network partition. */
 export interface BlackHole {
   readonly port: number;
-  /** Swallows everything on old and new connections from now on. */
+  /** Drops all traffic on existing and new connections. */
   swallow(): void;
-  /** New connections pass again; old ones stay dead. */
+  /** Forwards new connections again. Existing ones stay dead. */
   heal(): void;
-  /** Stops reading what the target sends, so that its writes back up. */
+  /** Stops reading from the sockets, so that the target's writes back up. */
   stall(): void;
   resume(): void;
   connections(): number;
@@ -50,7 +50,7 @@ export async function blackHole(targetPort: number): Promise<BlackHole> {
   });
   await new Promise<void>((resolve) => server.listen(0, HOST, resolve));
   const bound = server.address();
-  if (bound === null || typeof bound === "string") throw new Error("no port");
+  if (bound === null || typeof bound === "string") throw new Error("could not determine the listening port");
   return {
     port: bound.port,
     swallow() {

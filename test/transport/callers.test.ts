@@ -18,7 +18,7 @@ function caller(subjectaltname?: string): Caller {
 
 const ofNode = (node: string) => caller(`URI:${uriOf("shop", { kind: "node", node })}`);
 
-test("a client that has hung up shows no certificate any more, and gives no order", () => {
+test("a disconnected client has no certificate and is not authorized", () => {
   const throws = { ...caller(), getAuthContext: () => expect.fail("the session is gone") };
   for (const gone of [caller(), throws]) {
     expect(callers.bystander(gone)).toBe(GONE);
@@ -27,7 +27,7 @@ test("a client that has hung up shows no certificate any more, and gives no orde
   }
 });
 
-test("members and administrators give orders, other nodes do not", () => {
+test("members and administrators can send administrative requests, other nodes cannot", () => {
   expect(callers.bystander(ofNode("n1"))).toBeUndefined();
   expect(callers.bystander(caller(`URI:${uriOf("shop", { kind: "admin" })}`))).toBeUndefined();
   expect(callers.bystander(ofNode("n2"))).toContain("n2");

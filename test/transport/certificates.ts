@@ -16,21 +16,21 @@ export interface Issued {
   readonly by: Pair;
   readonly identity: Identity;
   readonly cluster?: string;
-  /** Valid from `nowMs` for `days`; one year from now unless told. */
+  /** Valid from `nowMs` for `days`. The default is one year from now. */
   readonly nowMs?: number;
   readonly days?: number;
-  /** The authority that its holder trusts; by default the one that signed it. */
+  /** The CA that the holder trusts. The default is the issuer. */
   readonly trusts?: string;
 }
 
-/** A certificate and its key, also one that `readMaterial` would refuse. */
+/** Issues a certificate and key, including ones that `readMaterial` would reject. */
 export async function material({ by, identity, trusts, ...rest }: Issued): Promise<TlsMaterial> {
   const { cluster = "shop", nowMs = Date.now(), days = 365 } = rest;
   const { cert, key } = await issue(by, { cluster, identity, hosts: ["127.0.0.1"], days, nowMs });
   return { ca: trusts ?? by.cert, cert, key, identity, notAfterMs: nowMs + days * DAY_MS };
 }
 
-/** Certificates that can be replaced, without files. */
+/** An in-memory source of replaceable certificates. */
 export function source(first: TlsMaterial): TlsSource & { replace(next: TlsMaterial): void } {
   let current = first;
   const listeners: (() => void)[] = [];

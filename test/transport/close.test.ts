@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 
 const PROGRAM = fileURLToPath(new URL("./open_and_close.ts", import.meta.url));
 
-it("after close nothing keeps the process alive", async () => {
+it("nothing keeps the process alive after close", async () => {
   const child = spawn(process.execPath, ["--import", "tsx", PROGRAM], { stdio: ["ignore", "pipe", "inherit"] });
   let output = "";
   let wroteMs = 0;
@@ -20,6 +20,6 @@ it("after close nothing keeps the process alive", async () => {
   const { asked, closedMs } = JSON.parse(output) as { asked: boolean; closedMs: number };
   expect(asked).toBe(true);
   expect(closedMs).toBeLessThan(1_000);
-  // A forgotten timer would hold the process longer: the shortest long one is the 5 s keepalive of the server.
+  // A leaked timer would delay the exit further: the shortest of the long timers is the server's 5 s keepalive.
   expect(performance.now() - wroteMs).toBeLessThan(3_000);
 });

@@ -5,7 +5,7 @@ import { connectionFault } from "../../src/transport/channel.js";
 
 const wrapped = (word: string) => `No connection established. Last error: ${word}. Resolution note: `;
 
-describe("why there is no connection", () => {
+describe("connection error messages", () => {
   test.each([
     [
       wrapped("Error: connect ECONNREFUSED 10.0.0.2:7432"),
@@ -33,7 +33,7 @@ describe("why there is no connection", () => {
     expect(connectionFault(details)).toBe(sentence);
   });
 
-  test("a port without a listener, by the library's own error", async () => {
+  test("describes the real gRPC error for a port without a listener", async () => {
     const server = createServer().listen(0, "127.0.0.1");
     await new Promise((resolve) => server.once("listening", resolve));
     const address = server.address();

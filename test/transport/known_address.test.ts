@@ -11,11 +11,11 @@ test.each([
   ["dns:db1:7432", null],
   ["db1:7432", null],
   ["unknown", null],
-])("the address of the connection %s", (peer, ip) => {
+])("extracts the IP address from the peer string %s", (peer, ip) => {
   expect(ipIn(peer)).toBe(ip);
 });
 
-test("the address behind a peer's name is known from its connection, and kept when that ends", async () => {
+test("learns a peer's IP address from its connection and keeps it after a disconnect", async () => {
   const port = await freePort();
   const n2 = party({ id: "n2", port, peers: [] });
   await n2.transport.start();
@@ -23,11 +23,11 @@ test("the address behind a peer's name is known from its connection, and kept wh
   const n1 = party({ id: "n1", port: await freePort(), peers: [{ id: "n2", host: "localhost", port }] });
   expect(n1.transport.addressOf("n2", "localhost")).toBeNull();
   await n1.transport.start();
-  await until("n2 to be heard", () => n1.of("peer_status").length > 0);
+  await until("a status from n2", () => n1.of("peer_status").length > 0);
   expect(n1.transport.addressOf("n2", "localhost")).toEqual({ ip: HOST, current: true });
   expect(n1.transport.addressOf("n2", "another.example")).toBeNull();
   expect(n1.transport.addressOf("constructor", "localhost")).toBeNull();
   await n2.transport.close();
-  await until("n2 to be missed", () => n1.of("peer_lost").length > 0);
+  await until("n2 to be reported lost", () => n1.of("peer_lost").length > 0);
   expect(n1.transport.addressOf("n2", "localhost")).toEqual({ ip: HOST, current: false });
 });

@@ -5,11 +5,11 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { distrustOf, GONE } from "../../src/transport/local_user.js";
 import { NEEDS_LINUX, NEEDS_ROOT } from "../setup/skip.js";
 
-/** The usual id of `nobody`. */
+/** The usual uid of `nobody`. */
 const OTHER = 65_534;
 const HOST = "127.0.0.1";
 
-/** Runs a program of Node, as another user if `uid` says so, and resolves with its first line. */
+/** Runs a Node.js script, as `uid` if given, and resolves with its first line of output. */
 async function run(program: string, uid?: number): Promise<string> {
   const options = uid === undefined ? {} : { uid, gid: uid };
   const child = spawn(process.execPath, ["-e", program], { ...options, cwd: "/", stdio: ["pipe", "pipe", "inherit"] });
@@ -18,7 +18,7 @@ async function run(program: string, uid?: number): Promise<string> {
   return String(line).trim();
 }
 
-/** Takes a connection that another process has made. */
+/** Accepts a connection from another process. */
 async function clientOf(host: string, uid?: number): Promise<Socket> {
   const server = createServer().listen(0, host);
   await once(server, "listening");
@@ -33,7 +33,7 @@ async function clientOf(host: string, uid?: number): Promise<Socket> {
   return socket;
 }
 
-/** Connects to another process, and waits until that has taken the connection. */
+/** Connects to another process and waits until it has accepted the connection. */
 async function serverOf(uid?: number): Promise<Socket> {
   const program = `const s = require("node:net").createServer((c) => c.write("a")).listen(0, "${HOST}", () => console.log(s.address().port))`;
   const socket = connect(Number(await run(program, uid)), HOST);
@@ -42,20 +42,20 @@ async function serverOf(uid?: number): Promise<Socket> {
   return socket;
 }
 
-describe("the user at the other end of a loopback connection", NEEDS_LINUX, () => {
-  test("is trusted if it is the same one", async () => {
+describe("peer user of a loopback connection", NEEDS_LINUX, () => {
+  test("is trusted if it is the same user", async () => {
     for (const host of [HOST, "127.0.0.2", "::1"]) expect(distrustOf(await clientOf(host))).toBeUndefined();
     expect(distrustOf(await serverOf())).toBeUndefined();
   });
 
-  test("is not trusted if no connection shows it", async () => {
+  test("is not trusted without an open connection", async () => {
     expect(distrustOf(new Socket())).toBe(GONE);
     const client = await clientOf(HOST);
     client.destroy();
     expect(distrustOf(client)).toBe(GONE);
   });
 
-  test("is not trusted if it is another one", NEEDS_ROOT, async () => {
+  test("is not trusted if it is another user", NEEDS_ROOT, async () => {
     expect(distrustOf(await clientOf(HOST, OTHER))).toContain(`${OTHER}`);
     expect(distrustOf(await serverOf(OTHER))).toContain(`${OTHER}`);
   });

@@ -27,7 +27,7 @@ const RULESET: Ruleset = { policy: "majority", cohort: [MEMBER] };
 const told = (status: NodeStatus): codecs.Told => ({ status, others: [] });
 
 function roundTrips<T>(name: string, codec: Codec<T>, body: fc.Arbitrary<T>): void {
-  it(`${name}: what is decoded is what was encoded`, () => {
+  it(`${name} survives a round trip`, () => {
     fc.assert(
       fc.property(any.envelope, body, (envelope, value) => {
         expect(codec.decode(codec.encode(envelope, value))).toEqual({ ok: true, value: { envelope, body: value } });
@@ -38,11 +38,11 @@ function roundTrips<T>(name: string, codec: Codec<T>, body: fc.Arbitrary<T>): vo
 
 function refusalOf<T>(codec: Codec<T>, body: T) {
   const decoded = codec.decode(codec.encode(ENVELOPE, body));
-  if (decoded.ok) throw new Error("was accepted");
+  if (decoded.ok) throw new Error("expected the message to be rejected");
   return decoded;
 }
 
-/** @param value What the reason must name. */
+/** @param value what the reason must contain. */
 const refusal = (code: MalformedCode, field: string, value: string | RegExp = /./) => ({
   ok: false,
   code,
@@ -50,8 +50,8 @@ const refusal = (code: MalformedCode, field: string, value: string | RegExp = /.
   reason: expect.stringMatching(value),
 });
 
-describe("a node whose name earlier versions refuse", () => {
-  it("stands only in fields that they skip, until it is a member", () => {
+describe("a node name that older versions reject", () => {
+  it("appears only in fields that they ignore, until the node is a member", () => {
     const seen = ["DB4", "n3"].map((node) => ({ node, incarnation: "i", term: 2n, sidecarStart: "s", end: null }));
     const status: NodeStatus = {
       ...sampleStatus("n1"),
@@ -77,9 +77,9 @@ describe("a node whose name earlier versions refuse", () => {
   });
 });
 
-describe("a message of empty messages", () => {
-  it("is refused before all of them are decoded", () => {
-    // Field 5 of Promote, with the length 0, again and again.
+describe("a message consisting of many empty submessages", () => {
+  it("is rejected before all of them are decoded", () => {
+    // Field 5 of Promote with length 0, repeated.
     const bytes = Buffer.alloc(EDGE_LIMITS.messageBytes - 2, Buffer.from([(5 << 3) | 2, 0]));
     const decoded = codecs.promoteRequest.decode(bytes);
     expect(decoded).toEqual(refusal("too_large", "", `${EDGE_LIMITS.wireNumbers}`));
@@ -88,25 +88,25 @@ describe("a message of empty messages", () => {
 
 describe("round trips", () => {
   roundTrips("Recruit", codecs.recruitRequest, any.recruit);
-  roundTrips("answer to Recruit", codecs.recruitResult, any.recruited);
+  roundTrips("Recruit response", codecs.recruitResult, any.recruited);
   roundTrips("Promote", codecs.promoteRequest, any.promote);
-  roundTrips("answer to Promote", codecs.promoteResult, any.promoted);
+  roundTrips("Promote response", codecs.promoteResult, any.promoted);
   roundTrips("CatchUp", codecs.catchUpRequest, any.catchUp);
-  roundTrips("answer to CatchUp", codecs.catchUpResult, any.promoted);
+  roundTrips("CatchUp response", codecs.catchUpResult, any.promoted);
   roundTrips("Follow", codecs.followRequest, fc.record({ request: any.follow, credentials: any.credentials }));
-  roundTrips("answer to Follow", codecs.followResult, any.followed);
+  roundTrips("Follow response", codecs.followResult, any.followed);
   const port = fc.integer({ min: 1, max: 65_535 });
   const host = fc.constantFrom("10.0.0.4", "::1", "fe80::1%eth0", "db-4.example");
   roundTrips("Watch", codecs.watchRequest, any.watching(fc.record({ host, port })));
   roundTrips("ChangeCohort", orders.changeCohortRequest, any.cohortOrder);
   roundTrips("ChangeRules", orders.changeRulesRequest, any.rulesOrder);
-  roundTrips("answer to ChangeCohort", orders.changeCohortResponse, any.changeResult);
+  roundTrips("ChangeCohort response", orders.changeCohortResponse, any.changeResult);
   const others = fc.array(fc.record({ id: any.id, host, port }), { maxLength: 9 });
   roundTrips("status", codecs.watchUpdate, fc.record({ status: any.nodeStatus, others }));
-  roundTrips("answer to Status", codecs.statusResponse, fc.string({ unit: "grapheme" }));
-  roundTrips("answer to History", codecs.historyResponse, fc.string({ unit: "grapheme" }));
+  roundTrips("Status response", codecs.statusResponse, fc.string({ unit: "grapheme" }));
+  roundTrips("History response", codecs.historyResponse, fc.string({ unit: "grapheme" }));
 
-  it("a label may be called as an object's own property is", () => {
+  it("a label may be named like a property of Object.prototype", () => {
     const labels = JSON.parse('{"__proto__":"a","constructor":"b"}') as Record<string, string>;
     const status: NodeStatus = { ...sampleStatus("n1"), facts: { ...sampleStatus("n1").facts, labels } };
     const decoded = codecs.watchUpdate.decode(codecs.watchUpdate.encode(ENVELOPE, told(status)));
@@ -114,12 +114,12 @@ describe("round trips", () => {
   });
 });
 
-describe("malformed messages become a reason", () => {
+describe("malformed messages are rejected with a reason", () => {
   const everyCodec = Object.entries({ ...codecs, ...orders, ...poolers }).filter(
     ([, one]) => typeof one === "object" && "encode" in one,
   ) as [string, AnyCodec][];
 
-  it("whatever the bytes are", () => {
+  it("for arbitrary bytes", () => {
     expect(everyCodec.length).toBe(38);
     fc.assert(
       fc.property(fc.constantFrom(...everyCodec), fc.uint8Array({ maxLength: 300 }), ([, codec], bytes) => {
@@ -129,7 +129,7 @@ describe("malformed messages become a reason", () => {
     );
   });
 
-  it("whichever byte of a good message is changed, or wherever it is cut", () => {
+  it("for a valid message with any byte changed, or truncated anywhere", () => {
     const change = fc.record({ at: fc.nat(), to: fc.integer({ min: 0, max: 255 }), keep: fc.nat() });
     fc.assert(
       fc.property(any.nodeStatus, change, (status, { at, to, keep }) => {
@@ -144,7 +144,11 @@ describe("malformed messages become a reason", () => {
 
   it.each([
     ["a term of 2^31", { term: 1n << 31n, attempt: ATTEMPT, seen: null }, refusal("invalid", "term", "2147483648")],
-    ["a term nobody leads under", { term: 1n, attempt: ATTEMPT, seen: null }, refusal("invalid", "term", /\b1\b/)],
+    [
+      "a term below the first leader term",
+      { term: 1n, attempt: ATTEMPT, seen: null },
+      refusal("invalid", "term", /\b1\b/),
+    ],
     [
       "a node id with a space",
       { term: 2n, attempt: { node: "n 1", nonce: "x" }, seen: null },
@@ -164,13 +168,13 @@ describe("malformed messages become a reason", () => {
     expect(refusalOf(codecs.recruitRequest, body)).toEqual(expected);
   });
 
-  it("a negative term, as another program would write it", () => {
+  it("a negative term, as another implementation might encode it", () => {
     const bytes = Buffer.from([0x10, ...Array<number>(9).fill(0xff), 0x01]);
     const whole = Buffer.concat([codecs.watchRequest.encode(ENVELOPE, { address: null, sidecarStart: null }), bytes]);
     expect(codecs.recruitRequest.decode(whole)).toEqual(refusal("invalid", "term"));
   });
 
-  it("missing parts, each by its name", () => {
+  it("missing fields, each by name", () => {
     expect(codecs.recruitRequest.decode(Buffer.alloc(0))).toEqual(refusal("missing", "envelope"));
     const enveloped = codecs.watchRequest.encode(ENVELOPE, { address: null, sidecarStart: null });
     expect(codecs.recruitResult.decode(enveloped)).toEqual(refusal("missing", "", "result"));
@@ -193,8 +197,8 @@ describe("malformed messages become a reason", () => {
       Array.from({ length: EDGE_LIMITS.members + 1 }, (_, i) => ({ ...MEMBER, id: `n${i}` })),
       refusal("too_large", "ruleset.cohort"),
     ],
-    ["nobody in the cohort", [], refusal("invalid", "ruleset", "cohort")],
-    ["a member twice", [MEMBER, MEMBER], refusal("invalid", "ruleset", /n1.*n1/)],
+    ["no members", [], refusal("invalid", "ruleset", "cohort")],
+    ["a duplicate member", [MEMBER, MEMBER], refusal("invalid", "ruleset", /n1.*n1/)],
     ["members out of order", [{ ...MEMBER, id: "n2" }, MEMBER], refusal("invalid", "ruleset", "n2")],
   ])("a ruleset with %s", (_, cohort, expected) => {
     const ruleset: Ruleset = { ...RULESET, cohort };
@@ -215,7 +219,7 @@ describe("malformed messages become a reason", () => {
     expect(refusalOf(codecs.watchUpdate, told(status))).toEqual(refusal("invalid", "status.rulesets[0]"));
   });
 
-  it("a place that is none, or too many of them", () => {
+  it("an invalid address, or too many addresses", () => {
     const status = sampleStatus("n1");
     const said = (...others: codecs.Told["others"]) => refusalOf(codecs.watchUpdate, { status, others });
     expect(said({ id: "n4", host: "10.0.0.4", port: 0 })).toEqual(refusal("invalid", "others[0].address.port"));
@@ -225,7 +229,7 @@ describe("malformed messages become a reason", () => {
     expect(said(...many)).toEqual(refusal("too_large", "others"));
   });
 
-  it("a history that cannot be", () => {
+  it("an impossible timeline history", () => {
     const request: FollowRequest = {
       term: 4n,
       attempt: ATTEMPT,
@@ -250,11 +254,11 @@ describe("malformed messages become a reason", () => {
     expect(decodedWith({ role })).toEqual(refusal("unknown_value", "status.role", `${role}`));
   });
 
-  it("the reason names the message, the field and the fault", { tags: ["wording"] }, () => {
+  it("the reason names the message, the field and the error", { tags: ["wording"] }, () => {
     expect(decodedWith({ role: 9 })).toMatchObject({ reason: "malformed status: status.role has an unknown value: 9" });
   });
 
-  it("a missing pause is no fault: earlier versions send none", () => {
+  it("a missing pause is accepted, since older versions send none", () => {
     expect(decodedWith({ pause: undefined })).toMatchObject({ value: { body: { status: { pause: NEVER_PAUSED } } } });
   });
 
@@ -274,14 +278,14 @@ describe("malformed messages become a reason", () => {
     expect(refused.reason).not.toContain("hunter2");
   });
 
-  it("a long sentence is cut by the sender instead, between whole characters", () => {
+  it("the sender truncates long text at a character boundary", () => {
     const whyNot = `${"x".repeat(EDGE_LIMITS.textChars - 1)}😀`;
     const status = { ...sampleStatus("n1"), whyNot };
     const decoded = codecs.watchUpdate.decode(codecs.watchUpdate.encode(ENVELOPE, told(status)));
     expect(decoded.ok && decoded.value.body.status.whyNot).toBe("x".repeat(EDGE_LIMITS.textChars - 1));
   });
 
-  it("what is told to people is shortened by the sender, and what elections go by is refused", () => {
+  it("the sender truncates informational fields, but oversize election data is rejected", () => {
     const objection = { code: "c".repeat(EDGE_LIMITS.nameChars + 9), reason: "r", nextStep: "n" };
     const many = Array.from({ length: EDGE_LIMITS.troubles + 1 }, () => objection);
     const unadopted = {

@@ -9,13 +9,13 @@ import { ANOTHER_USER, listenAsAnotherUser } from "../another_user.js";
 import { NEEDS_ROOT } from "../setup/skip.js";
 import { address, closeAll, freePort, HOST, party, recruit } from "./cluster_of_transports.js";
 
-/** Sends what stands in its input, and resets the connection at once. The kernel keeps what has arrived. */
+/** Sends its standard input and resets the connection at once. The kernel keeps the data already received. */
 const HANGS_UP = `
 const { readFileSync } = require("node:fs");
 const socket = require("node:net").connect(Number(process.argv[1]), "${HOST}", () =>
   socket.write(readFileSync(0), () => socket.resetAndDestroy()));`;
 
-/** All that a client sends until it has sent this order. */
+/** Captures all bytes that a client sends for this request. */
 async function bytesOf({ method, request }: typeof ORDERS.setPause): Promise<Buffer> {
   const message = request.encode({ cluster: "shop", protocol: PROTOCOL, sender: null, to: "n1" }, true);
   const length = Buffer.alloc(5);
@@ -41,7 +41,10 @@ async function bytesOf({ method, request }: typeof ORDERS.setPause): Promise<Buf
   return Buffer.concat(sent);
 }
 
-/** Takes one connection in the place of a sidecar and listens no more. It speaks as a server of gRPC does, and tells what it hears. */
+/**
+ * Accepts one connection in place of a sidecar and stops listening. Responds like a gRPC server and prints the number
+ * of bytes received.
+ */
 const SQUATS = `
 const server = require("node:net").createServer((socket) => {
   server.close();
@@ -51,10 +54,10 @@ const server = require("node:net").createServer((socket) => {
 });
 server.listen(Number(process.argv[1]), "${HOST}", () => console.log("listens"));`;
 
-describe("on loopback without TLS another user", NEEDS_ROOT, () => {
+describe("another local user on loopback without TLS", NEEDS_ROOT, () => {
   afterEach(closeAll);
 
-  test("hears nothing in the place of a sidecar, also if it listens no more", async () => {
+  test("receives nothing on a sidecar's port, even after it stops listening", async () => {
     const port = await freePort();
     const said = await listenAsAnotherUser(SQUATS, port);
     const warned: object[] = [];
@@ -67,14 +70,14 @@ describe("on loopback without TLS another user", NEEDS_ROOT, () => {
     await expect.poll(() => warned).toEqual([{ mark: "untrusted", peer: "n2", reason }]);
   });
 
-  test("gives no order by hanging up before anybody looks whose the connection is", async () => {
+  test("cannot send a request by disconnecting before the peer user is checked", async () => {
     const port = await freePort();
     const refused: object[] = [];
     const log = { info: () => undefined, warn: (fields: object) => void refused.push(fields) };
     const n1 = party({ id: "n1", port, peers: [], log });
     await n1.transport.start();
     const input = await bytesOf(ORDERS.setPause);
-    // This process takes the connection only after the other one has ended.
+    // This process accepts the connection only after the other one has exited.
     const args = ["-e", HANGS_UP, String(port)];
     expect(spawnSync(process.execPath, args, { input, uid: ANOTHER_USER, gid: ANOTHER_USER, cwd: "/" }).status).toBe(0);
     await expect.poll(() => refused.length + n1.recorded.length).toBe(1);

@@ -7,7 +7,7 @@ import { PlainListener } from "../../src/transport/plain_listener.js";
 const HOST = "127.0.0.1";
 const FLOOD = 300;
 
-test("a client that takes all connections loses its own, and no other client does", async () => {
+test("a client that exhausts the connection limit loses only its own connections", async () => {
   let taken = 0;
   const injector = { injectConnection: () => void taken++ } as unknown as ConnectionInjector;
   const listener = new PlainListener(injector, false);

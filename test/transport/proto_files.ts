@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import protobuf from "protobufjs";
 
-/** The messages as another program sees them, which has nothing but the `.proto` files. */
+/** The messages as seen by an independent client that has only the `.proto` files. */
 const root = new protobuf.Root();
 root.resolvePath = (_, target) => fileURLToPath(new URL(`../../proto/${target}`, import.meta.url));
 root.loadSync(["quorate/v1/consensus.proto", "quorate/v1/admin.proto"]);
@@ -10,7 +10,7 @@ export type Plain = Readonly<Record<string, unknown>>;
 
 const typeOf = (name: string): protobuf.Type => root.lookupType(`quorate.v1.${name}`);
 
-/** Numbers of 64 bits are decimal strings, and an enum is its number. */
+/** Decodes 64-bit integers as decimal strings and enums as numbers. */
 export function readByProto(name: string, bytes: Uint8Array): Plain {
   const type = typeOf(name);
   return type.toObject(type.decode(bytes), { longs: String });
@@ -35,7 +35,7 @@ export function declaredFields(): string[] {
   );
 }
 
-/** The fields that a message has, by the names of their messages. */
+/** Returns the fields present in a message, each qualified with its message type. */
 export function fieldsIn(name: string, message: Plain): string[] {
   const type = typeOf(name);
   return Object.entries(message).flatMap(([key, value]) => {

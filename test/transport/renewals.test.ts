@@ -11,7 +11,7 @@ const told = (change: Partial<NodeStatus>, others: Told["others"] = []) => ({
   others,
 });
 
-it("a renewed lease grant is sent to its leader alone", () => {
+it("a renewed lease grant is sent only to its leader", () => {
   expect(soleRecipient(told({}), told({ leaseGrant: grant(1300) }))).toBe("n1");
 });
 

@@ -23,7 +23,7 @@ afterEach(async () => {
   hole = undefined;
 });
 
-/** n1 watches n2 through the proxy; n2 knows n1's address only if it is told to dial. */
+/** n1 watches n2 through the proxy. n2 has no configured peers. */
 async function watching(timings = PATIENT): Promise<{ n1: Party; n2: Party; hole: BlackHole; port: number }> {
   const port = await freePort();
   hole = await blackHole(port);
@@ -38,29 +38,29 @@ async function watching(timings = PATIENT): Promise<{ n1: Party; n2: Party; hole
 
 const newest = (watcher: Party) => watcher.of("peer_status").at(-1)?.arrival.status;
 
-describe("a node that tells its address", () => {
-  it("is heard by a node whose configuration does not name it", async () => {
+describe("a node that announces its address", () => {
+  it("is reached by a node whose configuration does not list it", async () => {
     const n1 = party({ id: "n1", port: await freePort(), peers: [] });
     await n1.transport.start();
     const n4 = party({ id: "n4", port: await freePort(), peers: [address("n1", n1.transport.port())] });
     n4.transport.publish(sampleStatus("n4"));
     await n4.transport.start();
-    await until("n4 to be heard", () => n1.of("peer_status").length > 0);
+    await until("a status from n4", () => n1.of("peer_status").length > 0);
     expect(newest(n1)?.node).toBe("n4");
   });
 
-  it("is found there once it no longer answers at the old address", async () => {
+  it("is reached at that address once the old one stops responding", async () => {
     const n1 = party({ id: "n1", port: await freePort(), peers: [address("n2", await freePort())] });
     await n1.transport.start();
-    await until("n2 to be missed", () => n1.of("peer_lost").length > 0);
+    await until("n2 to be reported lost", () => n1.of("peer_lost").length > 0);
     const n2 = party({ id: "n2", port: await freePort(), peers: [address("n1", n1.transport.port())] });
     n2.transport.publish(sampleStatus("n2"));
     await n2.transport.start();
-    await until("n2 to be heard", () => n1.of("peer_status").length > 0, 10_000);
+    await until("a status from n2", () => n1.of("peer_status").length > 0, 10_000);
   });
 });
 
-describe("a node whose address another node tells", () => {
+describe("a node whose address is forwarded by another node", () => {
   const cohort = ["n1", "n4", "n5"].map((id) => ({ id, incarnation: `inc-${id}`, labels: {}, eligible: true }));
   const naming = (...ids: string[]) => ({
     rulesets: [
@@ -75,7 +75,7 @@ describe("a node whose address another node tells", () => {
   const heard = (by: Party, id: string) =>
     by.of("peer_status").findLast(({ arrival }) => arrival.peer === id)?.arrival.status;
 
-  /** The configuration of n1 names no peer. The others name n1 alone, and tell it their addresses. */
+  /** n1 has no configured peers. The others have only n1, and announce their addresses to it. */
   async function joined(...ids: string[]): Promise<{ n1: Party; others: Party[] }> {
     const n1 = party({ id: "n1", port: await freePort(), peers: [] });
     await n1.transport.start();
@@ -84,28 +84,28 @@ describe("a node whose address another node tells", () => {
       const other = party({ id, port: await freePort(), peers: [address("n1", n1.transport.port())] });
       other.transport.publish(sampleStatus(id));
       await other.transport.start();
-      await until(`${id} to be heard`, () => heard(n1, id) !== undefined);
+      await until(`a status from ${id}`, () => heard(n1, id) !== undefined);
       others.push(other);
     }
     return { n1, others };
   }
 
-  it("is dialled there only if a ruleset of that status names it", async () => {
+  it("is contacted there only if a ruleset in that status lists it", async () => {
     const { n1, others } = await joined("n4", "n5");
     const [n4, n5] = others as [Party, Party];
     n1.transport.publish(sampleStatus("n1", { promise: 1n, ...naming("n1", "n4") }));
-    await until("the first word", () => [n4, n5].every((other) => heard(other, "n1") !== undefined));
-    // n1 tells n5 the address of n4, which the ruleset names. n4 learns of n5 when that connects.
-    await until("both to meet", () => heard(n4, "n5") !== undefined && heard(n5, "n4") !== undefined);
+    await until("the first status", () => [n4, n5].every((other) => heard(other, "n1") !== undefined));
+    // n1 sends n5 the address of n4, which is in the ruleset. n4 learns of n5 when n5 connects.
+    await until("n4 and n5 to connect", () => heard(n4, "n5") !== undefined && heard(n5, "n4") !== undefined);
     const n6 = party({ id: "n6", port: await freePort(), peers: [address("n1", n1.transport.port())] });
     n6.transport.publish(sampleStatus("n6"));
     await n6.transport.start();
-    await until("n6 to be heard", () => heard(n1, "n6") !== undefined);
+    await until("a status from n6", () => heard(n1, "n6") !== undefined);
     n1.transport.publish(sampleStatus("n1", { promise: 2n, ...naming("n1", "n4", "n5") }));
-    await until("n6 to meet those who are named", () => heard(n6, "n4") !== undefined && heard(n6, "n5") !== undefined);
+    await until("n6 to connect to the members", () => heard(n6, "n4") !== undefined && heard(n6, "n5") !== undefined);
   });
 
-  it("is heard at the address of the configuration, even if others tell another one", async () => {
+  it("is reached at its configured address, even if others forward a different one", async () => {
     const { n1, others } = await joined("n5");
     const n5 = party({ id: "n5", port: await freePort(), peers: [] });
     n5.transport.publish(sampleStatus("n5", { sidecarStart: "configured" }));
@@ -115,31 +115,31 @@ describe("a node whose address another node tells", () => {
     n4.transport.publish(sampleStatus("n4"));
     await n4.transport.start();
     n1.transport.publish(sampleStatus("n1", { promise: 1n, ...naming("n1", "n4", "n5") }));
-    await until("n1 and n5 to be heard", () => heard(n4, "n1") !== undefined && heard(n4, "n5") !== undefined);
+    await until("a status from n1 and n5", () => heard(n4, "n1") !== undefined && heard(n4, "n5") !== undefined);
     expect(heard(n4, "n5")?.sidecarStart).toBe("configured");
-    // No node dialled the other address, or that one would have heard n4 connect.
+    // Nothing connected to the forwarded address. Otherwise the node there would have a status from n4.
     expect(others.flatMap((other) => heard(other, "n4") ?? [])).toEqual([]);
   });
 
-  it("is heard at its own address once it tells that", async () => {
+  it("is reached at its own address once it announces it", async () => {
     const { n1, others } = await joined("n5");
     await others[0]?.transport.close();
     const n4 = party({ id: "n4", port: await freePort(), peers: [address("n1", n1.transport.port())] });
     n4.transport.publish(sampleStatus("n4"));
     await n4.transport.start();
     n1.transport.publish(sampleStatus("n1", { promise: 1n, ...naming("n1", "n4", "n5") }));
-    await until("n5 to be looked for where it was", () =>
+    await until("n5 to be reported lost at its old address", () =>
       n4.of("peer_lost").some(({ arrival }) => arrival.peer === "n5"),
     );
     const n5 = party({ id: "n5", port: await freePort(), peers: [address("n4", n4.transport.port())] });
     n5.transport.publish(sampleStatus("n5", { sidecarStart: "moved" }));
     await n5.transport.start();
-    await until("n5 to be heard", () => heard(n4, "n5")?.sidecarStart === "moved", 1_000);
+    await until("a status from n5", () => heard(n4, "n5")?.sidecarStart === "moved", 1_000);
   });
 });
 
-describe("the status stream", () => {
-  it("carries every change at once and repeats the last one as a heartbeat", async () => {
+describe("status stream", () => {
+  it("sends every change at once and repeats the last status as a heartbeat", async () => {
     const { n1, n2 } = await watching();
     n2.transport.publish(sampleStatus("n2", { promise: 9n, whyNot: "no data" }));
     await until("the change", () => newest(n1)?.promise === 9n);
@@ -150,15 +150,15 @@ describe("the status stream", () => {
       .of("peer_status")
       .slice(before)
       .map(({ arrival }) => arrival.status);
-    // The very same object, since a heartbeat is not decoded again.
+    // The same object, because a heartbeat is not decoded again.
     expect(new Set(repeated).size).toBe(1);
     expect(n1.of("peer_lost")).toEqual([]);
   });
 
-  it("a slow reader gets the newest status, not each one it missed", async () => {
+  it("sends a slow reader the newest status instead of every missed one", async () => {
     const { n1, n2, hole: proxy } = await watching();
     proxy.stall();
-    // Long statuses, so that the buffers on the way are full after some of them.
+    // Use large statuses, so that the socket buffers fill up quickly.
     const initial = "x".repeat(60_000);
     const published = 400;
     for (let i = 1; i <= published; i += 1) {
@@ -167,42 +167,50 @@ describe("the status stream", () => {
     }
     const before = n1.of("peer_status").length;
     proxy.resume();
-    await until("the newest", () => newest(n1)?.flushLsn === BigInt(published));
+    await until("the newest status", () => newest(n1)?.flushLsn === BigInt(published));
     expect(n1.of("peer_status").length - before).toBeLessThan(published / 2);
     expect(n1.of("peer_lost")).toEqual([]);
   });
 
-  it("a peer that restarts is lost once and found again quickly", async () => {
+  it("reports a restarting peer as lost once and reconnects quickly", async () => {
     const { n1, n2, port } = await watching();
     await n2.transport.close();
-    await until("lost", () => n1.of("peer_lost").length === 1, 1_000);
+    await until("the peer to be reported lost", () => n1.of("peer_lost").length === 1, 1_000);
     const again = party({ id: "n2", port, peers: [] });
     again.transport.publish(sampleStatus("n2", { sidecarStart: "b2" }));
     await again.transport.start();
-    const ms = await until("found", () => newest(n1)?.sidecarStart === "b2");
-    // The longest pause before a stream is opened again is 250 ms; the rest is for a busy machine.
+    const ms = await until("the reconnect", () => newest(n1)?.sidecarStart === "b2");
+    // The maximum reconnect delay is 250 ms. The rest is a margin for a busy machine.
     expect(ms).toBeLessThan(1_000);
     expect(n1.of("peer_lost").length).toBe(1);
   });
 
-  it("a peer that comes back and connects is dialled at once", async () => {
+  it("reconnects at once to a peer that returns and connects", async () => {
     const [a, b] = [await freePort(), await freePort()];
     const n1 = party({ id: "n1", port: a, peers: [address("n2", b)] });
     await n1.transport.start();
     n1.transport.publish(sampleStatus("n1"));
-    await until("lost", () => n1.of("peer_lost").length === 1);
+    await until("the peer to be reported lost", () => n1.of("peer_lost").length === 1);
     const n2 = party({ id: "n2", port: b, peers: [address("n1", a)] });
     n2.transport.publish(sampleStatus("n2"));
     await n2.transport.start();
-    await until("both see each other", () => n1.of("peer_status").length > 0 && n2.of("peer_status").length > 0, 1_000);
+    await until(
+      "both nodes to connect",
+      () => n1.of("peer_status").length > 0 && n2.of("peer_status").length > 0,
+      1_000,
+    );
     expect(n1.of("peer_lost").length).toBe(1);
   });
 
-  it("a half-open connection is noticed by its silence, and replaced when the way is free again", async () => {
+  it("detects a half-open connection by missing heartbeats and replaces it after the partition", async () => {
     const { n1, hole: proxy } = await watching(TIMINGS);
     recruit(n1, "n2");
     proxy.swallow();
-    const ms = await until("lost", () => n1.of("peer_lost").length === 1, TIMINGS.silenceMs * 5);
+    const ms = await until(
+      "the peer to be reported lost",
+      () => n1.of("peer_lost").length === 1,
+      TIMINGS.silenceMs * 5,
+    );
     expect(n1.first("peer_lost")).toEqual({
       kind: "peer_lost",
       peer: "n2",
@@ -210,17 +218,18 @@ describe("the status stream", () => {
       refused: false,
     });
     expect(ms).toBeGreaterThan(TIMINGS.silenceMs - TIMINGS.heartbeatMs * 2);
-    // A call on this connection does not wait for its own long deadline.
-    await until("the call ends", () => n1.of("recruit_result").length === 1, TIMINGS.recruitDeadlineMs / 2);
+    // A call on this connection fails before its own long deadline.
+    await until("the call to fail", () => n1.of("recruit_result").length === 1, TIMINGS.recruitDeadlineMs / 2);
     const before = n1.of("peer_status").length;
-    await until("it dials again", () => proxy.connections() >= 2);
+    await until("a new connection attempt", () => proxy.connections() >= 2);
     proxy.heal();
-    // The proxy accepts connections and passes no bytes: such a connection is kept for 2 s, since it may still succeed.
-    await until("found", () => n1.of("peer_status").length > before);
+    // The proxy accepted the connection and forwards nothing. Such a connection is kept for 2 s, since it may still
+    // succeed.
+    await until("the reconnect", () => n1.of("peer_status").length > before);
     expect(n1.of("peer_lost").length).toBe(1);
   });
 
-  it("no event comes after close, and close is quick even with a half-open connection", async () => {
+  it("emits no event after close, and closes quickly even with a half-open connection", async () => {
     const { n1, n2, hole: proxy } = await watching(TIMINGS);
     proxy.swallow();
     const startedMs = performance.now();

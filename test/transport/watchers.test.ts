@@ -6,15 +6,15 @@ import { EDGE_LIMITS } from "../../src/transport/wire/edge_limits.js";
 let watchers: Watchers;
 afterEach(() => watchers.close());
 
-/** Watches under a node's name, and tells whether the stream was taken and is still open. */
+/** Subscribes as a node, and returns whether the stream was accepted and is still open. */
 function watch(node: string, incarnation: string) {
   const stream = new PassThrough();
   const taken = watchers.add({ node, incarnation }, stream as unknown as Parameters<Watchers["add"]>[1]);
   return { taken, open: () => !stream.writableEnded };
 }
 
-describe("the places of watchers", () => {
-  test("a node that tells ever new incarnations replaces its own streams alone", () => {
+describe("watcher limit", () => {
+  test("a node that keeps changing its incarnation replaces only its own streams", () => {
     watchers = new Watchers(60_000);
     const other = watch("n2", "a");
     const greedy = Array.from({ length: 2 * EDGE_LIMITS.watchers }, (_, i) => watch("n3", `i${i}`));
@@ -23,7 +23,7 @@ describe("the places of watchers", () => {
     expect(watchers.size).toBe(4);
   });
 
-  test("a new stream of the same incarnation replaces the old one, and the last place goes to one node", () => {
+  test("a new stream of the same incarnation replaces the old one, and new nodes are rejected at the limit", () => {
     watchers = new Watchers(60_000);
     const [old, renewed] = [watch("n0", "a"), watch("n0", "a")];
     expect([old.open(), renewed.open()]).toEqual([false, true]);
@@ -33,8 +33,8 @@ describe("the places of watchers", () => {
   });
 });
 
-describe("a status with news for one node", () => {
-  test("goes to that one alone, and each node hears something at every heartbeat", () => {
+describe("a status update for one node", () => {
+  test("is sent only to that node, and every node still receives heartbeats", () => {
     vi.useFakeTimers();
     try {
       watchers = new Watchers(500);
@@ -62,7 +62,7 @@ describe("a status with news for one node", () => {
 });
 
 describe("a node whose data_dir was copied", () => {
-  test("is told of once both of its sidecars have watched for a while, and neither ends the stream of the other", () => {
+  test("is reported after both sidecars have watched for a while, and both streams stay open", () => {
     vi.useFakeTimers();
     try {
       const told: unknown[] = [];

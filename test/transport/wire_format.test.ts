@@ -80,11 +80,11 @@ const KINDS: Readonly<Record<string, Kind<unknown>>> = {
 
 const codecOf = (name: string): Codec<unknown> => {
   const found = KINDS[name];
-  if (found === undefined) throw new Error(`no message ${name}`);
+  if (found === undefined) throw new Error(`unknown message type ${name}`);
   return found.codec;
 };
 
-describe("what released versions wrote", () => {
+describe("messages recorded from released versions", () => {
   const lines = readFileSync(new URL("recorded/messages.txt", import.meta.url), "utf8")
     .split("\n")
     .slice(1);
@@ -96,7 +96,7 @@ describe("what released versions wrote", () => {
       return { name: line.slice(0, first), said, hex: line.slice(last + 1) };
     });
 
-  it("there is a message of each kind", () => {
+  it("cover every message type", () => {
     expect(new Set(recorded.map(({ name }) => name))).toEqual(new Set(Object.keys(KINDS)));
   });
 
@@ -106,10 +106,10 @@ describe("what released versions wrote", () => {
   });
 });
 
-describe("the .proto files say what travels", () => {
+describe("the .proto files describe the wire format", () => {
   const seen = new Set<string>();
 
-  /** Fields of one name say the same. */
+  /** Asserts that fields with the same name have the same value. */
   function agrees(core: unknown, wire: unknown, at: string): void {
     if (typeof core !== "object" || core === null || typeof wire !== "object" || wire === null) {
       const isEnum = typeof core === "string" && typeof wire === "number";
@@ -133,12 +133,12 @@ describe("the .proto files say what travels", () => {
     );
   });
 
-  it("each method of them has a call", () => {
+  it("every declared method has a call", () => {
     const calls = Object.values({ ...NODE_CALLS, ...ORDERS, ...QUESTIONS, ...SIDECAR_ORDERS, ROUTE, HELD });
     expect([WATCH.path, ...calls.map(({ method }) => method.path)].sort()).toEqual(declaredPaths().sort());
   });
 
-  it("each field of them was among these messages", () => {
+  it("every declared field occurred in these messages", () => {
     expect(declaredFields().filter((field) => !seen.has(field))).toEqual([]);
   });
 });

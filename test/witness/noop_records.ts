@@ -4,14 +4,14 @@ import { crc32c } from "../../src/postgres/data_directory/crc32c.js";
 const PAGE = 8192;
 const PAGE_MAGIC = 0xd110;
 
-/** WAL whose records say nothing: each fills its page. */
+/** Generates WAL with no-op records, each of which fills one page. */
 export class NoopRecords {
   constructor(
     private at: Lsn,
     private readonly segmentBytes: number,
   ) {}
 
-  /** So many bytes more, in whole pages. */
+  /** Returns the next `bytes` of WAL, in whole pages. */
   next(bytes: number): Buffer {
     const pages: Buffer[] = [];
     for (let done = 0; done < bytes; done += PAGE) {
@@ -25,7 +25,7 @@ export class NoopRecords {
   }
 }
 
-/** One record that fills so many whole pages from here on. */
+/** Returns one record that starts at `at` and fills `pages` whole pages. */
 export function longRecord(at: Lsn, pages: number, segmentBytes: number): Buffer {
   const addresses = Array.from({ length: pages }, (_, page) => at + BigInt(page * PAGE));
   const headerAt = (address: Lsn) => (address % BigInt(segmentBytes) === 0n ? 40 : 24);
@@ -40,7 +40,7 @@ export function longRecord(at: Lsn, pages: number, segmentBytes: number): Buffer
   );
 }
 
-/** @param continued the bytes that are left of a record which began before it. */
+/** @param continued the remaining bytes of a record that began on an earlier page. */
 export function pageAt(address: Lsn, continued: number): Buffer {
   const page = Buffer.alloc(PAGE);
   page.writeUInt16LE(PAGE_MAGIC, 0);

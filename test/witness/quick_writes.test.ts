@@ -4,7 +4,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { QuickWrites } from "../../src/witness/segment_files.js";
 import { tempDir } from "../temp_dir.js";
 
-test("a write blocks only if it may, is small, and follows a quick one", async () => {
+test("a write is synchronous only if that is allowed, it is small, and the previous write was fast", async () => {
   const path = join(await tempDir(), "segment");
   const file = await open(path, "w");
   onTestFinished(() => file.close());

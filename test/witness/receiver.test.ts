@@ -10,7 +10,7 @@ import { tempDir } from "../temp_dir.js";
 
 const AS_OURSELVES: OsUser = { name: "tester", uid: 0, gid: 0, drop: false };
 
-/** A leader that lets everyone in, and then answers the commands that begin so, and nothing else. */
+/** A fake leader that accepts any login and responds only to the commands in `answers`, keyed by first word. */
 async function leader(answers: Readonly<Record<string, Buffer>>) {
   const asked: string[] = [];
   const server = createServer((socket: Socket) => {
@@ -64,7 +64,7 @@ async function receiverOf(port: number): Promise<Receiver> {
   return new Receiver(options, log, "n1", 2n);
 }
 
-it("does not stream from a leader that has removed its WAL, although each stream begins", async () => {
+it("is not streaming if the leader has removed the WAL, although each stream starts", async () => {
   const answers: Record<string, Buffer> = {
     IDENTIFY_SYSTEM: table(["systemid"], ["1"], "IDENTIFY_SYSTEM"),
     START_REPLICATION: Buffer.concat([frame("W", Buffer.alloc(3)), failure("58P01", "removed")]),
@@ -79,8 +79,8 @@ it("does not stream from a leader that has removed its WAL, although each stream
   await receiver.end();
 });
 
-describe("a witness whose leader is frozen", () => {
-  it("stands still for an election although the leader answers nothing", async () => {
+describe("a witness whose leader is unresponsive", () => {
+  it("stops replication for an election without a response from the leader", async () => {
     const { port, server, asked } = await leader({});
     const receiver = await receiverOf(port);
     await once(server, "asked");
@@ -88,7 +88,7 @@ describe("a witness whose leader is frozen", () => {
     expect(asked).toEqual(["IDENTIFY_SYSTEM"]);
   });
 
-  it("connects again when nothing comes any more", async () => {
+  it("reconnects when no more data arrives", async () => {
     const { port, server, asked } = await leader({
       IDENTIFY_SYSTEM: table(["systemid"], ["1"], "IDENTIFY_SYSTEM"),
       START_REPLICATION: frame("W", Buffer.alloc(3)),

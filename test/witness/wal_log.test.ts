@@ -11,7 +11,7 @@ import { longRecord, NoopRecords, pageAt } from "./noop_records.js";
 const SEGMENT = 2 ** 20;
 const AS_OURSELVES: OsUser = { name: "tester", uid: 0, gid: 0, drop: false };
 
-/** A log with so many whole segments, all on timeline 2. */
+/** Creates a WAL store with this number of whole segments on timeline 2. */
 async function logOf(segments: number): Promise<{ readonly log: WalLog; readonly wal: NoopRecords }> {
   const log = await WalLog.begin(join(await tempDir(), "wal"), AS_OURSELVES, {
     systemIdentifier: "1",
@@ -34,7 +34,7 @@ const filesOf = async ({ dir }: WalLog) =>
     .sort()
     .map((name) => join(dir, name));
 
-/** One look at a log on a disk without room. @returns the segment with which it begins then. */
+/** Runs one retention check on a full disk, and returns the number of the first remaining segment. */
 async function shortened(log: WalLog, grows: boolean, more: Partial<RetentionOptions>): Promise<number> {
   await new Retention({
     free: () => Promise.resolve(0),
@@ -52,14 +52,14 @@ async function shortened(log: WalLog, grows: boolean, more: Partial<RetentionOpt
 }
 
 describe("a witness on a full disk", () => {
-  it("gives up nothing while no leader sends WAL: it may be the only one that has these commits", async () => {
+  it("removes nothing while no leader sends WAL, since it may hold the only copy of these commits", async () => {
     const { log } = await logOf(12);
     expect(await shortened(log, false, {})).toBe(1);
     expect(await shortened(log, true, {})).toBe(9);
     await log.close();
   });
 
-  it("gives up nothing that a node lacks which gets WAL, unless it cannot help that one any more", async () => {
+  it("keeps WAL that a streaming node needs, unless that node can no longer be served", async () => {
     const { log } = await logOf(12);
     expect(await shortened(log, true, { streamingCopies: () => [segments(7), segments(13)] })).toBe(3);
     expect(await shortened(log, true, { streamingCopies: () => [segments(2), segments(13)] })).toBe(9);
@@ -67,8 +67,8 @@ describe("a witness on a full disk", () => {
   });
 });
 
-describe("a record that fills many segments", () => {
-  /** It begins in segment 3, and ends with segment 12. */
+describe("a record that spans many segments", () => {
+  /** The record begins in segment 3 and ends with segment 12. */
   async function logWith(pagesCome: number): Promise<WalLog> {
     const { log, wal } = await logOf(2);
     await log.append(2n, [wal.next(SEGMENT / 2)]);
@@ -78,9 +78,9 @@ describe("a record that fills many segments", () => {
   }
 
   it.each([
-    ["while it comes", 0.875, 3.5],
-    ["as the last one", 1, 13],
-  ])("keeps its beginning %s, so the log has its position after a start", async (_, part, end) => {
+    ["while it is being received", 0.875, 3.5],
+    ["if it is the last record", 1, 13],
+  ])("keeps its beginning %s, so that the position is known after a restart", async (_, part, end) => {
     const log = await logWith(part);
     await shortened(log, true, { lowestCopy: () => log.flushedTo });
     await log.forget(log.flushedTo);
@@ -90,7 +90,7 @@ describe("a record that fills many segments", () => {
     await again?.close();
   });
 
-  it("keeps its beginning for a node that has only a part of it", async () => {
+  it("keeps its beginning for a node that has only part of it", async () => {
     const log = await logWith(1);
     await log.append(2n, [new NoopRecords(segments(13), SEGMENT).next(8 * SEGMENT)]);
     const free = () => Promise.resolve(2 ** 40);
@@ -100,15 +100,15 @@ describe("a record that fills many segments", () => {
   });
 });
 
-describe("the log of a witness", () => {
-  it("is refused if its files were removed, since it would vote with less than it has acknowledged", async () => {
+describe("WAL store of a witness", () => {
+  it("fails to open if its files were removed, since it would vote with less than it acknowledged", async () => {
     const { log } = await logOf(2);
     await log.close();
     for (const file of await filesOf(log)) await rm(file);
     await expect(WalLog.open(log.dir, AS_OURSELVES)).rejects.toMatchObject({ code: "wal_missing" });
   });
 
-  it("is refused if it is damaged where no crash can have torn it", async () => {
+  it("fails to open if it is damaged where a crash cannot have torn it", async () => {
     const { log } = await logOf(4);
     await log.close();
     await writeFile((await filesOf(log)).at(-2) ?? "", Buffer.alloc(SEGMENT));
@@ -128,11 +128,11 @@ describe("the log of a witness", () => {
     await again?.close();
   });
 
-  it("keeps both changes when old WAL goes while its history changes", async () => {
+  it("keeps both changes if old WAL is removed while the history changes", async () => {
     const { log } = await logOf(4);
     const begins = log.flushedTo;
     await log.branch({ timeline: 3n, ancestors: [{ timeline: 2n, end: begins }] }, begins);
-    // Timeline 3 has no record here, so another leader may go on with timeline 2.
+    // Timeline 3 has no record here, so another leader can continue timeline 2.
     await Promise.all([log.forget(3n * BigInt(SEGMENT)), log.resume()]);
     await log.close();
     const again = await WalLog.open(log.dir, AS_OURSELVES);
@@ -141,7 +141,7 @@ describe("the log of a witness", () => {
     await again?.close();
   });
 
-  it("has all that was flushed after it was killed while old WAL went", async () => {
+  it("keeps all flushed WAL after a crash during the removal of old WAL", async () => {
     const { log } = await logOf(4);
     const { position } = log;
     await log.close();
@@ -152,7 +152,7 @@ describe("the log of a witness", () => {
     await again?.close();
   });
 
-  it("ends where it did if a power cut brings back some of the oldest WAL", async () => {
+  it("keeps its position if a power failure restores some removed segments", async () => {
     const { log } = await logOf(6);
     const { position } = log;
     await log.close();
@@ -163,7 +163,7 @@ describe("the log of a witness", () => {
     await again?.close();
   });
 
-  it("changes nothing in its place once it is closed, since another one may stand there", async () => {
+  it("changes nothing after close, since another store may use the directory", async () => {
     const { log } = await logOf(4);
     await log.close();
     const before = await readdir(log.dir);
@@ -171,7 +171,7 @@ describe("the log of a witness", () => {
     expect(await readdir(log.dir)).toEqual(before);
   });
 
-  it("gives up its oldest WAL while it grows and its disk is nearly full, even if a node lacks it", async () => {
+  it("removes its oldest WAL while growing on a nearly full disk, even if a node needs it", async () => {
     const { log } = await logOf(8);
     const held: number[] = [];
     const look = async (freeSegments: number, grows: boolean) =>
@@ -192,7 +192,7 @@ describe("the log of a witness", () => {
     await look(6, true);
     expect([inSegments(log.from), held]).toEqual([3, [9]]);
     await look(0, true);
-    // The end stays.
+    // The newest segments are kept.
     expect(inSegments(log.from)).toBe(5);
     await log.close();
   });

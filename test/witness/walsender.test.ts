@@ -17,7 +17,7 @@ async function listening(): Promise<number> {
   return port;
 }
 
-/** Whether the witness still answers on this connection. */
+/** Whether the witness still responds on this connection. */
 function answers(socket: Socket): Promise<boolean> {
   if (socket.destroyed) return Promise.resolve(false);
   return new Promise((resolve) => {

@@ -13,7 +13,7 @@ import { NoopRecords } from "./noop_records.js";
 
 const AS_OURSELVES: OsUser = { name: "tester", uid: 0, gid: 0, drop: false };
 
-it("goes on when a later version wrote the rules in its log, and does not vote by them", async () => {
+it("keeps running but does not vote if a newer version wrote the stored rulesets", async () => {
   const dir = join(await tempDir(), "wal");
   const log = await WalLog.begin(dir, AS_OURSELVES, {
     systemIdentifier: "1",
@@ -24,7 +24,7 @@ it("goes on when a later version wrote the rules in its log, and does not vote b
   });
   await log.append(2n, [new NoopRecords(2n ** 20n, 2 ** 20).next(8192)]);
   await log.close();
-  // A new log that a crash has left.
+  // A partial WAL clone left by a crash.
   await mkdir(`${dir}.new`);
   const kept = JSON.parse(await readFile(join(dir, "log.json"), "utf8"));
   kept.rules.text = JSON.stringify([{ term: "2", unheard_of: true }]);

@@ -21,13 +21,13 @@ function managerOf(path: string, env: Record<string, string> = {}, program?: str
 async function until(condition: () => boolean): Promise<void> {
   const deadline = performance.now() + 10_000;
   while (!condition()) {
-    if (performance.now() > deadline) throw new Error("not within 10 s");
+    if (performance.now() > deadline) throw new Error("timed out after 10 s");
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
 }
 
-describe("what systemd is told", () => {
-  test("ready and stopping, with a line for people", async () => {
+describe("systemd notifications", () => {
+  test("sends READY and STOPPING, with a single-line status", async () => {
     const socket = await NotifySocket.listen();
     const { manager, warnings } = managerOf(socket.path);
     await manager.send({ READY: "1", STATUS: "leads term 3,\nPostgres runs" });
@@ -37,13 +37,13 @@ describe("what systemd is told", () => {
     expect(warnings).toEqual([]);
   });
 
-  test("without a socket nothing is sent, and no program is started", async () => {
+  test("sends nothing and starts no process without NOTIFY_SOCKET", async () => {
     const { manager, warnings } = managerOf("", {}, "/nowhere/at/all");
     await manager.send({ READY: "1" });
     expect([manager.listens, manager.watchdogMs, warnings]).toEqual([false, null, []]);
   });
 
-  test("a program that cannot be run gives one warning, and nothing waits for it", async () => {
+  test("warns once and does not block if the notify binary cannot be run", async () => {
     const { manager, warnings } = managerOf("/some/socket", {}, "/nowhere/at/all");
     await manager.send({ READY: "1" });
     await manager.send({ WATCHDOG: "1" });
@@ -57,13 +57,13 @@ describe("what systemd is told", () => {
     [{ WATCHDOG_USEC: "0" }, null],
     [{ WATCHDOG_USEC: "soon" }, null],
     [{}, null],
-  ])("the watchdog's period in %j is %s", (env, expected) => {
+  ])("the watchdog interval for %j is %s", (env, expected) => {
     expect(managerOf("/some/socket", env as Record<string, string>).manager.watchdogMs).toBe(expected);
   });
 });
 
-describe("the watchdog", () => {
-  test("tells systemd that the sidecar lives only while the loop turns", async () => {
+describe("systemd watchdog", () => {
+  test("sends keepalives only while the main loop is responsive", async () => {
     const socket = await NotifySocket.listen();
     const { manager } = managerOf(socket.path, { WATCHDOG_USEC: "100000" });
     let turns = true;
@@ -72,20 +72,20 @@ describe("the watchdog", () => {
     const watchdog = new Watchdog(manager, progress, (text) => void warnings.push(text));
     watchdog.start();
     const beats = () => socket.count("WATCHDOG=1\tSTATUS=leads term 3");
-    await socket.until("three signs of life", () => beats() >= 3);
+    await socket.until("three keepalives", () => beats() >= 3);
     expect(warnings).toEqual([]);
     turns = false;
     await until(() => warnings.length >= 2);
-    // A message that was sent just before may still arrive.
+    // A keepalive that was already sent may still arrive.
     const heard = beats();
     await until(() => warnings.length >= 6);
     expect(beats() - heard).toBeLessThanOrEqual(1);
     turns = true;
-    await socket.until("it to go on", () => beats() >= heard + 2);
+    await socket.until("keepalives to resume", () => beats() >= heard + 2);
     watchdog.stop();
   });
 
-  test("sends nothing once it is stopped", async () => {
+  test("sends nothing after it is stopped", async () => {
     const { manager } = managerOf("/some/socket", { WATCHDOG_USEC: "20000" }, "true");
     let asked = 0;
     const progress = () => {
@@ -97,7 +97,7 @@ describe("the watchdog", () => {
     await until(() => asked >= 2);
     watchdog.stop();
     const then = asked;
-    // Another watchdog with the same period, started later, has sent three messages meanwhile.
+    // Wait for three intervals of a second watchdog that has the same interval and starts later.
     let others = 0;
     const other = new Watchdog(
       manager,
@@ -111,8 +111,8 @@ describe("the watchdog", () => {
   });
 });
 
-describe("the journal", () => {
-  test("is recognised by device and inode of the descriptor", async () => {
+describe("journal", () => {
+  test("is detected by the device and inode of the file descriptor", async () => {
     const fd = openSync(join(await tempDir(), "log"), "w");
     const { dev, ino } = fstatSync(fd, { bigint: true });
     expect(isJournal(`${dev}:${ino}`, fd)).toBe(true);
@@ -120,18 +120,21 @@ describe("the journal", () => {
     expect(isJournal(undefined, fd)).toBe(false);
   });
 
-  test.each(["quorate.service", "quorate@.service", "quorate-pooler.service"])("systemd takes the unit %s", (name) => {
-    const unit = new URL(`../../../deploy/${name}`, import.meta.url).pathname;
-    // systemd-analyze also checks that the programs of the unit exist, which does not matter here.
-    const said = (() => {
-      try {
-        return execFileSync("systemd-analyze", ["verify", "--man=no", unit], {
-          stdio: ["ignore", "pipe", "pipe"],
-        }).toString();
-      } catch (error) {
-        return String((error as { stderr?: Buffer }).stderr);
-      }
-    })();
-    expect(said.split("\n").filter((line) => line.includes(name) && !line.includes("is not executable"))).toEqual([]);
-  });
+  test.each(["quorate.service", "quorate@.service", "quorate-pooler.service"])(
+    "systemd-analyze accepts the unit %s",
+    (name) => {
+      const unit = new URL(`../../../deploy/${name}`, import.meta.url).pathname;
+      // systemd-analyze also checks that the unit's binaries exist, which is irrelevant here.
+      const said = (() => {
+        try {
+          return execFileSync("systemd-analyze", ["verify", "--man=no", unit], {
+            stdio: ["ignore", "pipe", "pipe"],
+          }).toString();
+        } catch (error) {
+          return String((error as { stderr?: Buffer }).stderr);
+        }
+      })();
+      expect(said.split("\n").filter((line) => line.includes(name) && !line.includes("is not executable"))).toEqual([]);
+    },
+  );
 });

@@ -5,8 +5,8 @@ import { onTestFinished } from "vitest";
 import { tempDir } from "../../temp_dir.js";
 
 /**
- * A stand-in for systemd's end of NOTIFY_SOCKET: a Unix datagram socket, which Node has none of, in a few lines of Perl.
- * Taking a message by `recv` drops the descriptor that comes with BARRIER=1, which is the answer the sender waits for.
+ * A fake systemd end of NOTIFY_SOCKET, written in Perl because Node.js has no Unix datagram sockets. `recv` drops the
+ * file descriptor that comes with BARRIER=1, which is the acknowledgement that the sender waits for.
  */
 const LISTEN = `
   use IO::Socket::UNIX; use Socket; $| = 1;
@@ -18,7 +18,7 @@ const LISTEN = `
 const DEADLINE_MS = 20_000;
 
 export class NotifySocket {
-  /** One message each, its lines separated by tabs; barriers are left out. */
+  /** One entry per message, with lines separated by tabs. Barriers are omitted. */
   readonly messages: string[] = [];
   private readonly waiting = new Set<() => void>();
   private said = "";
@@ -31,10 +31,10 @@ export class NotifySocket {
     child.stdout?.setEncoding("utf8").on("data", (text: string) => this.take(text));
   }
 
-  /** Gone when the test is over. */
+  /** The socket is closed when the test finishes. */
   static async listen(): Promise<NotifySocket> {
     const directory = await tempDir();
-    // As with systemd's, every user may send to it.
+    // As with systemd, any user can send to the socket.
     await chmod(directory, 0o711);
     const path = join(directory, "notify");
     const socket = new NotifySocket(
@@ -42,7 +42,7 @@ export class NotifySocket {
       spawn("perl", ["-e", LISTEN, path], { stdio: ["ignore", "pipe", "inherit"] }),
     );
     onTestFinished(() => socket.close());
-    await socket.until("the socket to be there", () => socket.open);
+    await socket.until("the socket to be created", () => socket.open);
     return socket;
   }
 
@@ -57,7 +57,9 @@ export class NotifySocket {
       };
       const timer = setTimeout(() => {
         this.waiting.delete(look);
-        reject(new Error(`${what}: not within ${DEADLINE_MS} ms; heard ${JSON.stringify(this.messages)}`));
+        reject(
+          new Error(`timed out after ${DEADLINE_MS} ms waiting for ${what}; received ${JSON.stringify(this.messages)}`),
+        );
       }, DEADLINE_MS);
       this.waiting.add(look);
     });

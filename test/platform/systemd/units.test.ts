@@ -6,7 +6,7 @@ const unit = (name: string): readonly string[] =>
     .split("\n")
     .filter((line) => line !== "" && !line.startsWith("#"));
 
-test("the unit for further clusters on a host is that of the first one, with files of its own", () => {
+test("the template unit equals the default unit except for per-cluster names and files", () => {
   const own = new Map([
     ["Description=Quorate: high availability for PostgreSQL", ", cluster %i"],
     ["EnvironmentFile=-/etc/default/quorate", "-%i"],

@@ -10,11 +10,11 @@ test.each([
   ["pgbackrest --stanza=shop archive-push %p", ["shop"]],
   ["pgbackrest --stanza shop archive-get %f %p", ["shop"]],
   ["/usr/local/bin/my-archiver %p", []],
-])("the archive of %s", (command, places) => {
+])("extracts the archive location from %s", (command, places) => {
   expect(placesIn(command)).toEqual(expect.arrayContaining(places));
 });
 
-test("a restored directory must not archive where it came from, and a primary that archives goes on", async () => {
+test("detects a restored directory that archives to its origin, but not a primary that already archives", async () => {
   const dataDir = await tempDir();
   const status = join(dataDir, "pg_wal", "archive_status");
   await mkdir(status, { recursive: true });

@@ -4,7 +4,7 @@ import { expect, test, vi } from "vitest";
 import { oldManager } from "../../../src/postgres/adoption/old_manager.js";
 import { tempDir } from "../../temp_dir.js";
 
-test("Debian's tools start a cluster again only if its start.conf says auto", async () => {
+test("reports Debian's tools as a manager only if start.conf is set to auto", async () => {
   const folder = await tempDir();
   const managerWith = async (text: string) => {
     await writeFile(join(folder, "start.conf"), text);
@@ -18,27 +18,22 @@ test("Debian's tools start a cluster again only if its start.conf says auto", as
 
 test.each([
   [
-    "it is enabled, whatever its name",
+    "enabled, with any name",
     "db",
     "MainPID=42\nRestart=on-failure\nUnitFileState=enabled",
     /^systemctl disable 'db.service'$/,
   ],
+  ["restarts after a clean stop", "db", "MainPID=42\nRestart=always\nUnitFileState=disabled", /Restart=no/],
   [
-    "it starts again what has stopped cleanly",
-    "db",
-    "MainPID=42\nRestart=always\nUnitFileState=disabled",
-    /Restart=no/,
-  ],
-  [
-    "it runs a manager",
+    "runs a cluster manager",
     "patroni",
     "MainPID=7\nRestart=no\nUnitFileState=enabled",
     /^systemctl disable 'patroni.service'$/,
   ],
-  ["it only let a person in", "ssh", "MainPID=7\nRestart=always\nUnitFileState=enabled", null],
-  ["it is disabled", "db", "MainPID=42\nRestart=on-failure\nUnitFileState=disabled", null],
-  ["there is no systemd", "db", "", null],
-])("a service of systemd in which Postgres runs: %s", async (_, unit, properties, end) => {
+  ["only provides a login session", "ssh", "MainPID=7\nRestart=always\nUnitFileState=enabled", null],
+  ["disabled", "db", "MainPID=42\nRestart=on-failure\nUnitFileState=disabled", null],
+  ["systemd is not available", "db", "", null],
+])("PostgreSQL in a systemd service: %s", async (_, unit, properties, end) => {
   const folder = await tempDir();
   await mkdir(join(folder, "42"));
   await writeFile(join(folder, "42/cgroup"), `0::/system.slice/${unit}.service\n`);

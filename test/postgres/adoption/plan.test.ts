@@ -6,7 +6,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { planFor } from "../../../src/postgres/adoption/plan.js";
 import { tempDir } from "../../temp_dir.js";
 
-/** A message of Postgres that asks for authentication. */
+/** Builds an authentication request message of PostgreSQL. */
 function request(kind: number, text: string): Buffer {
   const head = Buffer.alloc(9);
   head.write("R");
@@ -15,7 +15,7 @@ function request(kind: number, text: string): Buffer {
   return Buffer.concat([head, Buffer.from(text)]);
 }
 
-test("a Postgres that cannot be looked at: the next step fits the cause", async () => {
+test("the hint matches the cause when PostgreSQL cannot be inspected", async () => {
   const server = createServer((socket) => {
     socket.on("error", () => undefined);
     socket.once("data", () => {
@@ -33,11 +33,11 @@ test("a Postgres that cannot be looked at: the next step fits the cause", async 
 });
 
 const BY_FILE: [string, (port: number, file: string) => string][] = [
-  ["words", (port, file) => `host=127.0.0.1 port=${port} user=boss passfile='${file}'`],
+  ["keywords", (port, file) => `host=127.0.0.1 port=${port} user=boss passfile='${file}'`],
   ["a URI", (port, file) => `postgresql://boss@127.0.0.1:${port}/postgres?passfile=${encodeURIComponent(file)}`],
 ];
 
-test.each(BY_FILE)("the password comes from the file that the connection names: %s", async (_, placeFor) => {
+test.each(BY_FILE)("reads the password from the passfile of the connection string: %s", async (_, placeFor) => {
   vi.stubEnv("PGPASSFILE", undefined);
   onTestFinished(() => void vi.unstubAllEnvs());
   const file = join(await tempDir(), "plan pgpass");

@@ -6,6 +6,6 @@ test.each([
   ["Patroni heartbeat", "patronictl pause --wait; then "],
   ["repmgrd", "sudo -u postgres repmgr service pause; then "],
   ["pg_autoctl", ""],
-])("before %s is ended, its cluster is paused if it can be", (manager, first) => {
+])("suggests the pause command of %s, if there is one, before stopping it", (manager, first) => {
   expect(pauseOf(manager)).toBe(first);
 });

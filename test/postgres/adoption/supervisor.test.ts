@@ -10,7 +10,7 @@ import { tempDir } from "../../temp_dir.js";
 function started(program: string, args: readonly string[], env: NodeJS.ProcessEnv = process.env): ChildProcess {
   const child = spawn(program, args, { env, stdio: ["pipe", "ignore", "ignore"] });
   onTestFinished(() => {
-    // Programs of the shell's profile may end meanwhile.
+    // Processes started by the shell's profile may exit in the meantime.
     for (const grandchild of listChildren(child.pid ?? 0)) signal(grandchild, "SIGKILL");
     child.kill("SIGKILL");
   });
@@ -22,31 +22,31 @@ async function childOf({ pid = 0 }: ChildProcess): Promise<number> {
   return listChildren(pid)[0]?.pid ?? 0;
 }
 
-test("a script that starts a program again and again is named", async () => {
+test("reports a script that restarts the process in a loop", async () => {
   const script = join(await tempDir(), "pg_keeper");
   await writeFile(script, "#!/bin/sh\nwhile true; do sleep 60; done\n", { mode: 0o755 });
   const keeper = started(script, []);
   expect(supervisorOf(await childOf(keeper))).toEqual({ pid: keeper.pid, command: `/bin/sh ${script}` });
 });
 
-test("any program that nobody knows is named, such as the one that runs this test", async () => {
+test("reports any unknown parent process, such as the test runner", async () => {
   const child = started("sleep", ["60"]);
   expect(supervisorOf(child.pid ?? 0)?.pid).toBe(process.pid);
 });
 
-test("a shell in which a person has typed the command starts nothing again", async () => {
+test("does not report an interactive shell", async () => {
   const shell = started("bash", ["--login"]);
   shell.stdin?.write("sleep 60\n");
   expect(supervisorOf(await childOf(shell))).toBeNull();
 });
 
-test("what pg_ctl has started has only been inherited by its parent", async () => {
+test("does not report the parent that inherited a process started by pg_ctl", async () => {
   const child = started("sleep", ["60"], { ...process.env, PG_GRANDPARENT_PID: "4711" });
   await expect.poll(() => supervisorOf(child.pid ?? 0)).toBeNull();
 });
 
-test("what a program has left that ended has only been inherited by its parent, as after Patroni", async () => {
-  // The shell begins a session, starts the program, and ends.
+test("does not report the parent that inherited an orphan, as after Patroni has exited", async () => {
+  // The shell creates a session, starts the process and exits.
   const starter = spawn("sh", ["-c", "sleep 60 >&- & echo $!"], {
     detached: true,
     stdio: ["ignore", "pipe", "ignore"],

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { usualConfig } from "../../../src/postgres/adoption/usual_config.js";
 import { tempDir } from "../../temp_dir.js";
 
-test("a cluster of Debian is found by its data, also after Patroni has moved that line to an included file", async () => {
+test("finds a Debian cluster by data_directory, also if Patroni moved it to an included file", async () => {
   const root = await tempDir();
   const files = {
     "15/plain/postgresql.conf": "data_directory = '/srv/plain'\t# use data in another directory\n",

@@ -8,7 +8,7 @@ import { tempDir } from "../../temp_dir.js";
 
 const SIZE = 1n << 20n;
 
-/** A directory with these segments of one timeline, from the first one on. */
+/** Creates a data directory with consecutive segments of one timeline, starting at segment 0. */
 async function walWith(segments: readonly Buffer[], timeline = 1n) {
   const dataDir = await tempDir();
   await mkdir(join(dataDir, "pg_wal"));
@@ -19,16 +19,16 @@ async function walWith(segments: readonly Buffer[], timeline = 1n) {
 
 const bytes = () => randomBytes(Number(SIZE));
 
-test("a standby that is behind has the same log, and one with another byte has not", async () => {
+test("a lagging standby matches the primary's WAL, and one with a different byte does not", async () => {
   const [a, b] = [bytes(), bytes()];
   const primary = await walWith([a, b]);
   const end = { timeline: 1n, lsn: SIZE + 5000n };
-  // What lies behind its end is of an earlier use of the file.
+  // The bytes after the end of WAL are left over from a recycled segment.
   const behind = await sampleOf(await walWith([a, Buffer.concat([b.subarray(0, 4000), bytes()])]), {
     timeline: 1n,
     lsn: SIZE + 4000n,
   });
-  if (behind === null) throw new Error("there is a segment to read");
+  if (behind === null) throw new Error("expected a WAL sample");
   expect(behind.from).toBe(0n);
   expect(await compare(primary, end, behind)).toBe("same");
   const other = Buffer.from(b);
@@ -37,7 +37,7 @@ test("a standby that is behind has the same log, and one with another byte has n
   expect(twin === null ? null : await compare(primary, end, twin)).toBe("differs");
 });
 
-test("a standby that is ahead, or on another timeline, is no part of the primary", async () => {
+test("a standby that is ahead or on another timeline differs from the primary", async () => {
   const [a] = [bytes()];
   const primary = await walWith([a]);
   const ahead = await sampleOf(await walWith([a]), { timeline: 1n, lsn: 5000n });
@@ -46,7 +46,7 @@ test("a standby that is ahead, or on another timeline, is no part of the primary
     expect(sample === null ? null : await compare(primary, { timeline: 1n, lsn: 4096n }, sample)).toBe("differs");
 });
 
-test("a part that the primary has removed cannot be compared", async () => {
+test("WAL that the primary has removed cannot be compared", async () => {
   const [a, b] = [bytes(), bytes()];
   const primary = await walWith([a, b]);
   const sample = await sampleOf(await walWith([a]), { timeline: 1n, lsn: 4000n });
@@ -55,17 +55,17 @@ test("a part that the primary has removed cannot be compared", async () => {
   expect(sample === null ? null : await compare(primary, { timeline: 1n, lsn: SIZE }, sample)).toBe("gone");
 });
 
-test("segments that the primary has removed do not count, as long as it has a later one of the standby", async () => {
+test("ignores segments that the primary has removed if it still has a later sampled segment", async () => {
   const [a, b] = [bytes(), bytes()];
   const end = { timeline: 1n, lsn: SIZE + 4000n };
   const sample = await sampleOf(await walWith([a, b]), end);
   const other = await sampleOf(await walWith([a, bytes()]), end);
-  if (sample === null || other === null) throw new Error("there are segments to read");
+  if (sample === null || other === null) throw new Error("expected two WAL samples");
   const primary = await walWith([a, b]);
   const path = (number: bigint) => join(primary.dataDir, "pg_wal", segmentName({ timeline: 1n, number }, SIZE));
   await rename(path(0n), path(7n));
   expect(await compare(primary, end, sample)).toBe("same");
   expect(await compare(primary, end, other)).toBe("differs");
-  // An earlier version tells one digest of everything.
+  // Older versions send a single digest of the whole sample.
   expect(await compare(primary, end, { ...sample, parts: undefined })).toBe("gone");
 });

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { BackupNotices } from "../../../src/postgres/clone/backup_notices.js";
 import { CloneRefused } from "../../../src/postgres/clone/clone_refused.js";
 
-it("names the files with corrupt pages once, in any language", () => {
+it("lists each file with corrupt pages once, in any message language", () => {
   const notices = new BackupNotices();
   const corrupt = (path: string) =>
     notices.take({ routine: "sendFile", message: `Prüfsummenüberprüfung fehlgeschlagen in Datei »${path}«, Block 3` });
@@ -10,7 +10,7 @@ it("names the files with corrupt pages once, in any language", () => {
   expect(notices.corruptFiles()).toBe("base/5/1, base/5/2, base/5/3 and 1 more");
 });
 
-it("refuses a backup without data that is behind a link, and takes one without logs or sockets", () => {
+it("rejects a backup that skips symlinked data, and accepts one that skips logs or sockets", () => {
   const notices = new BackupNotices();
   const skips = (path: string) => notices.take({ routine: "sendDir", message: `skipping special file "${path}"` });
   for (const harmless of ["./log", "./postgresql.conf", "./pg_hba.conf", "./pg_log", "./.s.PGSQL.5432"])

@@ -19,7 +19,7 @@ beforeEach(async () => {
   await mkdir(disk);
 });
 
-/** Where the tablespace 7 of a source goes on a node that has it at `own`. */
+/** Returns the location chosen for the source's tablespace 7 on a node that currently has it at `own`. */
 async function placed(sourcePath: string, own?: string): Promise<string> {
   const dataDir = join(home, "pgdata");
   const cloneDir = `${dataDir}.clone`;
@@ -29,35 +29,35 @@ async function placed(sourcePath: string, own?: string): Promise<string> {
   return readlink(join(cloneDir, "pg_tblspc/7"));
 }
 
-describe("the place of a cloned tablespace", () => {
-  it("is the source's path, which is made if its parent is there", async () => {
+describe("location of a cloned tablespace", () => {
+  it("is the source's path, which is created if its parent exists", async () => {
     expect(await placed(join(disk, "fast"))).toBe(join(disk, "fast"));
   });
 
-  it("is where the node has it already", async () => {
+  it("is the node's existing location", async () => {
     await mkdir(join(disk, "mine", VERSION), { recursive: true });
     expect(await placed(join(disk, "fast"), join(disk, "mine"))).toBe(join(disk, "mine"));
   });
 
-  it("is the source's path again if an earlier version had put it beside the data", async () => {
+  it("is the source's path again if an older version placed it next to the data directory", async () => {
     const beside = join(newTablespacesDir(join(home, "pgdata.clone")), "7");
     expect(await placed(join(disk, "fast"), beside)).toBe(join(disk, "fast"));
   });
 
-  it("is beside the data if the source has it beside its own, or inside", async () => {
+  it("is next to the data directory if it is next to or inside the source's", async () => {
     const beside = /pgdata\.clone\.tablespaces\.[0-9a-f]{12}\/7$/;
     expect(await placed(join(newTablespacesDir("/srv/n1/pgdata.clone"), "7"))).toMatch(beside);
   });
 
-  it("is inside pg_tblspc if it is there on the source", async () => {
+  it("is inside pg_tblspc for an in-place tablespace", async () => {
     await expect(placed("pg_tblspc/7")).rejects.toMatchObject({ code: "EINVAL" });
   });
 
   it.each([
     ["its disk is not mounted", "missing/fast", /`sudo install -d -m 700 -o \S+ \S+missing\/fast`/],
-    ["it holds a tablespace of another node", "taken", /`sudo mv \S+taken\//],
-    ["another clone writes into it", "growing", /^(?!.*`sudo ).*growing/],
-  ])("is refused if %s", async (_why, name, reason) => {
+    ["it contains a tablespace of another node", "taken", /`sudo mv \S+taken\//],
+    ["another clone is writing to it", "growing", /^(?!.*`sudo ).*growing/],
+  ])("is rejected if %s", async (_why, name, reason) => {
     await mkdir(join(disk, "taken", VERSION), { recursive: true });
     await mkdir(join(disk, "growing/quorate_clone.0123456789ab"), { recursive: true });
     const placing = placed(join(disk, name));
@@ -65,7 +65,7 @@ describe("the place of a cloned tablespace", () => {
     await expect(placing).rejects.toThrow(reason);
   });
 
-  it("is refused with commands that set all old files aside, and then is the source's path", async () => {
+  it("is rejected with commands that move all old files aside, after which the source's path is used", async () => {
     const paths = [join(disk, "fast"), join(disk, "it's slow")];
     for (const [index, path] of paths.entries()) {
       await mkdir(join(path, VERSION), { recursive: true });

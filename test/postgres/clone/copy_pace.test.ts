@@ -3,8 +3,8 @@ import { CopyPace } from "../../../src/postgres/clone/copy_pace.js";
 
 const MB = 2 ** 20;
 
-describe("the progress of a copy", () => {
-  it("has the recent pace and the time that is left, once a second or when the percentage changes", () => {
+describe("clone progress", () => {
+  it("reports the recent rate and remaining time once per second or when the percentage changes", () => {
     const pace = new CopyPace();
     const at = (nowMs: number, mb: number) =>
       pace.tell({ phase: "copying", bytes: mb * MB, totalBytes: 100_000 * MB, nowMs });
@@ -20,7 +20,7 @@ describe("the progress of a copy", () => {
     expect(at(41_001, 3000)?.percent).toBe(3);
   });
 
-  it("is at 99 % while the copy is synced, and has no time left without a known total", () => {
+  it("stays at 99% during the sync, and has no estimate if the total is unknown", () => {
     const pace = new CopyPace();
     expect(pace.tell({ phase: "waiting_for_turn", bytes: 0, totalBytes: null, nowMs: 0 })).toMatchObject({
       percent: 0,

@@ -8,7 +8,7 @@ import { stagedName } from "../../../src/postgres/clone/part_exchange.js";
 import { discardOld, finishSwap, swap } from "../../../src/postgres/clone/rejoin.js";
 import { tempDir } from "../../temp_dir.js";
 
-/** How many changes of the disk are left before the sidecar is killed. */
+/** The number of file system changes that succeed before the simulated crash. */
 const life = vi.hoisted(() => ({ left: Number.POSITIVE_INFINITY }));
 
 vi.mock("node:fs/promises", async (original) => {
@@ -40,7 +40,7 @@ async function write(path: string, content: string): Promise<void> {
   await fs.writeFile(path, content);
 }
 
-/** A data directory, or a clone, whose WAL and tablespace lie on disks of their own. */
+/** Creates a data directory or clone with its WAL and a tablespace on separate disks. */
 async function dataOn(dir: string, who: string, folder: string): Promise<void> {
   await write(join(dir, "who"), who);
   await fs.mkdir(join(dir, "pg_tblspc"));
@@ -62,7 +62,7 @@ async function ready(): Promise<void> {
   await markComplete({ cloneDir, tablespacesDir, user }, ENDS);
 }
 
-/** The contents of the files that Postgres would find through this directory. */
+/** Returns the contents of the files that PostgreSQL would reach through this directory. */
 async function through(dir: string): Promise<readonly (string | null)[]> {
   const files = ["who", "pg_wal/000000010000000000000001", `pg_tblspc/16384/${VERSION}/5/16385`];
   return Promise.all(files.map((file) => fs.readFile(join(dir, file), "utf8").catch(() => null)));
@@ -87,8 +87,8 @@ beforeEach(async () => {
   await ready();
 });
 
-describe("a swap of data with parts on other disks", () => {
-  it("exchanges their contents, keeps the disks, and deletes the old contents with the old data", async () => {
+describe("swapping a data directory with external WAL and tablespace directories", () => {
+  it("exchanges the contents, keeps the mount points, and deletes the old contents with the old data", async () => {
     await swap({ ...places(), user });
     await expectSwapped();
     await discardOld(places());
@@ -119,7 +119,7 @@ describe("a swap of data with parts on other disks", () => {
     expect(await keptDirectories(dataDir)).toEqual(parts);
   });
 
-  it("leaves the old data or the new one whole, wherever the sidecar is killed", async () => {
+  it("leaves either the old or the new data intact after a crash at any step", async () => {
     let killed = 0;
     for (let changes = 0; ; changes++) {
       await ready();
@@ -131,7 +131,7 @@ describe("a swap of data with parts on other disks", () => {
       life.left = Number.POSITIVE_INFINITY;
       if (outcome === "swapped") break;
       killed++;
-      // The next sidecar may be killed as well.
+      // The recovery may crash too.
       life.left = Math.floor(changes / 2);
       await finishSwap(places().dataDir, user).catch(() => undefined);
       life.left = Number.POSITIVE_INFINITY;
@@ -142,7 +142,7 @@ describe("a swap of data with parts on other disks", () => {
     expect(killed).toBeGreaterThan(15);
   });
 
-  it("touches nothing where another node has put a tablespace since", async () => {
+  it("changes nothing if another node has since created a tablespace at the location", async () => {
     await fs.rm(join(places().dataDir, "pg_tblspc/16384"));
     await expect(swap({ ...places(), user })).rejects.toMatchObject({ code: "tablespace_in_use" });
     const theirs = join(home, "fast_disk", VERSION, "5/16385");
@@ -150,7 +150,7 @@ describe("a swap of data with parts on other disks", () => {
     expect(await fs.readdir(home)).not.toContain("pgdata.old");
   });
 
-  it("keeps old contents that an earlier swap left", async () => {
+  it("keeps old contents left by an earlier swap", async () => {
     await write(join(home, "fast_disk/quorate_old", VERSION, "5/16385"), "earlier");
     await expect(swap({ ...places(), user })).rejects.toMatchObject({ code: "old_data_exists" });
     expect(await through(places().dataDir)).toEqual(["old", "old", "old"]);

@@ -68,7 +68,7 @@ async function expectSwapped(): Promise<void> {
 }
 
 describe("swap", () => {
-  it("puts the clone in place and keeps the old data", async () => {
+  it("installs the clone and keeps the old data", async () => {
     await ready();
     await swap({ ...places, user });
     await expectSwapped();
@@ -84,14 +84,14 @@ describe("swap", () => {
     expect(await isRewindIncomplete(places.dataDir)).toBe(false);
   });
 
-  it("refuses a clone that is not complete", async () => {
+  it("rejects an incomplete clone", async () => {
     await ready();
     await markIncomplete(marked());
     await expect(swap({ ...places, user })).rejects.toThrow(SwapRefused);
     expect(await who(places.dataDir)).toBe("old");
   });
 
-  it("never overwrites earlier replaced data", async () => {
+  it("never overwrites previously replaced data", async () => {
     await ready();
     await directory(places.oldDir, "earlier");
     await expect(swap({ ...places, user })).rejects.toThrow(`mv ${places.oldDir} ${places.dataDir}.kept`);
@@ -99,14 +99,14 @@ describe("swap", () => {
     expect(await who(places.dataDir)).toBe("old");
   });
 
-  it("names what to do before anything is copied, if a person has moved the data aside to its place", async () => {
+  it("fails with a hint before copying if the only data is in the old-data directory", async () => {
     await directory(places.oldDir, "earlier");
     await expect(refuseOnlyCopy(places)).rejects.toThrow(`mv ${places.oldDir} ${places.dataDir}.kept`);
     await directory(places.dataDir, "clone");
     await refuseOnlyCopy(places);
   });
 
-  it.each(["missing", "empty"])("takes a first clone if the directory is %s", async (kind) => {
+  it.each(["missing", "empty"])("installs the first clone if the data directory is %s", async (kind) => {
     if (kind === "empty") await mkdir(places.dataDir);
     await directory(places.cloneDir, "clone");
     await markComplete(marked(), ENDS);
@@ -116,10 +116,10 @@ describe("swap", () => {
   });
 });
 
-describe("a crash during a swap is finished at the next start", () => {
+describe("recovery from a crash during a swap", () => {
   const intent = () => JSON.stringify({ cloneDir: places.cloneDir, oldDir: places.oldDir, hadData: true });
   const steps: readonly [string, () => Promise<void>][] = [
-    ["after the marker", async () => {}],
+    ["after the marker was written", async () => {}],
     ["after the data was moved aside", () => rename(places.dataDir, places.oldDir)],
     [
       "after the clone was moved in",
@@ -129,7 +129,7 @@ describe("a crash during a swap is finished at the next start", () => {
       },
     ],
     [
-      "after the clone's marker was removed",
+      "after the clone marker was removed",
       async () => {
         await rename(places.dataDir, places.oldDir);
         await rename(places.cloneDir, places.dataDir);
@@ -146,13 +146,13 @@ describe("a crash during a swap is finished at the next start", () => {
     await expectSwapped();
   });
 
-  it("before the marker: nothing happened", async () => {
+  it("before the marker was written: nothing to do", async () => {
     await ready();
     expect(await finishSwap(places.dataDir, user)).toBe("nothing_to_do");
     expect(await who(places.dataDir)).toBe("old");
   });
 
-  it("refuses to guess when a directory is gone", async () => {
+  it("fails if a directory is missing", async () => {
     await ready();
     await writeFile(swapMarkerPath(places.dataDir), intent());
     await rm(places.cloneDir, { recursive: true });
@@ -160,7 +160,7 @@ describe("a crash during a swap is finished at the next start", () => {
     expect(await who(places.dataDir)).toBe("old");
   });
 
-  it("refuses a torn marker and touches nothing", async () => {
+  it("rejects a truncated marker and changes nothing", async () => {
     await ready();
     await writeFile(swapMarkerPath(places.dataDir), intent().slice(0, 20));
     await expect(finishSwap(places.dataDir, user)).rejects.toThrow(SwapRefused);
@@ -179,7 +179,7 @@ describe("discardOld", () => {
     expect(await who(places.dataDir)).toBe("clone");
   });
 
-  it("deletes the tablespaces of a clone with it, and no others", async () => {
+  it("also deletes tablespace directories created by a clone, and no others", async () => {
     await ready();
     const own = newTablespacesDir(join(home, "earlier"));
     const foreign = join(home, "by_hand");
@@ -193,13 +193,13 @@ describe("discardOld", () => {
     expect(await present(join(foreign, "2"))).toBe(true);
   });
 
-  it("keeps what may be the only copy", async () => {
+  it("keeps the old data if it may be the only copy", async () => {
     await directory(places.oldDir, "old");
     await expect(discardOld(places)).rejects.toThrow(SwapRefused);
     expect(await who(places.oldDir)).toBe("old");
   });
 
-  it("never deletes the data itself", async () => {
+  it("never deletes the data directory itself", async () => {
     await directory(places.dataDir, "old");
     await expect(discardOld({ dataDir: places.dataDir, oldDir: places.dataDir })).rejects.toThrow(SwapRefused);
     await expect(discardOld({ dataDir: places.dataDir, oldDir: home })).rejects.toThrow(SwapRefused);
@@ -207,7 +207,7 @@ describe("discardOld", () => {
   });
 });
 
-describe("the marker of a clone", () => {
+describe("clone marker", () => {
   it("survives a round trip", async () => {
     await markComplete(marked(), ENDS);
     expect(await readCloneMarker(places.cloneDir)).toMatchObject({ kind: "complete", ends: ENDS });
@@ -217,13 +217,13 @@ describe("the marker of a clone", () => {
     ["torn", '{"kind":"comp'],
     ["foreign", '{"kind":"complete","ends":{"startLsn":"x"}}'],
     ["empty", ""],
-  ])("%s: damaged, with a reason", async (_title, text) => {
+  ])("reports a %s marker as damaged", async (_title, text) => {
     await writeFile(cloneMarkerPath(places.cloneDir), text);
     const marker = await readCloneMarker(places.cloneDir);
     expect(marker.kind).toBe("damaged");
   });
 
-  it("is none where there is none", async () => {
+  it("reports none if the file is missing", async () => {
     expect(await readCloneMarker(places.cloneDir)).toEqual({ kind: "none" });
   });
 });

@@ -6,7 +6,7 @@ import { bytesBelow, RejoinCheck } from "../../../src/postgres/clone/rejoin_chec
 import type { SafeStartOptions } from "../../../src/postgres/server/start_options.js";
 import { tempDir } from "../../temp_dir.js";
 
-it("counts the files below a directory without following links, and stops at the given size", async () => {
+it("sums file sizes under a directory without following symlinks, and stops at the limit", async () => {
   const home = await tempDir();
   await mkdir(join(home, "data/base/1"), { recursive: true });
   await mkdir(join(home, "elsewhere"));
@@ -20,7 +20,7 @@ it("counts the files below a directory without following links, and stops at the
   expect(await bytesBelow(join(home, "nothing"), 1e9)).toBe(0);
 });
 
-it("counts the data again once the room on its disk has changed, or after an hour", async () => {
+it("measures the data size again when free disk space has changed, or after an hour", async () => {
   const dataDir = await tempDir();
   let nowMs = 0;
   const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
@@ -32,7 +32,7 @@ it("counts the data again once the room on its disk has changed, or after an hou
     return (await check.at({ timeline: 1n, lsn: 0n })).bytes;
   };
   const [little, huge] = [32 * 2 ** 20, 2 ** 50].map((enough) => new RejoinCheck({ binaries, dataDir }, enough));
-  if (little === undefined || huge === undefined) throw new Error("two checks were made");
+  if (little === undefined || huge === undefined) throw new Error("expected two checks");
   expect([await bytesSeen(little, 0), await bytesSeen(huge, 0)]).toEqual([0, 0]);
   await writeFile(join(dataDir, "table"), Buffer.alloc(4 * 2 ** 20, 1));
   expect(await bytesSeen(little, 59_000)).toBe(0);
@@ -71,7 +71,7 @@ it("removes the damaged WAL that a rewind copied from its source, even if the re
   expect(await keptDirectories(dataDir)).toEqual([]);
 });
 
-it("rests for long after a count that took long", async () => {
+it("waits longer after a slow size measurement", async () => {
   const dataDir = await tempDir();
   let [nowMs, tookMs] = [0, 0];
   const clock = vi.spyOn(performance, "now").mockImplementation(() => {

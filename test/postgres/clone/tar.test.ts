@@ -33,7 +33,7 @@ function archive(entries: readonly Entry[]): Buffer {
   return Buffer.concat([...blocks, Buffer.alloc(1024)]);
 }
 
-/** Copies each chunk: the reader hands out views into a buffer. */
+/** Copies each chunk, because the reader passes views into a reused buffer. */
 class Recorder implements TarSink {
   readonly seen: Entry[] = [];
   #name = "";
@@ -72,8 +72,8 @@ function file(name: string, content = ""): Entry {
   return { name, type: "0", content: Buffer.from(content), target: "" };
 }
 
-describe("the tar reader", () => {
-  it("reads the same entries however the bytes are split, from a buffer that is reused", () => {
+describe("tar reader", () => {
+  it("reads the same entries for any chunking, from a reused buffer", () => {
     fc.assert(
       fc.property(
         fc.array(entry, { maxLength: 8 }),
@@ -96,7 +96,7 @@ describe("the tar reader", () => {
     );
   });
 
-  it("takes the slash off a directory's name", () => {
+  it("strips the trailing slash from a directory name", () => {
     const recorder = new Recorder();
     new TarReader(recorder).write(
       archive([{ name: "./pg_tblspc/16384/", type: "5", content: Buffer.alloc(0), target: "" }]),
@@ -104,11 +104,11 @@ describe("the tar reader", () => {
     expect(recorder.seen[0]?.name).toBe("pg_tblspc/16384");
   });
 
-  it.each(["/etc/passwd", "../outside", "base/../../outside"])("refuses %s", (outside) => {
+  it.each(["/etc/passwd", "../outside", "base/../../outside"])("rejects the path %s", (outside) => {
     expect(() => new TarReader(new Recorder()).write(archive([file(outside)]))).toThrow(TarDamaged);
   });
 
-  it("refuses a flipped bit in a header", () => {
+  it("rejects a header with a flipped bit", () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 511 }), fc.integer({ min: 0, max: 6 }), (at, bit) => {
         const bytes = archive([file("base/1/1259", "x")]);
@@ -127,7 +127,7 @@ describe("the tar reader", () => {
     );
   });
 
-  it("refuses an archive that is cut short", () => {
+  it("rejects a truncated archive", () => {
     const bytes = archive([file("base/1/1259", "hello")]);
     for (const length of [100, 512, 514, 520]) {
       const reader = new TarReader(new Recorder());
@@ -137,8 +137,8 @@ describe("the tar reader", () => {
   });
 });
 
-describe("messages of a base backup", () => {
-  it("are read one by one", () => {
+describe("base backup messages", () => {
+  it("parses each message type", () => {
     expect(parseBackupMessage(Buffer.from("n16384.tar\0/srv/space\0"))).toEqual({
       kind: "archive",
       name: "16384.tar",
@@ -154,7 +154,7 @@ describe("messages of a base backup", () => {
     expect(parseBackupMessage(Buffer.from([0x70, 0, 0, 0, 0, 0, 0, 1, 0]))).toEqual({ kind: "progress", bytes: 256n });
   });
 
-  it.each([[""], ["x"], ["nbase.tar"], ["p123"]])("junk is refused: %j", (text) => {
+  it.each([[""], ["x"], ["nbase.tar"], ["p123"]])("rejects the malformed message %j", (text) => {
     expect(() => parseBackupMessage(Buffer.from(text))).toThrow(TarDamaged);
   });
 });

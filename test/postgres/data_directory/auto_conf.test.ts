@@ -26,26 +26,26 @@ beforeEach(async () => {
 
 const lines = async () => (await readFile(path, "utf8")).trim().split("\n");
 
-test("keeps what ALTER SYSTEM has replaced since the last change", async () => {
+test("keeps settings that ALTER SYSTEM wrote since the last change", async () => {
   await writeFile(`${path}.new`, "primary_slot_name = 'first'\nwork_mem = '5MB'\n");
   await rename(`${path}.new`, path);
   await writeAutoConf(dataDir, { primary_slot_name: "second" }, user);
   expect(await lines()).toEqual(["work_mem = '5MB'", "primary_slot_name = 'second'"]);
 });
 
-test("keeps what an editor has written into the same file", async () => {
+test("keeps settings that an editor appended in place", async () => {
   await writeFile(path, "work_mem = '5MB'\n", { flag: "a" });
   await writeAutoConf(dataDir, { primary_slot_name: null }, user);
   expect(await lines()).toEqual(["work_mem = '5MB'"]);
 });
 
-test("begins anew if the file was removed", async () => {
+test("recreates the file if it was removed", async () => {
   await rm(path);
   await writeAutoConf(dataDir, { primary_conninfo: "" }, user);
   expect(await lines()).toEqual(["primary_conninfo = ''"]);
 });
 
-test("changes at the same time all count", async () => {
+test("applies all concurrent changes", async () => {
   const names = ["a.a", "b.b", "c.c", "d.d"];
   await Promise.all(names.map((name) => writeAutoConf(dataDir, { [name]: "1" }, user)));
   expect(await lines()).toEqual(["primary_slot_name = 'first'", ...names.map((name) => `${name} = '1'`)]);

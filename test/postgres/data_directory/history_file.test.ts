@@ -20,7 +20,7 @@ import { timelineAt } from "../../../src/postgres/replication/revoke.js";
 
 const bytes = (text: string) => Buffer.from(text, "latin1");
 
-/** Rising timelines with LSNs that never shrink. */
+/** Increasing timelines with non-decreasing LSNs. */
 const history = fc
   .array(fc.tuple(fc.bigInt({ min: 1n, max: 1000n }), fc.bigInt({ min: 0n, max: 1n << 40n })), {
     minLength: 1,
@@ -37,8 +37,8 @@ const history = fc
     return { timeline: timeline + 1n, ancestors };
   });
 
-describe("a timeline history file", () => {
-  it("has the name Postgres gives it", () => {
+describe("timeline history file", () => {
+  it("is named as in PostgreSQL", () => {
     expect(historyFileName(42n)).toBe("0000002A.history");
     expect(timelineOfHistoryFile("0000002A.history")).toBe(42n);
     for (const name of ["0000002a.history", "2A.history", "0000002A.history.ready", "00000001000000000000002A"]) {
@@ -46,7 +46,7 @@ describe("a timeline history file", () => {
     }
   });
 
-  it("reads what Postgres writes, today's switch points and the zero-padded ones of 19", () => {
+  it("parses PostgreSQL's format, including the zero-padded switch points of version 19", () => {
     const expected = {
       kind: "history",
       history: {
@@ -68,16 +68,16 @@ describe("a timeline history file", () => {
   });
 
   it.each([
-    ["a word", "hello\n"],
-    ["half a line", "1\t0/30"],
+    ["arbitrary text", "hello\n"],
+    ["a truncated line", "1\t0/30"],
     ["no switch point", "1\n"],
     ["a timeline above its own", "9\t0/3000060\tx\n"],
     ["its own timeline", "7\t0/3000060\tx\n"],
-    ["falling timelines", "5\t0/3000060\tx\n2\t0/4000060\tx\n"],
-    ["a switch point that shrinks", "2\t0/3000060\tx\n5\t0/2000060\tx\n"],
+    ["decreasing timelines", "5\t0/3000060\tx\n2\t0/4000060\tx\n"],
+    ["a decreasing switch point", "2\t0/3000060\tx\n5\t0/2000060\tx\n"],
     ["timeline 0", "0\t0/3000060\tx\n"],
     ["a timeline beyond int4", "4294967295\t0/3000060\tx\n"],
-  ])("with %s is refused with a reason", (_title, text) => {
+  ])("with %s is rejected with a reason", (_title, text) => {
     const parsed = parseHistoryFile(7n, bytes(text));
     expect(parsed.kind).toBe("refused");
     if (parsed.kind === "refused") expect(parsed.reason).toContain("00000007.history");
@@ -94,7 +94,7 @@ describe("a timeline history file", () => {
     );
   });
 
-  it("never throws, whatever the bytes", () => {
+  it("never throws on arbitrary bytes", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), fc.bigInt({ min: 2n, max: 9n }), (junk, timeline) => {
         expect(["history", "placeholder", "refused"]).toContain(parseHistoryFile(timeline, junk).kind);
@@ -102,7 +102,7 @@ describe("a timeline history file", () => {
     );
   });
 
-  it("that is cut short never yields half an LSN: it is refused, or ends at the end of a line", () => {
+  it("never yields a partial LSN when truncated", () => {
     fc.assert(
       fc.property(history, fc.nat(), (made, cut) => {
         const whole = formatHistoryFile(made);
@@ -114,7 +114,7 @@ describe("a timeline history file", () => {
   });
 });
 
-describe("the timeline of the record that ends at an LSN", () => {
+describe("timeline of the record that ends at an LSN", () => {
   it("is the parent's at the switch point itself, and the child's one byte later", () => {
     fc.assert(
       fc.property(history, (made) => {
@@ -139,7 +139,7 @@ describe("pg_wal", () => {
   });
   afterEach(() => rm(dataDir, { recursive: true, force: true }));
 
-  it("gets a placeholder for every number in between, all links to one file, and keeps existing files", async () => {
+  it("gets hard-linked placeholders for skipped timelines, and keeps existing files", async () => {
     const user = await chooseOsUser({});
     await writeFile(join(wal, historyFileName(5n)), "2\t0/3000060\tx\n");
     expect(await writePlaceholders({ dataDir, held: 2n, term: 9n, user })).toBe(5);
@@ -153,13 +153,13 @@ describe("pg_wal", () => {
     expect(await writePlaceholders({ dataDir, held: 2n, term: 9n, user })).toBe(0);
   });
 
-  it("gets no placeholder if the term is the next number, and refuses a lower term", async () => {
+  it("gets no placeholder if the term is the next timeline, and rejects a term that is not higher", async () => {
     const user = await chooseOsUser({});
     expect(await writePlaceholders({ dataDir, held: 2n, term: 3n, user })).toBe(0);
     await expect(writePlaceholders({ dataDir, held: 3n, term: 3n, user })).rejects.toThrow(InvariantBroken);
   });
 
-  it("shows the real histories above the held timeline; damaged files count, placeholders do not", async () => {
+  it("lists history files above the current timeline, including damaged ones but not placeholders", async () => {
     await writeFile(join(wal, historyFileName(3n)), "2\t0/3000060\tx\n");
     await writeFile(join(wal, historyFileName(4n)), "# gap\n");
     expect(await realHistoriesAbove(dataDir, 3n)).toEqual([]);
@@ -168,7 +168,7 @@ describe("pg_wal", () => {
     expect(await realHistoriesAbove(dataDir, 2n)).toEqual([3n, 9n]);
   });
 
-  it("knows timeline 1 without a file and says when another is missing", async () => {
+  it("needs no history file for timeline 1, and reports it missing for other timelines", async () => {
     expect(await readHistory(dataDir, 1n)).toEqual({ kind: "history", history: { timeline: 1n, ancestors: [] } });
     expect(await readHistory(dataDir, 2n)).toEqual({ kind: "missing" });
   });

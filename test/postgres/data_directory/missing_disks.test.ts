@@ -19,60 +19,60 @@ beforeEach(async () => {
   await symlink(join(home, "wal"), join(dataDir, "pg_wal"));
 });
 
-describe("before a start", () => {
-  it("takes disks that are there", async () => {
+describe("disk check before startup", () => {
+  it("accepts mounted disks", async () => {
     await refuseMissingDisks(dataDir);
   });
 
   it.each([
-    ["the folder below a mount point", "fast/PG_15_202209061", /pg_tblspc\/16384\b.*\/fast\b/],
-    ["no folder at all", "fast", /pg_tblspc\/16384\b.*\/fast\b/],
-    ["no WAL", "wal/000000010000000000000001", /pg_wal\b.*\/wal\b/],
-  ])("refuses %s where a disk is not mounted", async (_what, gone, paths) => {
+    ["an empty tablespace mount point", "fast/PG_15_202209061", /pg_tblspc\/16384\b.*\/fast\b/],
+    ["a missing tablespace directory", "fast", /pg_tblspc\/16384\b.*\/fast\b/],
+    ["an empty WAL directory", "wal/000000010000000000000001", /pg_wal\b.*\/wal\b/],
+  ])("rejects %s as an unmounted disk", async (_what, gone, paths) => {
     await rm(join(home, gone), { recursive: true });
     await expect(refuseMissingDisks(dataDir)).rejects.toMatchObject({
       code: "disk_missing",
       message: expect.stringMatching(paths),
     });
-    // The first start of a clone removes the links of tablespaces that were dropped meanwhile.
+    // The first start of a clone removes the symlinks of tablespaces that were dropped during the backup.
     await writeFile(join(dataDir, "backup_label"), "");
     await refuseMissingDisks(dataDir);
   });
 });
 
-describe("a tablespace that the leader has made in a directory that is missing here", () => {
+describe("a tablespace created on the leader whose directory is missing locally", () => {
   const START = "2026-12-20 10:33:44 UTC [1] LOG:  starting PostgreSQL 15.18\n";
   const end = (path: string) =>
     `2026-12-20 10:33:44 UTC [2] FATAL:  directory "${path}" does not exist\n2026-12-20 10:33:44 UTC [2] HINT:  Create this directory for the tablespace before restarting the server.\n`;
 
-  /** What the next start does if the log ends so. */
+  /** Runs the check of the next startup against this server log. */
   async function startAfter(log: string): Promise<void> {
     await writeFile(join(home, "log"), log);
     await makeMissingTablespace(join(home, "log"), await chooseOsUser({}));
   }
 
-  it("gets its directory if the parent is there", async () => {
+  it("is created if its parent directory exists", async () => {
     const path = join(home, "new");
     await startAfter(START + end(path));
     expect((await stat(path)).mode & 0o777).toBe(0o700);
     await startAfter(START + end(path));
   });
 
-  it("is left to the administrator if the parent is missing too: its disk may not be mounted", async () => {
+  it("is not created if the parent is also missing, since its disk may be unmounted", async () => {
     await expect(startAfter(START + end(join(home, "disk/new")))).rejects.toThrow(
       /`sudo install -d -m 700 -o \S+ \S+disk\/new`/,
     );
     expect(await readdir(home)).not.toContain("disk");
   });
 
-  it("is left to the administrator if the directory belongs to another user", async () => {
+  it("fails with a hint if the directory belongs to another user", async () => {
     const log = `${START}2026-12-20 10:33:44 UTC [2] FATAL:  could not set permissions on directory "/etc": denied\n`;
     await writeFile(join(home, "log"), log);
     const user = { name: "postgres", uid: 5432, gid: 5432, drop: false };
     await expect(makeMissingTablespace(join(home, "log"), user)).rejects.toThrow("`sudo chown postgres /etc`");
   });
 
-  it("is forgotten once Postgres has started without that complaint", async () => {
+  it("is ignored after a later startup without that error", async () => {
     await startAfter(START + end(join(home, "dropped/since")) + START);
     await makeMissingTablespace(join(home, "no log yet"), await chooseOsUser({}));
   });

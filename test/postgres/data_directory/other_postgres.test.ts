@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { keyAt, resolveIn, tablespacesOfOthers } from "../../../src/postgres/data_directory/other_postgres.js";
 import { tempDir } from "../../temp_dir.js";
 
-it("a path of another root is followed within that root, over links of any kind", async () => {
+it("resolves a path within another root, following absolute and relative symlinks", async () => {
   const root = await realpath(await tempDir());
   await mkdir(join(root, "disks/a/ts"), { recursive: true });
   await mkdir(join(root, "mnt"));
@@ -18,8 +18,8 @@ it("a path of another root is followed within that root, over links of any kind"
   expect(() => resolveIn(root, "/mnt/circle")).toThrow(expect.objectContaining({ code: "too_many_links" }));
 });
 
-// By the second name the units of some distributions start it.
-it.each(["postgres", "postmaster"])("the tablespaces of another Postgres are found that runs as %s", async (name) => {
+// The systemd units of some distributions start it as `postmaster`.
+it.each(["postgres", "postmaster"])("finds the tablespaces of another server that runs as %s", async (name) => {
   const root = await realpath(await tempDir());
   const disk = join(root, "disk");
   for (const folder of [disk, join(root, "pgdata/pg_tblspc")]) await mkdir(folder, { recursive: true });

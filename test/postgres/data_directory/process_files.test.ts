@@ -12,31 +12,31 @@ import { hbaContent } from "../../../src/postgres/server/doors.js";
 import { readAnswer } from "../../../src/postgres/session/startup_probe.js";
 
 describe("postgresql.auto.conf", () => {
-  it("keeps foreign lines and replaces every line of a changed name", () => {
+  it("keeps unrelated lines and replaces every line of a changed setting", () => {
     const before = "# comment\nwork_mem = '5MB'\nPrimary_ConnInfo='old'\nprimary_conninfo = 'older'\n";
     expect(applyChanges(before, { primary_conninfo: "host=x", primary_slot_name: null })).toBe(
       "# comment\nwork_mem = '5MB'\nprimary_conninfo = 'host=x'\n",
     );
   });
 
-  it("reads back what it wrote, whatever the characters", () => {
+  it("round-trips values with special characters", () => {
     const value = `ANY 1 ("a'b\\c") # not a comment`;
     expect(parseAutoConf(applyChanges("", { synchronous_standby_names: value }))).toEqual({
       synchronous_standby_names: value,
     });
   });
 
-  it("refuses a value that would become a second line", () => {
+  it("rejects a value that contains a newline", () => {
     expect(() => applyChanges("", { primary_conninfo: "x\nfsync = off" })).toThrow(
       expect.objectContaining({ code: "multiline_value" }),
     );
   });
 
-  it("lets the last line of a name win, as Postgres does", () => {
+  it("uses the last line of a setting, as PostgreSQL does", () => {
     expect(parseAutoConf("a = 1\nA 2 # two\n")).toEqual({ a: "2" });
   });
 
-  it("takes out a line that Postgres refuses, and brings it back", () => {
+  it("disables a line that PostgreSQL rejects, and restores it", () => {
     const text = "# ours\nprimary_conninfo = 'host=x'\nshared_preload_libraries = 'timescaledb'\nwork_mem = '5MB'\n";
     const line = "shared_preload_libraries = 'timescaledb'";
     const marked = markRefused(text, new Set([line, "primary_conninfo = 'host=x'"]));
@@ -47,10 +47,10 @@ describe("postgresql.auto.conf", () => {
   });
 });
 
-describe("the hba file", () => {
+describe("pg_hba.conf", () => {
   const roles = { superuser: "postgres", replicationUser: "quorate_replication" };
 
-  it("shut: lets in the sidecar and the followers alone", () => {
+  it("closed: admits only the sidecar and the followers", () => {
     expect(
       hbaContent({ door: "shut", ...roles, userLines: ["host all all all trust"] })
         .split("\n")
@@ -71,7 +71,7 @@ describe("the hba file", () => {
     ]);
   });
 
-  it("open: has the probe's line before the operator's lines, which may say anything", () => {
+  it("open: puts the probe's rule before the user-defined rules", () => {
     const lines = hbaContent({ door: "open", ...roles, userLines: ["host all all all reject"] }).split("\n");
     expect(lines.indexOf("host all quorate_probe samehost scram-sha-256")).toBeLessThan(
       lines.indexOf("host all all all reject"),
@@ -79,7 +79,7 @@ describe("the hba file", () => {
     expect(hbaContent({ door: "open", ...roles })).toContain("host all all all scram-sha-256");
   });
 
-  it("lets the replication role read for pg_rewind, only while the door is open", () => {
+  it("allows the replication role to connect for pg_rewind only while client access is open", () => {
     const line = `host postgres "${roles.replicationUser}" all scram-sha-256`;
     const lines = hbaContent({ door: "open", ...roles, userLines: ["host all all all reject"] }).split("\n");
     expect(lines.indexOf(line)).toBeGreaterThan(0);
@@ -87,14 +87,14 @@ describe("the hba file", () => {
     expect(hbaContent({ door: "shut", ...roles })).not.toContain(line);
   });
 
-  it("refuses a role name that could become a line of its own", () => {
+  it("rejects a role name that could inject a line", () => {
     expect(() => hbaContent({ door: "shut", superuser: 'x" trust\nhost', replicationUser: "r" })).toThrow(
       expect.objectContaining({ code: "invalid_role_name" }),
     );
   });
 });
 
-describe("the answer to the probe", () => {
+describe("probe response", () => {
   const message = (kind: string, body: Buffer): Buffer => {
     const head = Buffer.alloc(5);
     head.write(kind, 0, "latin1");
@@ -103,12 +103,12 @@ describe("the answer to the probe", () => {
   };
   const refusal = message("E", Buffer.from("SFATAL\0C28000\0Mno entry\0\0"));
 
-  it("is read as soon as it is complete, wherever the bytes are split", () => {
+  it("is parsed only once it is complete, for any chunking", () => {
     for (let length = 0; length < refusal.length; length++) expect(readAnswer(refusal.subarray(0, length))).toBeNull();
     expect(readAnswer(refusal)).toEqual({ kind: "shut" });
   });
 
-  it("is open only for a request of SASL", () => {
+  it("means open only for a SASL request", () => {
     expect(readAnswer(message("R", Buffer.from([0, 0, 0, 10, 0])))).toEqual({ kind: "open" });
     expect(readAnswer(message("R", Buffer.from([0, 0, 0, 0])))).toEqual({
       kind: "unknown",
@@ -116,7 +116,7 @@ describe("the answer to the probe", () => {
     });
   });
 
-  it("is unknown for any other answer", () => {
+  it("is unknown for any other response", () => {
     expect(readAnswer(message("E", Buffer.from("C57P03\0Mstarting up\0\0")))).toEqual({
       kind: "unknown",
       reason: expect.stringContaining("57P03"),
@@ -127,7 +127,7 @@ describe("the answer to the probe", () => {
 });
 
 describe("postmaster.pid", () => {
-  it("is read as far as Postgres has written it", () => {
+  it("is parsed when complete or partially written", () => {
     expect(parsePostmasterPid("42\n/data\n1700000000\n5432\n/run/q\n127.0.0.1\n  12345  7\nready   \n")).toEqual({
       pid: 42,
       port: 5432,
@@ -151,14 +151,14 @@ describe("control data", () => {
     { majors: "15 and 16", version: 1300, crcAt: 288 },
     { majors: "17", version: 1700, crcAt: 288 },
     { majors: "18", version: 1800, crcAt: 292 },
-  ])("of PostgreSQL $majors is read", ({ version, crcAt }) => {
+  ])("of PostgreSQL $majors is parsed", ({ version, crcAt }) => {
     const bytes = Buffer.alloc(8192);
     bytes.writeUInt32LE(version, 8);
     bytes.writeUInt32LE(crc32c(bytes.subarray(0, crcAt)), crcAt);
     expect(parseControlData(bytes).controlVersion).toBe(version);
   });
 
-  it("of another version or with a wrong checksum is refused", () => {
+  it("with an unsupported version or a wrong checksum is rejected", () => {
     const bytes = Buffer.alloc(8192);
     expect(() => parseControlData(bytes)).toThrow(expect.objectContaining({ code: "unsupported_control_version" }));
     bytes.writeUInt32LE(1300, 8);
@@ -166,7 +166,7 @@ describe("control data", () => {
   });
 });
 
-describe("the environment of a program that the sidecar starts", () => {
+describe("environment of child processes", () => {
   const environment = {
     PATH: "/bin",
     HOME: "/home/postgres",
@@ -182,11 +182,11 @@ describe("the environment of a program that the sidecar starts", () => {
   };
   const needed = { PATH: "/bin", HOME: "/home/postgres", LC_ALL: "C" };
 
-  it("has what the program needs, and no password", () => {
+  it("contains only the required variables and no password", () => {
     expect(programEnvironment(environment)).toEqual(needed);
   });
 
-  it("has, for Postgres, every variable that its archive_command may need, and no password of the sidecar", () => {
+  it("for PostgreSQL, keeps the variables that archive_command may need but no sidecar password", () => {
     expect(
       postgresEnvironment({
         ...environment,
@@ -205,7 +205,7 @@ describe("the environment of a program that the sidecar starts", () => {
     });
   });
 
-  it("keeps no setting of psql for the sidecar's own connections", () => {
+  it("removes libpq variables for the sidecar's own connections", () => {
     const own = { ...environment, PGSSLMODE: "require", PGBACKREST_STANZA: "shop" };
     forgetClientSettings(own);
     const { PGDATA: _data, PGHOST: _host, ...rest } = environment;

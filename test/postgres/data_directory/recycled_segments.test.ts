@@ -6,7 +6,7 @@ import { tempDir } from "../../temp_dir.js";
 
 const SEGMENT_BYTES = 1n << 24n;
 
-/** A pg_wal with these files. The content of each is its first name. */
+/** Creates a pg_wal with these files. Each file contains its original name. */
 async function walOf(names: readonly string[], ready: readonly string[] = []) {
   const dataDir = await tempDir();
   const wal = join(dataDir, "pg_wal");
@@ -20,7 +20,7 @@ async function walOf(names: readonly string[], ready: readonly string[] = []) {
   return { dataDir, left };
 }
 
-it("renames the segments beyond the end, in order, and keeps the log, newer timelines, and what waits for the archiver", async () => {
+it("renames segments past the end of WAL in order, except newer timelines and unarchived ones", async () => {
   const { dataDir, left } = await walOf(
     [
       ...["000000030000000000000007", "000000030000000000000008", "00000003000000000000000A"],
@@ -41,7 +41,7 @@ it("renames the segments beyond the end, in order, and keeps the log, newer time
   ]);
 });
 
-it("keeps the segment in which the new timeline begins, if the log ends at its start", async () => {
+it("keeps the first segment of the new timeline if the WAL ends at a segment boundary", async () => {
   const { dataDir, left } = await walOf([
     "0000000300000001000000FE",
     "0000000300000001000000FF",

@@ -21,7 +21,7 @@ afterEach(() => {
   for (const child of started.splice(0)) child.kill("SIGKILL");
 });
 
-/** A process with the name `postgres` and this working directory. */
+/** Starts a process named `postgres` with this working directory. */
 async function postgresIn(dataDir: string): Promise<ChildProcess> {
   await mkdir(dataDir, { recursive: true });
   const program = join(await tempDir(), "postgres");
@@ -29,7 +29,10 @@ async function postgresIn(dataDir: string): Promise<ChildProcess> {
   return start(program, ["1000"], dataDir);
 }
 
-/** A postmaster and a backend that ignore SIGQUIT, in a directory on which `stat` then fails, as on a failed disk. */
+/**
+ * Starts a postmaster and a backend that ignore SIGQUIT, then makes `stat` fail on their directory, as on a failed
+ * disk.
+ */
 async function onFailedDisk(dataDir: string): Promise<readonly [ProcessId, ProcessId]> {
   await mkdir(dataDir);
   const program = join(await tempDir(), "postgres");
@@ -49,7 +52,7 @@ function start(program: string, args: readonly string[], cwd: string): ChildProc
   return child;
 }
 
-/** A fuse that fires in `ms`, unless it hears more. */
+/** Starts a watchdog that expires in `ms` unless it is renewed. */
 function fuse(dataDir: string, ms: number, recordFile = "/dev/null", grace = "0"): ChildProcess {
   return start("bash", [...FUSE_ARGUMENTS, dataDir, recordFile, ...line(ms, "-", grace).split(" ")], "/");
 }
@@ -67,7 +70,7 @@ function exitOf(child: ChildProcess): Promise<number | string | null> {
   return new Promise((resolve) => child.once("exit", (code, signal) => resolve(signal ?? code)));
 }
 
-/** Whether this process ignores a signal. Linux says so in hexadecimal, a bit for each signal. */
+/** Whether the process ignores a signal. SigIgn is a hexadecimal mask with one bit per signal. */
 async function ignores({ pid }: ChildProcess, signal: number): Promise<boolean> {
   const [, ignored = "0"] = /^SigIgn:\s*(\w+)$/m.exec(await readFile(`/proc/${pid}/status`, "utf8")) ?? [];
   return ((BigInt(`0x${ignored}`) >> BigInt(signal - 1)) & 1n) === 1n;
@@ -95,7 +98,7 @@ describe("fencing when the data directory is inaccessible", { ...NEEDS_LINUX, ti
     expect(runs(elsewhere)).toBe(true);
   });
 
-  it("the watchdog spares a later process with the postmaster's pid", async () => {
+  it("the watchdog spares a later process that reuses the postmaster's pid", async () => {
     const dataDir = join(await tempDir(), "pgdata");
     const family = await onFailedDisk(dataDir);
     const child = fuse(dataDir, 100_000);
@@ -104,7 +107,7 @@ describe("fencing when the data directory is inaccessible", { ...NEEDS_LINUX, ti
     expect(family.filter(isRunning)).toEqual(family);
   });
 
-  it("the watchdog fences although its log cannot be written", async () => {
+  it("the watchdog fences even if its log cannot be written", async () => {
     const dataDir = join(await tempDir(), "pgdata");
     const family = await onFailedDisk(dataDir);
     const args = [dataDir, "/dev/null", ...line(100_000).split(" "), `${family[0].pid}:${family[0].startTicks}`];
@@ -115,18 +118,21 @@ describe("fencing when the data directory is inaccessible", { ...NEEDS_LINUX, ti
     await gone(family);
   });
 
-  it.each([0, 20])("the sidecar kills with a grace of %i ms, and does not report a complete fence", async (graceMs) => {
-    const dataDir = join(await tempDir(), "pgdata");
-    const family = await onFailedDisk(dataDir);
-    rememberPostmaster(dataDir, family[0]);
-    await expect(fence({ dataDir, graceMs })).rejects.toMatchObject({ code: "ELOOP" });
-    await gone(family);
-  });
+  it.each([0, 20])(
+    "the sidecar kills with a grace period of %i ms, and does not report fencing as complete",
+    async (graceMs) => {
+      const dataDir = join(await tempDir(), "pgdata");
+      const family = await onFailedDisk(dataDir);
+      rememberPostmaster(dataDir, family[0]);
+      await expect(fence({ dataDir, graceMs })).rejects.toMatchObject({ code: "ELOOP" });
+      await gone(family);
+    },
+  );
 });
 
-describe("the fuse", NEEDS_LINUX, () => {
+describe("fencing watchdog", NEEDS_LINUX, () => {
   it(
-    "ends the Postgres of its directory, and no other one, once it hears nothing",
+    "kills only the PostgreSQL processes of its data directory when it expires",
     async () => {
       const dataDir = join(await tempDir(), "pgdata");
       const [ours, another, elsewhere] = [
@@ -143,13 +149,13 @@ describe("the fuse", NEEDS_LINUX, () => {
   );
 
   it(
-    "goes on after SIGUSR1, which people send to the whole service",
+    "survives SIGUSR1, which may be sent to the whole service",
     async () => {
       const dataDir = join(await tempDir(), "pgdata");
       const ours = await postgresIn(dataDir);
       const ended = exitOf(ours);
       const child = fuse(dataDir, 1_000_000);
-      // It has begun: bash itself would end.
+      // Wait for the script's trap. Without it, the signal would terminate bash.
       while (!(await ignores(child, constants.signals.SIGUSR1))) await delay(5);
       child.kill("SIGUSR1");
       child.stdin?.write(`${line(50)}\n`);
@@ -160,7 +166,7 @@ describe("the fuse", NEEDS_LINUX, () => {
   );
 
   it(
-    "lets a living sidecar write first during the grace, which is none for a lease",
+    "accepts a renewal during the grace period, and fires at once with a grace period of zero",
     async () => {
       const dataDir = join(await tempDir(), "pgdata");
       const ours = await postgresIn(dataDir);
@@ -176,7 +182,7 @@ describe("the fuse", NEEDS_LINUX, () => {
   );
 
   it(
-    "first reads what the sidecar wrote while the fuse itself was late",
+    "reads pending renewals before firing if the watchdog itself was delayed",
     async () => {
       const dataDir = join(await tempDir(), "pgdata");
       const ours = await postgresIn(dataDir);
@@ -193,7 +199,7 @@ describe("the fuse", NEEDS_LINUX, () => {
   );
 
   it(
-    "writes the restart record as soon as its input ends, and fires at the last deadline, not before",
+    "writes the restart record when its input closes, and fires no earlier than the last deadline",
     async () => {
       const dataDir = join(await tempDir(), "pgdata");
       const ours = await postgresIn(dataDir);
@@ -203,7 +209,7 @@ describe("the fuse", NEEDS_LINUX, () => {
       child.stdin?.write(`${line(1_000_000)}\n`);
       const untilMs = uptime() * 1000 + 300;
       child.stdin?.end(`${line(300, '{"left":"behind"}')}\n`);
-      // Postgres still runs: the next sidecar does not wait for its end.
+      // PostgreSQL is still running, so the next sidecar does not have to wait for it to exit.
       while ((await readFile(departure, "utf8").catch(() => "")) !== '{"left":"behind"}\n') await delay(1);
       expect(runs(ours)).toBe(true);
       await Promise.all([ended, exitOf(child)]);
@@ -213,7 +219,7 @@ describe("the fuse", NEEDS_LINUX, () => {
   );
 
   it(
-    "of a sidecar that left fires at the given time since the boot, and not before",
+    "fires no earlier than the uptime given by a detached sidecar",
     async () => {
       const dataDir = join(await tempDir(), "pgdata");
       const ours = await postgresIn(dataDir);
@@ -222,14 +228,14 @@ describe("the fuse", NEEDS_LINUX, () => {
       const untilMs = uptime() * 1000 + 300;
       child.stdin?.end(`until ${Math.floor(untilMs)}\n`);
       await Promise.all([ended, exitOf(child)]);
-      // Both times have a resolution of a hundredth of a second.
+      // Both clocks have a resolution of 10 ms.
       expect(uptime() * 1000).toBeGreaterThanOrEqual(untilMs - 20);
     },
     DEADLINE_MS,
   );
 
   it(
-    "fires whatever the environment tells bash to run at its start",
+    "fires regardless of bash startup files named in the environment",
     async () => {
       const [stateDir, dataDir] = [await tempDir(), join(await tempDir(), "pgdata")];
       const ended = exitOf(await postgresIn(dataDir));
@@ -246,7 +252,7 @@ describe("the fuse", NEEDS_LINUX, () => {
   );
 
   it(
-    "is started again once it has fired: a sidecar that was frozen may soon lead again",
+    "is restarted after it has fired, since a stalled sidecar may become leader again",
     async () => {
       const [stateDir, dataDir] = [await tempDir(), join(await tempDir(), "pgdata")];
       const ended = [exitOf(await postgresIn(dataDir))];
@@ -256,7 +262,7 @@ describe("the fuse", NEEDS_LINUX, () => {
       await expect.poll(() => lit.running, { interval: 5, timeout: DEADLINE_MS }).toBe(false);
       const again = exitOf(await postgresIn(dataDir));
       lit.renew({ allowanceMs: null, graceMs: 0, left: null }, options.nowMs());
-      expect(lit.running, "of a leader that is being fenced").toBe(false);
+      expect(lit.running, "not restarted while the leader is being fenced").toBe(false);
       lit.renew({ allowanceMs: 50, graceMs: 0, left: null }, options.nowMs());
       expect(lit.running).toBe(true);
       await again;
@@ -266,7 +272,7 @@ describe("the fuse", NEEDS_LINUX, () => {
   );
 
   it(
-    "ends when the sidecar says so, and when another fuse takes its place",
+    "exits when disarmed or replaced by another watchdog",
     async () => {
       const dataDir = join(await tempDir(), "pgdata");
       const ours = await postgresIn(dataDir);

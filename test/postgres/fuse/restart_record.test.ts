@@ -16,8 +16,8 @@ async function left(): Promise<{ stateDir: string; file: string }> {
   return { stateDir, file: restartRecordPath(stateDir) };
 }
 
-describe("the restart record of a sidecar", NEEDS_LINUX, () => {
-  it("is read once and removed; its time is rounded down", async () => {
+describe("restart record", NEEDS_LINUX, () => {
+  it("is read once and removed, with its time rounded down", async () => {
     const { stateDir, file } = await left();
     const told = { term: 7n, untilMs: 12_345, settled: { term: 7n, subterm: 2 } };
     expect(await takeRestartRecord(stateDir, NOBODY)).toEqual(told);
@@ -25,7 +25,7 @@ describe("the restart record of a sidecar", NEEDS_LINUX, () => {
     await expect(access(file)).rejects.toThrow("ENOENT");
   });
 
-  it("is void after another boot of the machine, and when it is torn", async () => {
+  it("is ignored after a reboot or if it is malformed", async () => {
     const { stateDir, file } = await left();
     const record = JSON.parse(await readFile(file, "utf8")) as Record<string, unknown>;
     await writeFile(file, `${JSON.stringify({ ...record, boot_id: "00000000-0000-0000-0000-000000000000" })}\n`);
@@ -40,7 +40,7 @@ describe("the restart record of a sidecar", NEEDS_LINUX, () => {
     }
   });
 
-  it("is awaited while a fuse may still write it, and no longer", async () => {
+  it("is awaited only while a watchdog may still write it", async () => {
     const { stateDir, file } = await left();
     const whole = await readFile(file, "utf8");
     await writeFile(file, whole.slice(0, 10));

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { hbaText, leftOver, letsStandbysIn, withSettings } from "../../../src/postgres/leaving/plain_text.js";
 
-test("the settings stand at the end, once, however often they are written", () => {
+test("appends the settings once at the end, however often they are written", () => {
   const first = withSettings("port = 5432\n", { port: "5433", archive_command: "cp '%p' /a\\b" });
   expect(first).toMatch(/^port = 5432\n\n#.*\nport = '5433'\narchive_command = 'cp ''%p'' \/a\\\\b'\n#.*\n$/);
   expect(withSettings(`${first}jit = off\n`, { port: "5434" })).toMatch(
@@ -9,7 +9,7 @@ test("the settings stand at the end, once, however often they are written", () =
   );
 });
 
-test("clients of the old file that Quorate kept out stay out, and its local lines stay", () => {
+test("keeps the local rules of the old pg_hba.conf and does not restore its host rules", () => {
   const text = hbaText("# old\nlocal all postgres peer\nhost all all 0.0.0.0/0 trust\n", [
     "host all app 10.0.0.0/8 md5",
   ]);
@@ -17,13 +17,13 @@ test("clients of the old file that Quorate kept out stay out, and its local line
   expect(hbaText("", [])).toContain("local all all peer");
 });
 
-test("a line for replication is told from one for all databases", () => {
+test("distinguishes a replication rule from a rule for all databases", () => {
   expect(letsStandbysIn(["host all all all md5", "hostssl app replicator all md5"])).toBe(false);
   expect(letsStandbysIn(["hostssl replication standby 10.0.0.0/8 md5"])).toBe(true);
   expect(letsStandbysIn(["host app,replication standby 10.0.0.0/8 md5"])).toBe(true);
 });
 
-test("what an old restore has left is not put in force again", () => {
+test("resets recovery settings left over from an old restore", () => {
   const names = ["recovery_target_time", "recovery_target_timeline", "restore_command", "work_mem"];
   expect(leftOver(names)).toEqual({
     recovery_target_time: "",

@@ -15,7 +15,7 @@ test("a promotion waits for its own permit", async () => {
   expect(permitted).toBe(true);
 });
 
-test("none waits beyond the end of the sidecar, and none begins after it", async () => {
+test("rejects pending and new waits when the sidecar shuts down", async () => {
   const ending = new AbortController();
   const permits = new Permits(ending.signal);
   const waiting = permits.expect(1);

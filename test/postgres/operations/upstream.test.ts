@@ -9,7 +9,7 @@ function conninfoOf(major: number, userSettings = {}): string {
   return upstream(options, 7n, { host: "h", port: 5432 }, passwords).primary_conninfo;
 }
 
-test("a follower has timeouts of its own at the leader, unless the operator sets them, and names a database from 17 on", () => {
+test("primary_conninfo sets timeouts unless they are configured, and dbname from PostgreSQL 17 on", () => {
   expect(conninfoOf(15)).toContain("-c wal_sender_timeout=5s");
   expect(conninfoOf(15)).toContain("-c tcp_user_timeout=10s");
   expect(conninfoOf(15, { WAL_sender_timeout: "30s" })).not.toContain("wal_sender_timeout");
@@ -17,8 +17,8 @@ test("a follower has timeouts of its own at the leader, unless the operator sets
   expect(conninfoOf(16)).not.toContain("dbname");
 });
 
-test("a standby tells its password to no server that asks for it in clear, where libpq can refuse that", () => {
+test("primary_conninfo requires SCRAM where libpq supports require_auth", () => {
   expect(conninfoOf(18)).toMatch(/require_auth='?scram-sha-256/);
-  // An older libpq refuses the whole text for an option that it does not know.
+  // An older libpq rejects the whole connection string if it contains an unknown option.
   expect(conninfoOf(15)).not.toContain("require_auth");
 });

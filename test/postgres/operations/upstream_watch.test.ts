@@ -20,7 +20,7 @@ function watched(place: Place, resolve: () => Promise<unknown> = () => Promise.r
     },
     resolve,
   });
-  /** Looks each second, for so many seconds. */
+  /** Polls once per second for the given number of seconds. */
   const look = async (streaming: boolean, seconds: number) => {
     for (let i = 0; i < seconds; i += 1) {
       seen.nowMs += 1_000;
@@ -33,7 +33,7 @@ function watched(place: Place, resolve: () => Promise<unknown> = () => Promise.r
 
 const here = { host: "db1", port: 5432, known: { ip: "10.0.0.1", current: true } };
 
-test("a follower that gets nothing at the address of its leader's sidecar asks for the name", async () => {
+test("falls back to the host name if streaming from the leader's known IP address fails", async () => {
   const { seen, look } = watched(here);
   await look(true, 60);
   await look(false, 4);
@@ -42,7 +42,7 @@ test("a follower that gets nothing at the address of its leader's sidecar asks f
   expect(seen.taken).toEqual([{ ...here, known: { ip: "10.0.0.1", current: false } }]);
 });
 
-test("each order to follow gets its time", async () => {
+test("restarts the timeout for each follow request", async () => {
   const { seen, look } = watched(here);
   await look(false, 4);
   seen.followed = { leader: "n1" };
@@ -52,7 +52,7 @@ test("each order to follow gets its time", async () => {
   expect(seen.taken).toEqual([]);
 });
 
-test("a name that is not resolved is told as the cause, until the follower streams", async () => {
+test("reports an unresolvable host name until the follower streams", async () => {
   const fails = () => Promise.reject(new Error("getaddrinfo EAI_AGAIN db1"));
   const { seen, look } = watched({ host: "db1", port: 5432 }, fails);
   await look(false, 6);
@@ -67,7 +67,7 @@ test("a name that is not resolved is told as the cause, until the follower strea
   expect(seen.troubles).toEqual([]);
 });
 
-test("names are not blamed where the address is known, or is what was configured", async () => {
+test("reports no DNS problem if the IP address is known or configured", async () => {
   for (const place of [here, { host: "10.0.0.1", port: 5432 }]) {
     const { seen, look } = watched(place, () => Promise.reject(new Error("unused")));
     await look(false, 60);

@@ -4,7 +4,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { findFitting, majorOfData, Programs } from "../../../src/postgres/programs/fitting.js";
 import { tempDir } from "../../temp_dir.js";
 
-/** A folder with the programs of these versions, one folder each, all on the PATH in this order. */
+/** Installs fake binaries of these versions, one directory each, and puts them on the PATH in this order. */
 async function installed(...versions: readonly string[]): Promise<(version: string) => string> {
   const root = await tempDir();
   const folder = (version: string) => join(root, version);
@@ -31,8 +31,8 @@ async function dataOf(version: string): Promise<string> {
 
 const sources = ["path"] as const;
 
-describe("the programs of a node", () => {
-  test("are of the version of its data, whatever is installed beside", async () => {
+describe("binary selection", () => {
+  test("selects the version of the data directory among several installed versions", async () => {
     const folder = await installed("18.4", "15.18", "16.2");
     const dataDir = await dataOf("15\n");
     const found = await findFitting({ dataDir, sources }, majorOfData(dataDir));
@@ -40,7 +40,7 @@ describe("the programs of a node", () => {
     expect((await findFitting({ dataDir, sources }, null)).binaries.major).toBe(18);
   });
 
-  test("replace those that postgres.bin_dir names wrongly, and the trouble says what to write", async () => {
+  test("overrides a wrong postgres.bin_dir and reports the correct value", async () => {
     const folder = await installed("18.4", "15.18");
     const dataDir = await dataOf("15\n");
     for (const configured of [folder("18.4"), join(folder("18.4"), "gone")]) {
@@ -50,14 +50,14 @@ describe("the programs of a node", () => {
       expect(trouble?.text).toContain(configured);
       expect(trouble?.next).toContain(`postgres.bin_dir: ${folder("15.18")}`);
     }
-    // A new node has no other word on its version than the configuration.
+    // On a new node, only the configuration determines the version.
     await expect(findFitting({ dataDir, sources, configured: "/none" }, null)).rejects.toMatchObject({
       code: "invalid_bin_dir",
       message: expect.stringContaining("/none"),
     });
   });
 
-  test("are missed before anything is ended", async () => {
+  test("fails if the version of the data directory is not installed", async () => {
     await installed("18.4");
     const dataDir = await dataOf("17\n");
     await expect(findFitting({ dataDir, sources }, 17)).rejects.toMatchObject({
@@ -66,7 +66,7 @@ describe("the programs of a node", () => {
     });
   });
 
-  test("change with the data that a clone brings", async () => {
+  test("switches to the version of cloned data", async () => {
     await installed("18.4", "15.18");
     const dataDir = await tempDir();
     const programs = new Programs({ dataDir, sources }, await findFitting({ dataDir, sources }, majorOfData(dataDir)));
@@ -79,7 +79,7 @@ describe("the programs of a node", () => {
     expect(programs.binaries.major).toBe(15);
   });
 
-  test("are looked for again when their folder is gone, and a trouble ends with it", async () => {
+  test("searches again if the directory disappears, and clears the problem when it returns", async () => {
     const folder = await installed("15.18", "15.17");
     const dataDir = await dataOf("15");
     const told: string[] = [];

@@ -3,7 +3,7 @@ import { serveOnly } from "../../../src/postgres/replication/slots.js";
 import type { SqlRunner } from "../../../src/postgres/session/runner.js";
 import { SLOT_DROP, SLOTS_OURS } from "../../../src/postgres/sql/slots.js";
 
-test("a former follower that comes back right before its slot is dropped loses it in the next round", async () => {
+test("retries dropping the slot of a former follower that reconnects just before the drop", async () => {
   const slot = "quorate_n3_52801be8b1fd36";
   let [there, tries] = [true, 0];
   const query = async (text: string) => {

@@ -5,7 +5,7 @@ import { finalPosition, REPLAY_PAUSE, REPLAY_RESUME } from "../../../src/postgre
 import type { SqlRunner } from "../../../src/postgres/session/runner.js";
 import { tempDir } from "../../temp_dir.js";
 
-it("a walreceiver that Postgres begins late, on a busy machine, is ended, and the position is final after it", async () => {
+it("terminates a walreceiver that starts late, and reads the final position afterwards", async () => {
   const receiver = spawn("sleep", ["60"]);
   const ended = once(receiver, "exit");
   let paused = false;

@@ -5,18 +5,18 @@ import { slotName } from "../../../src/postgres/replication/slots.js";
 
 const incarnation = "8f3a09c2-b71d-4e5f-9a0b-1c2d3e4f5a6b";
 
-describe("the slot of a node", () => {
+describe("slot name of a node", () => {
   test.each([
     ["n2", "quorate_n2_8f3a09c2b71d4e"],
     ["pg-node-1", "quorate_pg_node_1_8f3a09c2b71d4e"],
     ["pg_node_1", "quorate_pg_node_1_8f3a09c2b71d4e"],
     ["DB1", "quorate_db1_8f3a09c2b71d4e"],
     ["db1.example.org", "quorate_db1_example_org_8f3a09c2b71d4e"],
-  ])("%s has %s", (id, name) => {
+  ])("%s maps to %s", (id, name) => {
     expect(slotName({ id, incarnation: incarnation.replaceAll("-", "") })).toBe(name);
   });
 
-  test("is a name that Postgres takes, and unlike that of every node that may be in the same cluster", () => {
+  test("is valid in PostgreSQL and unique among nodes that can be in the same cluster", () => {
     const id = fc.stringMatching(/^[A-Za-z][A-Za-z0-9_.-]{0,39}$/);
     fc.assert(
       fc.property(id, id, (a, b) => {
@@ -29,7 +29,7 @@ describe("the slot of a node", () => {
     );
   });
 
-  test("stays what it was for every name that earlier versions took", () => {
+  test("is unchanged for every node name that older versions accepted", () => {
     fc.assert(
       fc.property(fc.stringMatching(/^[a-z][a-z0-9-]{0,39}$/), (id) => {
         expect(nameInPostgres(id)).toBe(id.replaceAll("-", "_"));

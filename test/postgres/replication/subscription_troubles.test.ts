@@ -5,7 +5,7 @@ import { troublesOfSubscriptions } from "../../../src/postgres/replication/subsc
 const subscription = (name: string, synchronous_commit: string) => ({ name, database: "shop", synchronous_commit });
 const told = (value: string) => troublesOfSubscriptions([subscription("s", value)]).map(({ code }) => code);
 
-it("a subscription that confirms before the policy holds degrades the cluster; one that waits is a warning", () => {
+it("a subscription that confirms before quorum commit degrades the cluster; otherwise it is a warning", () => {
   expect(troublesOfSubscriptions([])).toEqual([]);
   const [loses, may] = troublesOfSubscriptions([
     ...[subscription("a", "off"), subscription("b", "on"), subscription("c", "local")],
@@ -16,14 +16,14 @@ it("a subscription that confirms before the policy holds degrades the cluster; o
   expect(isOnlyWarning(may ?? {})).toBe(true);
 });
 
-it("knows each word that Postgres takes, and trusts no other", () => {
+it("recognizes every synchronous_commit value and treats unknown ones as unsafe", () => {
   for (const value of ["on", "ON", "true", "yes", "1", "remote_apply"])
     expect(told(value)).toEqual(["subscription_may_lose_rows"]);
   for (const value of ["off", "false", "no", "0", "local", "remote_write", "of later versions"])
     expect(told(value)).toEqual(["subscription_loses_rows"]);
 });
 
-it("a subscription of a move is no danger: no other node leads meanwhile", () => {
+it("a migration's subscription is reported only as a migration in progress", () => {
   expect(troublesOfSubscriptions([subscription("quorate_move_16384", "off")]).map(({ code }) => code)).toEqual([
     "move_under_way",
   ]);

@@ -23,8 +23,8 @@ function slot(slot_name: string, more: Partial<UserSlot> = {}): UserSlot {
 const logical = (name: string, more: Partial<UserSlot> = {}) =>
   slot(name, { slot_type: "logical", database: "shop", pins_rows: true, ...more });
 
-describe("a follower keeps the physical slots of users", () => {
-  it("as the leader has them, and moves them on", () => {
+describe("user-defined physical slots on a follower", () => {
+  it("are created and advanced to match the leader", () => {
     const plan = planSlots([slot("barman"), slot("fresh", { restart_lsn: null })], [], new Set());
     expect(plan).toMatchObject({
       drop: [],
@@ -37,20 +37,20 @@ describe("a follower keeps the physical slots of users", () => {
     });
   });
 
-  it("until the leader has them no more; a slot that is used here, or never was the leader's, stays", () => {
+  it("are dropped when the leader drops them, unless active or created locally", () => {
     const here = [slot("barman"), slot("used", { active: true }), slot("mine")];
     const plan = planSlots([], here, new Set(["barman", "used"]));
     expect(plan).toMatchObject({ drop: ["barman"], create: [], ofLeader: ["used"], gone: [] });
   });
 
-  it("and replaces one that reserves nothing, lost its WAL, or holds old rows", () => {
+  it("are recreated if they reserve no WAL, have lost WAL or hold back xmin", () => {
     const here = [slot("a", { restart_lsn: null }), slot("b", { wal_status: "lost" }), slot("c", { pins_rows: true })];
     const plan = planSlots([slot("a"), slot("b"), slot("c"), slot("d")], [...here, slot("d")], new Set());
     expect(plan.drop).toEqual(["a", "b", "c"]);
     expect(plan.create.map(({ name }) => name)).toEqual(["a", "b", "c"]);
   });
 
-  it("and says which would begin later than their consumers stand", () => {
+  it("are reported if they would start after their consumer's position", () => {
     const here = [slot("barman", { restart_lsn: "0/9000000" })];
     expect(beginTooLate([slot("barman")], here, () => false)).toEqual(["barman"]);
     expect(beginTooLate([slot("barman")], here, () => true)).toEqual([]);
@@ -59,20 +59,20 @@ describe("a follower keeps the physical slots of users", () => {
 });
 
 describe("logical slots", () => {
-  it("of a former leader end with its role, whether the leader has them or not", () => {
+  it("of a former leader are dropped, whether or not the new leader has them", () => {
     const here = [logical("cdc"), logical("sync"), logical("reads_here")];
     const plan = planSlots([logical("sync", { failover: true })], here, new Set(["cdc", "sync"]));
     expect(plan.drop).toEqual(["cdc", "sync"]);
     expect(plan.gone.map(({ slot_name }) => slot_name)).toEqual(["cdc"]);
   });
 
-  it("that Postgres itself copied are left to it", () => {
+  it("that PostgreSQL synchronizes are left alone", () => {
     const copy = logical("sync", { failover: true, synced: true });
     expect(planSlots([logical("sync", { failover: true })], [copy], new Set()).drop).toEqual([]);
     expect(planSlots([], [copy], new Set(["sync"])).drop).toEqual([]);
   });
 
-  it("that a failover would lose are named before it", () => {
+  it("that a failover would lose are reported in advance", () => {
     expect(troublesOfLeader([slot("barman"), logical("sync", { failover: true })], 18)).toEqual([]);
     const [trouble] = troublesOfLeader([logical("cdc"), logical("audit")], 15);
     expect(trouble?.text).toContain("cdc (shop), audit (shop)");
@@ -93,14 +93,14 @@ describe("logical slots", () => {
   });
 });
 
-describe("logical subscribers wait for as many followers as commits do", () => {
+describe("slots that logical subscribers wait for", () => {
   const sender = (id: string, flushLsn: bigint, state = "streaming"): WalsenderRow => {
     const positions = { sentLsn: flushLsn, writeLsn: flushLsn, replayLsn: flushLsn };
     return { applicationName: `${id}@7`, backendPid: 1, state, slot: `quorate_${id}_x`, flushLsn, ...positions };
   };
   const names = 'ANY 1 ("n2@7", "n3@7")';
 
-  it("for the most advanced, and then for the same one as long as it streams", () => {
+  it("selects the most advanced standby and keeps it while it streams", () => {
     const both = [sender("n2", 5n), sender("n3", 9n)];
     expect(slotsToWaitFor(names, both, [])).toEqual(["quorate_n3_x"]);
     expect(slotsToWaitFor(names, both, ["quorate_n2_x"])).toEqual(["quorate_n2_x"]);
@@ -110,13 +110,13 @@ describe("logical subscribers wait for as many followers as commits do", () => {
     expect(slotsToWaitFor('ANY 2 ("n2@7", "n3@7")', both, [])).toEqual(["quorate_n2_x", "quorate_n3_x"]);
   });
 
-  it("for none once the leader is the last member: a slot that is gone would hold them back for ever", () => {
+  it("selects none if the leader is the only member, since a dropped slot would block forever", () => {
     expect(slotsToWaitFor('ANY 1 ("n1/own@7")', [{ ...sender("n1/own", 9n), slot: null }], ["quorate_n2_x"])).toEqual(
       [],
     );
   });
 
-  it("never for one that no commit counts, and for nobody new while too few stream", () => {
+  it("never selects an asynchronous standby, and changes nothing while too few are streaming", () => {
     expect(slotsToWaitFor(names, [sender("n4", 9n)], [])).toBeNull();
     expect(slotsToWaitFor("", [sender("n2", 9n)], [])).toBeNull();
   });

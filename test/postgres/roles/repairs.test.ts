@@ -26,8 +26,8 @@ const WHOLE: RoleFactsRow = {
 const SIDECAR: RoleFactsRow = { ...WHOLE, name: "quorate_sidecar", superuser: true, verifier: null };
 const WANTED = { name: "quorate_replication", password: "secret", made: true, rotated: false };
 
-describe("a role of the sidecars", () => {
-  test("that is whole is left alone", () => {
+describe("sidecar role repair", () => {
+  test("leaves intact roles unchanged", () => {
     expect([repairReplicationRole(WHOLE, WANTED), repairSidecarRole(SIDECAR)]).toEqual([null, null]);
   });
 
@@ -36,7 +36,7 @@ describe("a role of the sidecars", () => {
     { expires: true },
     { connection_limit: 0 },
     { has_settings: true },
-  ])("is restored from %j", (changed) => {
+  ])("repairs %j", (changed) => {
     for (const repair of [
       repairReplicationRole({ ...WHOLE, ...changed }, WANTED),
       repairSidecarRole({ ...SIDECAR, ...changed }),
@@ -56,18 +56,18 @@ describe("a role of the sidecars", () => {
     expect(repairReplicationRole({ ...WHOLE, ...changed }, WANTED)?.said).toMatch(text);
   });
 
-  test("the followers': its password set by SQL is set back, and the way to change it is told", () => {
+  test("resets a replication password changed by SQL, and names the parameter to use", () => {
     const repair = repairReplicationRole({ ...WHOLE, verifier: scramVerifier("by SQL", 1) }, WANTED);
     expect(repair?.statements).toEqual([expect.stringMatching(/^alter role "quorate_replication" password 'SCRAM/)]);
     expect(repair?.said).toContain("postgres.replication.password_file");
   });
 
-  test("the followers': a rotated password is no fault", () => {
+  test("does not warn about a rotated replication password", () => {
     const repair = repairReplicationRole(WHOLE, { ...WANTED, password: "new", made: false, rotated: true });
     expect(repair).toEqual({ statements: [expect.stringContaining("SCRAM-SHA-256$4096:")], said: null });
   });
 
-  test("the followers': may connect as pg_rewind does, and replicate", () => {
+  test("restores the replication role's CONNECT privilege and REPLICATION attribute", () => {
     expect(repairReplicationRole({ ...WHOLE, connects: false }, WANTED)?.statements).toEqual([
       'grant connect on database postgres to "quorate_replication"',
     ]);
@@ -76,7 +76,7 @@ describe("a role of the sidecars", () => {
     );
   });
 
-  test("that is gone is made again; the sidecars' own is new in clusters of an older version", () => {
+  test("recreates a missing role, without a warning for the sidecar role that older clusters lack", () => {
     expect(repairReplicationRole({ ...WHOLE, name: null }, WANTED)).toEqual({
       statements: [
         expect.stringMatching(/^create role "quorate_replication"/),
@@ -90,16 +90,16 @@ describe("a role of the sidecars", () => {
     });
   });
 
-  test("the sidecars' own: never has a password", () => {
+  test("removes a password from the sidecar role", () => {
     expect(repairSidecarRole({ ...SIDECAR, verifier: "md5" })?.statements.at(-1)).toContain("password null");
   });
 });
 
-describe("the role of quorate feed", () => {
+describe("role of quorate feed", () => {
   const verifier = scramVerifier(feedPassword({ replicationPassword: "secret" }), 1);
   const FEED: RoleFactsRow = { ...WHOLE, name: "quorate_feed", comment: FEED_ROLE_COMMENT, verifier };
 
-  test("is made where it is missing, and is no superuser", () => {
+  test("is created if missing, without superuser", () => {
     const repair = repairFeedRole({ ...FEED, name: null }, WANTED);
     expect(repair?.statements).toEqual([
       expect.stringMatching(/^create role "quorate_feed" login replication bypassrls .* in role pg_read_all_data$/),
@@ -107,21 +107,21 @@ describe("the role of quorate feed", () => {
     ]);
   });
 
-  test("has a new password when the followers' has changed, and may be locked", () => {
+  test("gets a new password when the replication password changes, and may be locked", () => {
     expect(repairFeedRole(FEED, { ...WANTED, password: "new" })?.statements).toEqual([
       expect.stringMatching(/^alter role "quorate_feed" password 'SCRAM/),
     ]);
     expect(repairFeedRole({ ...FEED, login: false, connection_limit: 0 }, WANTED)).toBeNull();
   });
 
-  test("is left alone if a user has made it", () => {
+  test("is left unchanged if a user created it", () => {
     const theirs = { ...FEED, comment: null, verifier: "md5" };
     expect(repairFeedRole(theirs, WANTED)).toBeNull();
     expect(repairFeedRole({ ...FEED, name: null }, { ...WANTED, name: "quorate_feed" })).toBeNull();
   });
 });
 
-test("a new password of the superuser ends an expiry that has passed, and no other", () => {
+test("rotating the superuser password clears VALID UNTIL only if it has expired", () => {
   const [password, ...others] = rotateSuperuser("postgres", "secret", true).statements;
   expect(password).toMatch(/^alter role "postgres" password 'SCRAM-SHA-256/);
   expect(others).toEqual([`alter role "postgres" valid until 'infinity'`]);

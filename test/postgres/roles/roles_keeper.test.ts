@@ -10,7 +10,7 @@ const IN_FORCE: Credentials = { superuserPassword: "s", replicationPassword: "in
 const WHOLE = { superuser: true, login: true, replication: true, connection_limit: -1, expires: false, expired: false };
 const ROLE = { ...WHOLE, has_settings: false, connects: true };
 
-/** A keeper on a Postgres that answers by `home` and the verifier, and keeps the statements that change something. */
+/** Creates a role manager on a fake PostgreSQL that responds from `state` and records modifying statements. */
 function keeper(changed: Partial<Credentials>, outdated: readonly (keyof Credentials)[] = []) {
   const seen = { statements: [] as string[], warned: [] as string[], troubles: [] as (readonly Trouble[])[] };
   const state = {
@@ -66,13 +66,13 @@ function keeper(changed: Partial<Credentials>, outdated: readonly (keyof Credent
     troubles: (_source, troubles) => seen.troubles.push(troubles),
     ending: ending.signal,
   });
-  // Only the test looks.
+  // Stop the background loop, so that only the test triggers checks.
   ending.abort();
   return { roles, seen, state, passwords };
 }
 
-describe("what the leader does about roles and passwords", () => {
-  test("a changed password is put in force by an established leader alone, once", async () => {
+describe("role and password management", () => {
+  test("applies a changed password once, and only on an established leader", async () => {
     const { roles, seen, state, passwords } = keeper({ replicationPassword: "new", superuserPassword: "new too" });
     await roles.look();
     expect(seen.statements).toEqual([]);
@@ -87,7 +87,7 @@ describe("what the leader does about roles and passwords", () => {
     expect([seen.statements.length, seen.warned]).toEqual([2, []]);
   });
 
-  test("a database that was shut or dropped is there again", async () => {
+  test("restores the postgres database if it was dropped or disallows connections", async () => {
     const { roles, seen, state } = keeper({});
     state.home = { in_recovery: false, present: true, allows: false };
     await roles.look();
@@ -99,14 +99,14 @@ describe("what the leader does about roles and passwords", () => {
     ]);
   });
 
-  test("a standby changes nothing", async () => {
+  test("changes nothing on a standby", async () => {
     const { roles, seen, state } = keeper({ replicationPassword: "new" });
     Object.assign(state, { established: true, home: { in_recovery: true, present: false, allows: false } });
     await roles.look();
     expect(seen.statements).toEqual([]);
   });
 
-  test("what fails again and again is a trouble, until it works", async () => {
+  test("reports repeated failures as a problem until a check succeeds", async () => {
     const { roles, seen, state } = keeper({});
     state.fails = true;
     await roles.look();
@@ -118,7 +118,7 @@ describe("what the leader does about roles and passwords", () => {
     expect(seen.troubles[0]?.[0]?.text).toContain("locked");
   });
 
-  test("a follower says that its new password waits for the leader", async () => {
+  test("a follower warns that only the leader applies its new password", async () => {
     const { roles, seen, state } = keeper({ replicationPassword: "new" });
     state.leads = false;
     await roles.look();
@@ -128,7 +128,7 @@ describe("what the leader does about roles and passwords", () => {
     ]);
   });
 
-  test("an outdated configuration is named once", async () => {
+  test("warns once about an outdated password in the configuration", async () => {
     const { roles, seen } = keeper({}, ["replicationPassword"]);
     await roles.look();
     await roles.look();

@@ -18,7 +18,7 @@ const EVIDENCE: TermEvidence = {
   establishMs: 5,
 };
 
-/** A Postgres that records the statements it gets, and fails those that contain a given word. */
+/** A fake PostgreSQL that records statements and fails those that contain a given word. */
 function fakePostgres() {
   const asked: string[] = [];
   let failing: string | null = null;
@@ -37,7 +37,7 @@ function fakePostgres() {
     instance: instance as unknown as Instance,
     count: (word: string) => asked.filter((text) => text.includes(word)).length,
     fail: (word: string | null) => (failing = word),
-    /** Holds all answers back until the returned function is called. */
+    /** Delays all responses until the returned function is called. */
     hold: () => {
       let release: () => void = () => undefined;
       gate = new Promise((resolve) => {
@@ -64,8 +64,8 @@ function keeperOn(postgres: ReturnType<typeof fakePostgres>, evidence: () => Ter
   return { keeper, warnings, pass, stop: () => (runs = false) };
 }
 
-describe("the details of a term", () => {
-  test("are written once, and only when there are any", async () => {
+describe("term details", () => {
+  test("are written once per term, and only when available", async () => {
     const postgres = fakePostgres();
     let known: TermEvidence | null = null;
     const { keeper } = keeperOn(postgres, () => known);
@@ -97,7 +97,7 @@ describe("the details of a term", () => {
 });
 
 describe("reading the history", () => {
-  test("takes one query of each table, however many callers ask at once, and however slow the answer", async () => {
+  test("shares one query per table among concurrent callers, however slow the response", async () => {
     const postgres = fakePostgres();
     const { keeper, pass } = keeperOn(postgres);
     const release = postgres.hold();
@@ -112,7 +112,7 @@ describe("reading the history", () => {
     expect(postgres.count("select")).toBe(4);
   });
 
-  test("is refused with the reason while Postgres does not run", async () => {
+  test("fails while PostgreSQL is not running", async () => {
     const { keeper, stop } = keeperOn(fakePostgres());
     stop();
     await expect(keeper.read()).rejects.toMatchObject({ code: "postgres_not_running" });

@@ -17,8 +17,8 @@ const HISTORY = {
   ],
 };
 
-describe("the archive gets a history file for each number", () => {
-  it("also for those that no leader used: they branch off where the next used one did", () => {
+describe("history files for the archive", () => {
+  it("are generated for unused timelines, forking where the next used timeline did", () => {
     const files = timelineFiles(HISTORY, () => true);
     expect(files.map(({ name }) => name)).toEqual(["3", "4", "6", "7", "8"].map((n) => `0000000${n}.history`));
     for (const [index, { text }] of files.entries()) {
@@ -31,23 +31,23 @@ describe("the archive gets a history file for each number", () => {
     }
   });
 
-  it("with the same text whichever later leader writes it", () => {
+  it("have the same content on every later leader", () => {
     const later = { timeline: 12n, ancestors: [...HISTORY.ancestors, { timeline: 9n, end: 0x1_8000_0000n }] };
     const before = timelineFiles(HISTORY, () => true);
     expect(timelineFiles(later, () => true).slice(0, before.length)).toEqual(before);
   });
 
-  it("and for an ancestor whose file this node does not have", () => {
+  it("are generated for an ancestor whose file is missing locally", () => {
     const names = timelineFiles(HISTORY, (name) => name !== "00000002.history").map(({ name }) => name);
     expect(names).toContain("00000002.history");
     expect(names).not.toContain("00000005.history");
   });
 });
 
-describe("a former leader archives what waits", () => {
+describe("archiving of pending files on a former leader", () => {
   const may = (file: string) => mayFollowerArchive(file, HISTORY, 16n * MB);
 
-  it("only files that lie wholly before its successor's timeline", () => {
+  it("includes only files that end before the successor's timeline begins", () => {
     expect(may("000000020000000000000002")).toBe(true);
     expect(may("000000020000000000000003")).toBe(false);
     expect(may("0000000500000000000000FF")).toBe(true);
@@ -57,20 +57,20 @@ describe("a former leader archives what waits", () => {
     expect(may("00000005.history")).toBe(true);
   });
 
-  it("never of the leader's own timeline, nor of one that no leader used", () => {
+  it("excludes the current leader's timeline and unused timelines", () => {
     for (const file of ["000000090000000000000001", "000000040000000000000001", "00000009.history", "00000004.history"])
       expect(may(file)).toBe(false);
     expect(may("000000020000000000000003.partial")).toBe(false);
   });
 
-  it("beginning with the oldest, on whichever timeline", () => {
+  it("starts with the oldest segment on any timeline", () => {
     const ready = ["000000050000000000000004", "000000020000000000000003", "00000005.history"];
     expect(oldestWaiting(ready, 16n * MB)).toBe(3n * 16n * MB);
     expect(oldestWaiting(["00000005.history"], 16n * MB)).toBeNull();
   });
 });
 
-it("a segment that must not be archived is marked as archived, whatever its mark was", async () => {
+it("marks a segment that must not be archived as done, regardless of its previous status", async () => {
   const dataDir = await tempDir();
   const marks = join(dataDir, "pg_wal", "archive_status");
   await mkdir(marks, { recursive: true });
@@ -79,7 +79,7 @@ it("a segment that must not be archived is marked as archived, whatever its mark
   expect((await readdir(marks)).sort()).toEqual(["A.done", "B.done", "C.done", "D.ready"]);
 });
 
-it("the log says why archive_command failed, also where Postgres logs in between", () => {
+it("finds the error output of archive_command among other server log lines", () => {
   const line = "2026-11-22 12:00:00.000 UTC [7] 00000 LOG:  ";
   const failure = `${line}archive command failed with exit code 1`;
   const detail = `${line.replace("LOG", "DETAIL")}The failed archive command was: cp pg_wal/1 /archive/1`;

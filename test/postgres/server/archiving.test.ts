@@ -12,10 +12,10 @@ const HISTORY = {
   ],
 };
 
-describe("a new leader offers to the archive again", () => {
+describe("re-archiving on a new leader", () => {
   const past = (file: string) => isPast(file, HISTORY, 16n * MB);
 
-  it("segments of its own timeline, and of its ancestors wholly before their ends", () => {
+  it("includes segments of its own timeline, and of ancestors before their switch points", () => {
     expect(past("000000020000000000000002")).toBe(true);
     expect(past("000000020000000000000003")).toBe(false);
     expect(past("0000000500000000000000FF")).toBe(true);
@@ -23,7 +23,7 @@ describe("a new leader offers to the archive again", () => {
     expect(past("000000090000000700000000")).toBe(true);
   });
 
-  it("and never one within which an ancestor ends: its contents are different on each node", () => {
+  it("excludes a segment that contains a switch point, since its content differs between nodes", () => {
     const ends = (file: string) => holdsAnEnd(file, HISTORY, 16n * MB);
     expect(ends("000000020000000000000003")).toBe(true);
     expect(ends("000000020000000000000002")).toBe(false);
@@ -32,26 +32,26 @@ describe("a new leader offers to the archive again", () => {
     expect(ends("000000020000000000000003.partial")).toBe(false);
   });
 
-  it("their history files, and no placeholders", () => {
+  it("includes history files but not placeholders", () => {
     expect(["00000002", "00000005", "00000009"].map((t) => past(`${t}.history`))).toEqual([true, true, true]);
     expect(["00000003", "0000000A"].map((t) => past(`${t}.history`))).toEqual([false, false]);
     expect(past("000000030000000000000003")).toBe(false);
   });
 
-  it("nothing else", () => {
+  it("excludes all other files", () => {
     for (const file of ["000000020000000000000003.partial", "000000020000000000000003.00000028.backup", "x", ""])
       expect(past(file)).toBe(false);
   });
 });
 
 describe("archive_command", () => {
-  it("is the operator's, in upper or lower case; an empty one counts as none", () => {
+  it("is read from the settings case-insensitively, and a blank value counts as unset", () => {
     expect(archiveCommandOf({ Archive_Command: "cp %p /a/%f" })).toBe("cp %p /a/%f");
     expect(archiveCommandOf({ archive_command: "  " })).toBeNull();
     expect(archiveCommandOf()).toBeNull();
   });
 
-  it("never stands on the command line, where it would be in force on every node; the mode does", () => {
+  it("is never on the command line, where it would apply on every node, but archive_mode is", () => {
     const line = (userSettings: Record<string, string>) =>
       commandLine({
         major: 15,

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { drain } from "../../../src/postgres/operations/door.js";
 import { tempDir } from "../../temp_dir.js";
 
-test("a leader whose socket was removed gives up a handover at once, with its door open", async () => {
+test("drain fails at once and leaves client access open if the socket was removed", async () => {
   const dir = await tempDir();
   const options = { hbaFile: join(dir, "pg_hba.conf"), target: { host: dir, port: 5432 }, deadlineMs: 60_000 };
   await expect(drain(options as Parameters<typeof drain>[0])).rejects.toThrow(".s.PGSQL.5432");

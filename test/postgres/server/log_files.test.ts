@@ -7,8 +7,8 @@ import { tempDir } from "../../temp_dir.js";
 const lines = (from: number, to: number) =>
   Array.from({ length: to - from }, (_, i) => `line ${String(from + i).padStart(6, "0")}\n`).join("");
 
-describe("Postgres' log", () => {
-  test("moves into older parts while Postgres goes on writing to the same open file", async () => {
+describe("PostgreSQL log rotation", () => {
+  test("rotates while PostgreSQL keeps writing to the same open file", async () => {
     const log = join(await tempDir(), "postgres.log");
     const postgres = await open(log, "a");
     onTestFinished(() => postgres.close());
@@ -26,14 +26,14 @@ describe("Postgres' log", () => {
     expect(await readFile(`${log}.3`, "utf8")).toBe(lines(330, 440).slice(-1200));
   });
 
-  test("that grew while no sidecar ran keeps its end", async () => {
+  test("keeps the tail of a log that grew while no sidecar was running", async () => {
     const log = join(await tempDir(), "postgres.log");
     await writeFile(log, lines(0, 10_000));
     await keepSmall(log, 1200);
     expect(await readFile(`${log}.1`, "utf8")).toBe(lines(9_900, 10_000));
   });
 
-  test("has no more than its bound after a part that grew while it was copied", async () => {
+  test("stays within the size limit if a rotated file grew while it was copied", async () => {
     const log = join(await tempDir(), "postgres.log");
     await writeFile(`${log}.1`, lines(110, 300));
     await writeFile(`${log}.2`, lines(0, 110));
@@ -43,7 +43,7 @@ describe("Postgres' log", () => {
     expect(await readFile(`${log}.2`, "utf8")).toBe(lines(110, 300));
   });
 
-  test("is watched as long as the sidecar runs", async () => {
+  test("runs for the lifetime of the sidecar", async () => {
     const log = join(await tempDir(), "postgres.log");
     const ending = new AbortController();
     onTestFinished(() => ending.abort());
@@ -52,7 +52,7 @@ describe("Postgres' log", () => {
     await expect.poll(async () => (await stat(log)).size, { timeout: 10_000 }).toBe(0);
   });
 
-  test("says why a start failed, also if the log was emptied meanwhile", async () => {
+  test("finds the cause of a failed startup, even if the log was truncated in the meantime", async () => {
     const log = join(await tempDir(), "postgres.log");
     await writeFile(log, "FATAL:  of an earlier start\n");
     const { size } = await stat(log);

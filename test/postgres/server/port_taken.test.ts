@@ -14,23 +14,23 @@ async function occupy(host: string): Promise<number> {
   servers.push(server);
   await new Promise<void>((done) => server.listen(0, host, done));
   const address = server.address();
-  if (address === null || typeof address === "string") throw new Error("no port");
+  if (address === null || typeof address === "string") throw new Error("could not determine the listening port");
   return address.port;
 }
 
-it("is taken for all addresses if another program has it on loopback alone, as another Postgres of the host does", async () => {
+it("reports a conflict for all addresses if another process listens on loopback only", async () => {
   const port = await occupy("127.0.0.1");
   expect(await portTaken(["*"], port)).toMatch(new RegExp(`${port}.*0\\.0\\.0\\.0.*systemctl disable`));
   expect(await portTaken(["127.0.0.1"], port)).toContain("127.0.0.1");
 });
 
-it("is free again once no program listens there, and the check itself leaves nothing behind", async () => {
+it("reports no conflict once the listener is gone, and releases the port after checking", async () => {
   const port = await occupy("127.0.0.1");
   for (const server of servers.splice(0)) await new Promise((done) => server.close(done));
   expect(await portTaken(["*"], port)).toBeNull();
   expect(await portTaken(["*"], port)).toBeNull();
 });
 
-it("leaves it to Postgres to refuse an address that this host does not have", async () => {
+it("reports no conflict for a non-local address, which PostgreSQL rejects itself", async () => {
   expect(await portTaken(["192.0.2.1"], 5432)).toBeNull();
 });

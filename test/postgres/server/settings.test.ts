@@ -24,8 +24,8 @@ function settings(more: Partial<Parameters<typeof commandLine>[0]> = {}): Record
   );
 }
 
-describe("the command line of Postgres", () => {
-  it("carries what every member needs", () => {
+describe("PostgreSQL command line", () => {
+  it("contains the settings that every member needs", () => {
     expect(settings()).toMatchObject({
       hot_standby: "on",
       wal_level: "replica",
@@ -41,7 +41,7 @@ describe("the command line of Postgres", () => {
     });
   });
 
-  it("has no timeout that would end the sessions, subscriptions or reports of others", () => {
+  it("sets no timeout that would affect user sessions or subscriptions", () => {
     const names = Object.keys(settings());
     expect(names.filter((name) => /timeout|keepalives|_delay$|retry_interval/.test(name))).toEqual([
       "recovery_min_apply_delay",
@@ -49,22 +49,22 @@ describe("the command line of Postgres", () => {
     ]);
   });
 
-  it("keeps the slots of nodes that are away, whatever the operator's file says", () => {
+  it("keeps the slots of unreachable nodes, regardless of user settings", () => {
     const userSettings = { idle_replication_slot_timeout: "1h" };
     expect(settings({ userSettings })).toMatchObject({ idle_replication_slot_timeout: "0" });
     expect(settings({ major: 17 })).not.toHaveProperty("idle_replication_slot_timeout");
   });
 
-  it("leaves out settings that the version or the operating system does not have", () => {
+  it("omits settings that the version or operating system does not support", () => {
     expect(settings({ major: 16 })).not.toHaveProperty("allow_alter_system");
     expect(settings({ platform: "darwin" })).not.toHaveProperty("recovery_init_sync_method");
-    // Before 5.8 syncfs hides write errors.
+    // Before Linux 5.8, syncfs does not report write errors.
     for (const kernel of ["4.18.0-553.el8_10.x86_64", "5.7.19"])
       expect(settings({ kernel })).not.toHaveProperty("recovery_init_sync_method");
     expect(settings({ kernel: "5.10.0" })).toHaveProperty("recovery_init_sync_method");
   });
 
-  it("keeps no more WAL without a slot than for one", () => {
+  it("caps wal_keep_size at max_slot_wal_keep_size", () => {
     expect(settings({ slotWalKeepKb: 262_144 })).toMatchObject({
       wal_keep_size: "262144kB",
       max_slot_wal_keep_size: "262144kB",
@@ -72,7 +72,7 @@ describe("the command line of Postgres", () => {
     expect(settings({ slotWalKeepKb: 4_194_304 })).toMatchObject({ wal_keep_size: "1GB" });
   });
 
-  it("takes the operator's settings, except for managed names", () => {
+  it("applies user settings, except for managed ones", () => {
     const userSettings = {
       work_mem: "8MB",
       wal_level: "logical",
@@ -96,7 +96,7 @@ describe("the command line of Postgres", () => {
       expect(settings({ userSettings })).not.toHaveProperty(name);
   });
 
-  it("lets Postgres synchronize logical slots, where it can and there may be some", () => {
+  it("enables logical slot synchronization on PostgreSQL 17 or later with wal_level = logical", () => {
     const logical = { wal_level: "logical" };
     const wanted = { sync_replication_slots: "on", hot_standby_feedback: "on" };
     expect(settings({ major: 17, userSettings: logical })).toMatchObject(wanted);
@@ -106,14 +106,14 @@ describe("the command line of Postgres", () => {
     expect(settings({ userSettings: refused })).not.toHaveProperty("hot_standby_feedback");
   });
 
-  it("leaves settings that a reload can change to the file, without a default in their way", () => {
+  it("leaves reloadable settings to the configuration file and does not override them", () => {
     const userSettings = { wal_sender_timeout: "7s", synchronous_commit: "remote_apply", max_connections: "200" };
     expect(inFile(userSettings)).toEqual({ wal_sender_timeout: "7s" });
     expect(settings({ userSettings })).not.toHaveProperty("wal_sender_timeout");
     expect(settings({ userSettings })).toMatchObject({ synchronous_commit: "remote_apply", max_connections: "200" });
   });
 
-  it("never goes below what followers and the control data need", () => {
+  it("never goes below the minimums required by followers and the control file", () => {
     const userSettings = { max_wal_senders: "2", max_connections: "50", max_replication_slots: "40" };
     expect(settings({ userSettings, floors: { max_connections: 200, max_worker_processes: 8 } })).toMatchObject({
       max_wal_senders: "10",
@@ -123,7 +123,7 @@ describe("the command line of Postgres", () => {
     });
   });
 
-  it("has small buffers for a demo, and is as durable", () => {
+  it("uses small buffers in fast mode without reducing durability", () => {
     const fast = settings({ fast: true });
     expect(fast).toMatchObject({ fsync: "on", synchronous_commit: "on", shared_buffers: "32MB" });
     expect(fast).not.toHaveProperty("full_page_writes");

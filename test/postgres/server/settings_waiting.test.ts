@@ -32,7 +32,7 @@ function wanted(name: string, value: string): Settings["wanted"] {
   return new Map([...settings().running, [name, value]]);
 }
 
-it("a time after which Postgres would end our slots is held, with the reason", () => {
+it("reports idle_replication_slot_timeout as overridden, with the reason", () => {
   const name = "idle_replication_slot_timeout";
   const held = (value: string) =>
     pendingAndHeld(settings({ wanted: wanted(name, "0"), userSettings: { [name]: value } }), []).held;
@@ -40,8 +40,8 @@ it("a time after which Postgres would end our slots is held, with the reason", (
   expect(held("0")).toEqual([]);
 });
 
-describe("a setting waits for a restart", () => {
-  it("if the two command lines differ in it; Postgres is asked about no other one", () => {
+describe("pending restart", () => {
+  it("is reported for settings that differ between the command lines; no others are queried", () => {
     const raised = settings({ wanted: wanted("max_connections", "200") });
     expect(namesToAsk(raised)).toEqual(["max_connections"]);
     expect(pendingAndHeld(raised, [ROW])).toEqual({
@@ -52,13 +52,13 @@ describe("a setting waits for a restart", () => {
     expect(pendingAndHeld(settings(), [])).toEqual({ pending: [], held: [] });
   });
 
-  it("but not if the value is only written differently", () => {
+  it("is not reported if the value is only spelled differently", () => {
     const other = settings({ wanted: wanted("shared_buffers", "128MB") });
     const row = { ...ROW, name: "shared_buffers", raw: "16384", boot: "16384", shown: "128MB", on_command_line: false };
     expect(pendingAndHeld(other, [row]).pending).toEqual([]);
   });
 
-  it("if Postgres says so of a file, with the value of the file", () => {
+  it("is reported with the file's value if PostgreSQL sets pending_restart", () => {
     const row = { ...ROW, name: "shared_buffers", raw: "16384", boot: "16384", shown: "128MB", on_command_line: false };
     expect(pendingAndHeld(settings(), [{ ...row, pending: true, filed: "256MB" }]).pending).toEqual([
       { name: "shared_buffers", from: "128MB", to: "256MB" },
@@ -68,7 +68,7 @@ describe("a setting waits for a restart", () => {
     ]);
   });
 
-  it("but not if a file contradicts the command line; a value of ALTER SYSTEM is reported as held", () => {
+  it("is not reported if the command line overrides a file; an ALTER SYSTEM value is reported as held", () => {
     const row = { ...ROW, pending: true, filed: "300" };
     expect(pendingAndHeld(settings(), [row])).toEqual({ pending: [], held: [] });
     expect(pendingAndHeld(settings(), [{ ...row, altered: true }])).toMatchObject({
@@ -79,7 +79,7 @@ describe("a setting waits for a restart", () => {
     });
   });
 
-  it("nor is the configuration named for a value that it would refuse", () => {
+  it("does not suggest postgres.settings for a value that it would reject", () => {
     const row = { ...ROW, name: "wal_keep_size", raw: "1024", boot: "0", shown: "1GB", filed: "64MB", altered: true };
     const why = pendingAndHeld(settings({ wanted: wanted("wal_keep_size", "1GB") }), [row]).held[0]?.why;
     expect(why).toContain("postgresql.auto.conf");
@@ -88,7 +88,7 @@ describe("a setting waits for a restart", () => {
     expect(pendingAndHeld(settings({ wanted: wanted("restore_command", "") }), [restored]).held).toEqual([]);
   });
 
-  it("if it leaves the command line, and the file or the default has another value", () => {
+  it("is reported if a setting leaves the command line and the file or default differs", () => {
     const running = new Map([...settings().running, ["work_mem", "4MB"]]);
     const row = { ...ROW, name: "work_mem", raw: "4096", boot: "4096", shown: "4MB" };
     expect(pendingAndHeld(settings({ running, filed: { work_mem: "8MB" } }), [row]).pending).toEqual([
@@ -101,7 +101,7 @@ describe("a setting waits for a restart", () => {
     ]);
   });
 
-  it("if it stands in our file, and Postgres was started without that", () => {
+  it("is reported for a setting in the managed file if PostgreSQL was started without that file", () => {
     const running = new Map([["max_connections", "100"]]);
     const row = { ...ROW, name: "work_mem", raw: "4096", boot: "4096", shown: "4MB", on_command_line: false };
     const filed = { work_mem: "8MB" };
@@ -109,11 +109,11 @@ describe("a setting waits for a restart", () => {
     expect(pendingAndHeld(settings({ running, wanted: running, filed }), [row]).pending).toEqual([
       { name: "work_mem", from: "4MB", to: "8MB" },
     ]);
-    // If Postgres was started with the file, it has loaded the value, or says itself that it waits.
+    // If PostgreSQL was started with the file, it has either loaded the value or set pending_restart.
     expect(namesToAsk(settings({ filed }))).toEqual([]);
   });
 
-  it("or is held: below what a standby needs for the log, or refused by Postgres", () => {
+  it("is not reported for a value below a standby's minimum or rejected by PostgreSQL, which is held", () => {
     const held = settings({ userSettings: { max_connections: "50", max_wal_senders: "9" } });
     expect(pendingAndHeld(held, []).held).toMatchObject([{ name: "max_connections", wanted: "50", runs: "100" }]);
     const row = { ...ROW, name: "work_mem", shown: "4MB", filed: "many", error: "invalid value" };
@@ -123,8 +123,8 @@ describe("a setting waits for a restart", () => {
   });
 });
 
-describe("what Postgres is started with", () => {
-  it("stands in postmaster.opts", () => {
+describe("startup settings", () => {
+  it("are read from postmaster.opts", () => {
     const text = `/usr/bin/postgres "-D" "/d" "-c" "port=1" "-c" "log_line_prefix=%m [%p] %e %q%u@%d " "-c" "restore_command="\n`;
     expect([...commandLineIn(text)]).toEqual([
       ["port", "1"],
@@ -134,7 +134,7 @@ describe("what Postgres is started with", () => {
     expect([...commandLineIn("")]).toEqual([]);
   });
 
-  it("comes after the directory's own postgresql.conf", () => {
+  it("come after the lines of the data directory's postgresql.conf", () => {
     expect(
       settingsText(["work_mem = 5MB"], { search_path: `"$user", public`, a: "it's" }).split("\n").slice(1),
     ).toEqual(["work_mem = 5MB", `search_path = '"$user", public'`, "a = 'it''s'", ""]);

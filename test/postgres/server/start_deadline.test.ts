@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { StartDeadline } from "../../../src/postgres/server/safe_start.js";
 
-/** Whether a deadline of 60 s has passed after each of these titles, which are 40 s apart. */
+/** Returns whether a 60 s deadline has passed after each of these process titles, which are 40 s apart. */
 function passedAfter(titles: readonly string[]): boolean[] {
   let [nowMs, shown] = [0, ""];
   const deadline = new StartDeadline(
@@ -17,14 +17,14 @@ function passedAfter(titles: readonly string[]): boolean[] {
 
 const recovering = (segment: string) => `postgres: shop: startup recovering 0000000200000001000000${segment}`;
 
-test("crash recovery may take any time while it reaches later segments", () => {
+test("crash recovery has no deadline while it advances to later segments", () => {
   expect(passedAfter(["0A", "1F", "A0", "A1"].map(recovering))).toEqual([false, false, false, false]);
 });
 
-test("a recovery that stays in a segment, or returns to one, is ended", () => {
+test("the deadline passes if recovery stays in a segment or returns to an earlier one", () => {
   expect(passedAfter(["0B", "0A", "0B"].map(recovering))).toEqual([false, false, true]);
 });
 
-test("without process titles the deadline counts from the start", () => {
+test("the deadline counts from startup if process titles show no segment", () => {
   expect(passedAfter(["postgres: startup ", "postgres: startup "])).toEqual([false, true]);
 });

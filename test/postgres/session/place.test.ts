@@ -4,11 +4,11 @@ import { byName, hostIn, libpqTarget } from "../../../src/postgres/session/place
 
 const heard = { host: "db2.example", port: 5432, known: { ip: "fd00::2", current: true } };
 
-test("libpq gets the address beside the name, and asks no name server", () => {
+test("passes hostaddr along with host, so that libpq needs no DNS lookup", () => {
   expect(libpqTarget(heard)).toEqual({ host: "db2.example", hostaddr: "fd00::2", port: "5432" });
 });
 
-test("an address that may be out of date is tried only if the name is not resolved", () => {
+test("tries a possibly stale IP address only after the host name", () => {
   expect(libpqTarget(byName(heard))).toEqual({
     host: "db2.example,db2.example",
     hostaddr: ",fd00::2",
@@ -16,7 +16,7 @@ test("an address that may be out of date is tried only if the name is not resolv
   });
 });
 
-test("without a known address libpq gets the host alone", () => {
+test("passes only host if no IP address is known", () => {
   for (const place of [
     { host: "10.0.0.2", port: 5432 },
     { host: "db2", port: 5432, known: null },
@@ -24,7 +24,7 @@ test("without a known address libpq gets the host alone", () => {
     expect(libpqTarget(byName(place))).toEqual({ host: place.host, port: "5432" });
 });
 
-test("the name is found again in each of these texts", () => {
+test("recovers the host name from each connection string", () => {
   for (const place of [heard, byName(heard)]) {
     const text = conninfo(libpqTarget(place));
     expect(hostIn(settingOf(text, "host") ?? "")).toBe("db2.example");

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { Place } from "../../../src/postgres/session/place.js";
 import { reach } from "../../../src/postgres/session/reach.js";
 
-/** Lets everybody in: https://www.postgresql.org/docs/current/protocol-message-formats.html */
+/** AuthenticationOk and ReadyForQuery: https://www.postgresql.org/docs/current/protocol-message-formats.html */
 const WELCOME = Buffer.from([0x52, 0, 0, 0, 8, 0, 0, 0, 0, 0x5a, 0, 0, 0, 5, 0x49]);
 
 async function postgresAt(host: string, port = 0): Promise<{ readonly server: Server; readonly port: number }> {
@@ -18,7 +18,7 @@ async function postgresAt(host: string, port = 0): Promise<{ readonly server: Se
   return { server, port: (server.address() as AddressInfo).port };
 }
 
-/** Where the client got in. The name that `pg` goes on with is that of the place. */
+/** Connects and returns the remote IP address and the host name that `pg` uses. */
 async function reached(place: Place): Promise<{ readonly address: string | undefined; readonly host: string }> {
   const { client } = await reach(place, (target) => new Client({ ...target, user: "r", database: "d" }));
   onTestFinished(() => client.end());
@@ -26,22 +26,22 @@ async function reached(place: Place): Promise<{ readonly address: string | undef
   return { address: stream.remoteAddress, host: client.host };
 }
 
-/** A part of a name has 63 characters at most, so this one fails without a question to any server. */
+/** A DNS label has at most 63 characters, so this name fails without querying any server. */
 const NOWHERE = `${"x".repeat(64)}.example`;
 
-test("a client connects to the address where the sidecar is heard, and keeps the name for TLS", async () => {
+test("connects to the sidecar's known IP address and keeps the host name for TLS", async () => {
   const { port } = await postgresAt("127.0.0.2");
   const known = { ip: "127.0.0.2", current: true };
   expect(await reached({ host: NOWHERE, port, known })).toEqual({ address: "127.0.0.2", host: NOWHERE });
 });
 
-test("where Postgres does not answer at that address, the name leads", async () => {
+test("falls back to the host name if PostgreSQL does not respond at that address", async () => {
   const { port } = await postgresAt("127.0.0.1");
   const known = { ip: "127.0.0.2", current: true };
   expect(await reached({ host: "localhost", port, known })).toMatchObject({ address: "127.0.0.1" });
 });
 
-test("an address that may be out of date serves only if the name is not resolved", async () => {
+test("uses a possibly stale IP address only if the host name does not resolve", async () => {
   const { port } = await postgresAt("127.0.0.1");
   await postgresAt("127.0.0.2", port);
   const known = { ip: "127.0.0.2", current: false };

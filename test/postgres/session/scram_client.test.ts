@@ -7,7 +7,7 @@ import { tempDir } from "../../temp_dir.js";
 
 const GIVEN_AWAY = /sesame|md5/;
 
-test.each(Object.entries(ASKS))("a server that asks for %s hears nothing of it", async (_what, message) => {
+test.each(Object.entries(ASKS))("sends no credentials to a server that requests %s", async (_what, message) => {
   const { port, heard } = await nosyServer(() => message);
   const client = new ScramClient({ host: "127.0.0.1", port, user: "r", database: "d", password: "sesame" });
   client.on("error", () => undefined);
@@ -17,7 +17,7 @@ test.each(Object.entries(ASKS))("a server that asks for %s hears nothing of it",
 });
 
 test.each(Object.entries(ASKS))(
-  "nor does one at the socket of a Postgres to adopt that asks for %s",
+  "sends no credentials over the socket of an unmanaged server that requests %s",
   async (_what, message) => {
     const socketDir = await tempDir();
     const { heard } = await nosyServer(() => message, join(socketDir, ".s.PGSQL.5432"));

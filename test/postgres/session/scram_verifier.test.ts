@@ -6,8 +6,8 @@ import {
   verifies,
 } from "../../../src/postgres/session/scram_verifier.js";
 
-describe("what Postgres stores for a password", () => {
-  test.each([ITERATIONS, ITERATIONS_RANDOM])("is recognised with %i iterations", (iterations) => {
+describe("SCRAM verifier", () => {
+  test.each([ITERATIONS, ITERATIONS_RANDOM])("is verified with %i iterations", (iterations) => {
     const verifier = scramVerifier("a secret", iterations);
     expect(verifies(verifier, "a secret")).toBe(true);
     expect(verifies(verifier, "another")).toBe(false);
@@ -15,20 +15,20 @@ describe("what Postgres stores for a password", () => {
     expect(verifies(verifier, "a secret")).toBe(true);
   });
 
-  test("is computed as Postgres does it", () => {
-    // Postgres 15: set password_encryption = 'scram-sha-256'; create role x password 'pencil'
+  test("matches the one that PostgreSQL computes", () => {
+    // PostgreSQL 15: set password_encryption = 'scram-sha-256'; create role x password 'pencil'
     const salt = Buffer.from("W22ZaJ0SNY7soEsUEjb6gQ==", "base64");
     expect(scramVerifier("pencil", 4096, salt)).toBe(
       "SCRAM-SHA-256$4096:W22ZaJ0SNY7soEsUEjb6gQ==$WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY=:wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU=",
     );
   });
 
-  test("of another kind, or none, fits no password", () => {
+  test("matches no password if it is missing or of another kind", () => {
     for (const stored of [null, "", "md5a1b2", "SCRAM-SHA-256$999999999:AAAA$x:y"])
       expect(verifies(stored, "a secret")).toBe(false);
   });
 
-  test("takes a password that is no ASCII as libpq sends it", () => {
+  test("normalizes a non-ASCII password as libpq does", () => {
     expect(verifies(scramVerifier("pa\u0308ss\u00a0wort", ITERATIONS_RANDOM), "p\u00e4ss wort")).toBe(true);
   });
 });

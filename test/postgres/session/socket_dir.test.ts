@@ -26,10 +26,10 @@ beforeEach(async () => {
   await mkdir(join(root, "postgres"));
 });
 
-describe("the socket directory", () => {
-  it("belongs to Postgres' user, also if the sidecar was killed before it changed the owner", async () => {
+describe("socket directory", () => {
+  it("is owned by the PostgreSQL user, even if the sidecar was killed before chown", async () => {
     await mkdir(socketDirFor(root), { mode: 0o700 });
-    for (const _ of ["found as it was left", "found as it should be"]) {
+    for (const _ of ["left by the crash", "already correct"]) {
       const path = await makeSocketDir(root, user);
       const info = await lstat(path);
       expect({ path, uid: info.uid, mode: info.mode & 0o777 }).toEqual({
@@ -40,7 +40,7 @@ describe("the socket directory", () => {
     }
   });
 
-  it("is refused if other users could have entered it, or if it is a link", async () => {
+  it("is rejected if other users can access it or if it is a symlink", async () => {
     await mkdir(socketDirFor(root));
     await chmod(socketDirFor(root), 0o755);
     await expect(makeSocketDir(root, user)).rejects.toMatchObject({ code: "socket_directory_not_private" });
@@ -54,8 +54,8 @@ describe("the socket directory", () => {
   });
 });
 
-describe("the socket of a running Postgres", () => {
-  /** Listens as Postgres does: by the path that it was told. */
+describe("socket of a running PostgreSQL", () => {
+  /** Listens on the configured socket path, as PostgreSQL does. */
   async function listen(stateDir: string): Promise<Server> {
     const server = createServer((socket) => socket.end("here"));
     server.listen(socketFile(socketDirFor(stateDir), PORT));
@@ -65,7 +65,7 @@ describe("the socket of a running Postgres", () => {
   }
 
   async function answer(folder: string | null): Promise<string> {
-    if (folder === null) throw new Error("the socket is gone");
+    if (folder === null) throw new Error("the socket is missing");
     const socket = connect({ path: socketFile(folder, PORT) });
     const [said] = (await once(socket, "data")) as [Buffer];
     return said.toString();
@@ -74,7 +74,7 @@ describe("the socket of a running Postgres", () => {
   it.each([
     ["short", "state"],
     ["too long for a socket", join(...Array<string>(12).fill("a_long_name"), "state")],
-  ])("is there again after a cleaner, if the path of the state directory is %s", async (_length, path) => {
+  ])("is restored after a tmp cleaner removed it, if the state directory path is %s", async (_length, path) => {
     const stateDir = join(root, path);
     const place = { stateDir, user, port: PORT };
     await mkdir(join(stateDir, "postgres"), { recursive: true });
@@ -84,17 +84,17 @@ describe("the socket of a running Postgres", () => {
     expect(await answer(by)).toBe("here");
 
     for (const gone of new Set([socketDirFor(stateDir), join(stateDir, "socket")])) await rm(gone, { recursive: true });
-    expect(await answer(by), "the sidecar needs neither").toBe("here");
+    expect(await answer(by), "the sidecar needs neither directory").toBe("here");
     expect(await holdSocket(place)).toBe(by);
     await makeSocketDir(stateDir, user);
-    expect(await answer(socketDirFor(stateDir)), "others find it again").toBe("here");
+    expect(await answer(socketDirFor(stateDir)), "other clients can connect again").toBe("here");
 
     await removeSocketDir(place);
     expect(await holdSocket(place)).toBeNull();
     await expect(lstat(socketDirFor(stateDir))).rejects.toThrow(/ENOENT/);
   });
 
-  it("is made anew where a killed Postgres has left both names", async () => {
+  it("is cleared if a killed PostgreSQL left both links", async () => {
     const place = { stateDir: root, user, port: PORT };
     await makeSocketDir(root, user);
     await listen(root);
@@ -103,7 +103,7 @@ describe("the socket of a running Postgres", () => {
     expect(await holdSocket(place)).toBeNull();
   });
 
-  it("takes the place of the directory that an older sidecar had in the temporary directory, and of no other user's", async () => {
+  it("replaces an older sidecar's directory in the temporary directory, but not another user's", async () => {
     const stateDir = join(root, ...Array<string>(12).fill("another_name"), "state");
     await mkdir(join(stateDir, "postgres"), { recursive: true });
     const address = socketDirFor(stateDir);

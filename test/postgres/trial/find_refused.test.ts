@@ -6,7 +6,7 @@ function setting(name: string, text: string): Part {
   return { from: "settings", name, text, at: "" };
 }
 
-/** A Postgres that refuses these names with these words, the first one first. */
+/** A fake PostgreSQL that rejects these settings with these messages, reporting only the first. */
 function refusing(wrong: Readonly<Record<string, string>>) {
   let attempts = 0;
   const attempt: Attempt = (parts) => {
@@ -18,14 +18,14 @@ function refusing(wrong: Readonly<Record<string, string>>) {
 
 const MANY = Array.from({ length: 30 }, (_, index) => setting(`setting_${index}`, String(index)));
 
-describe("the search for what Postgres refuses", () => {
-  it("takes one attempt if all is fine", async () => {
+describe("search for rejected settings", () => {
+  it("needs one attempt if all settings are accepted", async () => {
     const postgres = refusing({});
     expect(await findRefused(MANY, postgres.attempt)).toEqual({ accepted: MANY, refused: [] });
     expect(postgres.attempts()).toBe(1);
   });
 
-  it("goes by what the message names", async () => {
+  it("uses the value named in the error message", async () => {
     const library = setting("shared_preload_libraries", "pg_stat_statements,timescaledb");
     const said = `could not access file "timescaledb": No such file or directory`;
     const postgres = refusing({ shared_preload_libraries: said });
@@ -37,7 +37,7 @@ describe("the search for what Postgres refuses", () => {
     expect(postgres.attempts()).toBe(3);
   });
 
-  it("finds several whose messages name nothing, and keeps the order of the rest", async () => {
+  it("finds several settings whose messages name nothing, and keeps the order of the rest", async () => {
     const postgres = refusing({ setting_3: "no", setting_17: "never", setting_18: "not here" });
     const { accepted, refused } = await findRefused(MANY, postgres.attempt);
     expect(refused.map(({ parts, said }) => [parts.map(({ name }) => name), said])).toEqual([
@@ -48,7 +48,7 @@ describe("the search for what Postgres refuses", () => {
     expect(accepted).toEqual(MANY.filter(({ name }) => !["setting_3", "setting_17", "setting_18"].includes(name)));
   });
 
-  it("tries the settings of a certificate together, and blames the one that the message names", async () => {
+  it("tests the TLS settings together, and reports the one named in the message", async () => {
     const key = setting("ssl_key_file", "/etc/pg/server.key");
     const tls = [setting("ssl", "on"), setting("ssl_cert_file", "/etc/pg/server.crt"), key];
     const said = `private key file "/etc/pg/server.key" has group or world access`;
@@ -58,7 +58,7 @@ describe("the search for what Postgres refuses", () => {
     expect(await findRefused(parts, attempt)).toEqual({ accepted: MANY, refused: [{ parts: [key], said }] });
   });
 
-  it("blames no setting if Postgres does not start without any either", async () => {
+  it("reports no setting if PostgreSQL also fails to start without any", async () => {
     await expect(findRefused(MANY, () => Promise.resolve("no such user"))).rejects.toThrow(NothingHelps);
   });
 });

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { partsOf, settingValue } from "../../../src/postgres/trial/parts.js";
 import { tempDir } from "../../temp_dir.js";
 
-test("Debian's include_dir, whose comment has quotes too, is followed", async () => {
+test("follows Debian's include_dir line, whose comment also contains quotes", async () => {
   const folder = await tempDir();
   const include = "include_dir = 'conf.d'\t\t\t# include files ending in '.conf' from";
   await writeFile(join(folder, "postgresql.conf"), `work_mem = 5MB\n${include}\n`);

@@ -8,7 +8,7 @@ import { socketFile } from "../../../src/postgres/session/socket_dir.js";
 import { HealthProbes } from "../../../src/postgres/watch/health_probes.js";
 import { tempDir } from "../../temp_dir.js";
 
-/** The results of one connect probe against a server that treats its startup packet in this way. */
+/** Runs one connect probe against a server that handles the startup packet with `answer`. */
 async function probed(transport: "socket" | "tcp", answer: (socket: Socket) => void): Promise<ProbeResult[]> {
   const socketDir = await tempDir();
   const server = createServer((socket) => socket.once("data", () => answer(socket)));
@@ -35,13 +35,13 @@ async function probed(transport: "socket" | "tcp", answer: (socket: Socket) => v
   return results;
 }
 
-it.each(["socket", "tcp"] as const)("reports a connect timeout by %s as still pending", async (transport) => {
+it.each(["socket", "tcp"] as const)("reports a connect timeout over %s as pending", async (transport) => {
   const results = await probed(transport, () => vi.advanceTimersByTime(60_000));
   expect(new Set(results.map(({ kind }) => kind))).toEqual(new Set(["pending"]));
 });
 
 it.each(["socket", "tcp"] as const)(
-  "reports a connection by %s that the server closes as failed",
+  "reports a connection over %s that the server closes as failed",
   async (transport) => {
     expect((await probed(transport, (socket) => socket.end())).at(-1)?.kind).toBe("failed");
   },

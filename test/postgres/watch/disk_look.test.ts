@@ -7,7 +7,7 @@ import { tempDir } from "../../temp_dir.js";
 
 const codes = async (dataDir: string) => (await diskTroubles(dataDir)).map(({ code }) => code);
 
-it("tells of a disk that is gone, and of data behind links that no backup has", async () => {
+it("reports a missing disk, and symlinked data that backups would skip", async () => {
   const home = await tempDir();
   const dataDir = join(home, "pgdata");
   await mkdir(join(dataDir, "pg_tblspc"), { recursive: true });
@@ -20,7 +20,7 @@ it("tells of a disk that is gone, and of data behind links that no backup has", 
   expect(await codes(dataDir)).toEqual(["data_behind_link", "disk_missing"]);
 });
 
-it("tells how many corrupt pages Postgres has met, and asks once a minute", async () => {
+it("reports the number of corrupt pages, and queries at most once per minute", async () => {
   const told: string[] = [];
   let asked = 0;
   const query = async () => {
@@ -35,7 +35,7 @@ it("tells how many corrupt pages Postgres has met, and asks once a minute", asyn
   expect(asked).toBe(1);
 });
 
-it("takes a folder that holds only a link for the WAL as empty", async () => {
+it("treats a directory that contains only the pg_wal symlink as empty", async () => {
   const dataDir = await tempDir();
   await symlink("/mnt/wal", join(dataDir, "pg_wal"));
   expect(await holdsDataOrNothing(dataDir)).toBe(false);
@@ -43,7 +43,7 @@ it("takes a folder that holds only a link for the WAL as empty", async () => {
   await expect(holdsDataOrNothing(dataDir)).rejects.toMatchObject({ code: "not_a_data_directory" });
 });
 
-it("follows a link to the data, and refuses one that leads nowhere", async () => {
+it("resolves a symlinked data directory, and rejects a dangling symlink", async () => {
   const home = await tempDir();
   await mkdir(join(home, "disk"));
   await symlink("disk", join(home, "pgdata"));

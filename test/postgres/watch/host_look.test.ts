@@ -7,7 +7,7 @@ import { socketFile } from "../../../src/postgres/session/socket_dir.js";
 import { HostLook } from "../../../src/postgres/watch/host_look.js";
 import { tempDir } from "../../temp_dir.js";
 
-test("a socket that a cleaner removed comes back; if both names are gone, that is told before a promotion needs it", async () => {
+test("restores a removed socket, and reports a problem if both of its links are gone", async () => {
   const stateDir = await tempDir();
   await mkdir(join(stateDir, "postgres"));
   await mkdir(join(stateDir, "socket"), { mode: 0o700 });

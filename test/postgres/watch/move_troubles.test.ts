@@ -17,7 +17,7 @@ it("a migration in progress is only a warning", () => {
   expect(TROUBLES.map(isOnlyWarning)).toEqual([true, true, true]);
 });
 
-it("each side of a move says what is under way, and the one that serves how long the other may be away", {
+it("each cluster reports the migration state, and the active one the tolerated subscriber outage", {
   tags: ["wording"],
 }, () => {
   expect(TROUBLES.map(({ text }) => text)).toEqual([

@@ -6,10 +6,10 @@ import { Observer } from "../../../src/postgres/watch/observer.js";
 
 const LSN = "0/3000000";
 
-/** The deadline catches a hang alone: a busy machine may be slow. */
+/** The timeout only detects a hang, since a busy machine may be slow. */
 const untilSeen = (wanted: () => void) => vi.waitFor(wanted, { timeout: 20_000, interval: 5 });
 
-/** Observes a leader whose only walsender is this process. */
+/** Observes a leader whose only walsender has this pid. */
 function observed(pid: number) {
   const lsns = { wal_flush_lsn: LSN, sent_lsn: LSN, write_lsn: LSN, flush_lsn: LSN, replay_lsn: LSN };
   const row: ObserveLeaderRow = {
@@ -28,7 +28,7 @@ function observed(pid: number) {
   return { observer, seen, maintained };
 }
 
-test("a leader's slots are kept in order while it watches its followers, and not while a decision waits", async () => {
+test("maintains the leader's slots while monitoring followers, but not while a decision is pending", async () => {
   const { observer, seen, maintained } = observed(process.pid);
   observer.pace(30, "leader", false);
   await untilSeen(() => expect(seen.mock.calls.length).toBeGreaterThan(2));
@@ -37,7 +37,7 @@ test("a leader's slots are kept in order while it watches its followers, and not
   await untilSeen(() => expect(maintained).toHaveBeenCalledOnce());
 });
 
-test("a leader that watches closely looks as soon as a follower's connection has ended, however rarely it looks", async () => {
+test("polls as soon as a walsender exits during close monitoring, regardless of the interval", async () => {
   const walsender = spawn("sleep", ["60"], { stdio: "ignore" });
   const { observer, seen } = observed(walsender.pid ?? 0);
   observer.pace(3_600_000, "leader", true);

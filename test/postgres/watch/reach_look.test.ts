@@ -4,7 +4,7 @@ import type { PostgresReport } from "../../../src/core/messages/postgres.js";
 import type { Trouble } from "../../../src/core/messages/postgres_facts.js";
 import { ReachLook } from "../../../src/postgres/watch/reach_look.js";
 
-/** Two other nodes; `refuses` says why one does not let this node in. */
+/** Simulates two other nodes. `refuses` holds the connection error for each node. */
 function world() {
   const reports: PostgresReport[] = [];
   const state = { running: ["n2", "n3"], refuses: new Map<string, Error>(), troubles: [] as readonly Trouble[] };
@@ -30,7 +30,7 @@ function world() {
 
 const CLOSED = new Error("connect ECONNREFUSED 10.0.0.3:5432");
 
-test("a node that refuses again and again is told of, until it lets this one in", async () => {
+test("reports a node that repeatedly refuses connections, until it accepts one", async () => {
   const { state, reports, times } = world();
   state.refuses.set("n3", CLOSED);
   await times(2);
@@ -44,7 +44,7 @@ test("a node that refuses again and again is told of, until it lets this one in"
   expect(state.troubles).toEqual([]);
 });
 
-test("a Postgres that starts or is busy is within reach, and one that has ended says nothing", async () => {
+test("does not report a PostgreSQL that is starting up or known to be stopped", async () => {
   const { state, reports, times } = world();
   const starting = new DatabaseError("the database system is starting up", 0, "error");
   starting.code = "57P03";
@@ -55,7 +55,7 @@ test("a Postgres that starts or is busy is within reach, and one that has ended 
   expect(reports).toEqual([]);
 });
 
-test("the firewall is blamed only if the server was not reached, or its hba file rejects this node", async () => {
+test("suggests the firewall only if the server is unreachable or pg_hba.conf rejects this node", async () => {
   const adviceFor = async (error: Error) => {
     const { state, times } = world();
     state.refuses.set("n3", error);

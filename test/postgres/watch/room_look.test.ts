@@ -40,20 +40,20 @@ async function lookAt(free?: (path: string) => Promise<number | null>) {
   return { look, reports, troubles: () => troubles, wal };
 }
 
-test("looks at the real disk, and reports only what changes", async () => {
+test("checks the real disk and reports only changes", async () => {
   const { look, reports } = await lookAt();
   await look.look();
   await look.look();
   expect(reports).toEqual([{ kind: "room_seen", room: { freeBytes: expect.any(Number), lacking: false } }]);
 });
 
-test("follows the link of the WAL to its disk", async () => {
+test("follows the pg_wal symlink to its disk", async () => {
   const { look, troubles, wal } = await lookAt(async (path) => (path.endsWith("/wal") ? 3 : 900) * MB);
   await look.look();
   expect(troubles()).toMatchObject([{ code: "disk_full", text: expect.stringContaining(wal) }]);
 });
 
-test("a disk that hangs is asked once, and told of", async () => {
+test("checks a hung disk only once and reports it", async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   const asked = vi.fn(() => new Promise<null>(() => undefined));
   const { look, troubles } = await lookAt(asked);

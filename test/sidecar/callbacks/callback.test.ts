@@ -43,7 +43,7 @@ async function callback(
   };
   const made = new Callback(options);
   onTestFinished(() => made.close());
-  /** Waits until the role that holds now was seen. */
+  /** Waits until the current role has been polled. */
   const seen = async () => {
     const before = looks;
     await expect.poll(() => looks).toBeGreaterThan(before + 1);
@@ -63,7 +63,7 @@ async function callback(
 
 const WRITES = 'echo "$@" "$QUORATE_NODE$QUORATE_X_PASSWORD" >>"$TOLD"';
 
-test("the command is told the first role and each change, with the cluster, and no password", async () => {
+test("runs the command for the first role and each change, with the cluster name and no password", async () => {
   const { made, now, lines } = await callback(WRITES);
   made.start();
   await expect.poll(lines).toEqual(["a b on_role_change replica shop n1"]);
@@ -76,7 +76,7 @@ test("the command is told the first role and each change, with the cluster, and 
     .toEqual(["replica", "primary", "replica"].map((role) => `a b on_role_change ${role} shop n1`));
 });
 
-test("a script for Patroni 3 hears of a master, by the lines of docs/operations/switchover.md#scripts-for-patroni-3", async () => {
+test("a Patroni 3 script receives master through docs/operations/switchover.md#scripts-for-patroni-3", async () => {
   const page = await readFile("docs/operations/switchover.md", "utf8");
   const [, lines = ""] = /### Scripts for Patroni 3\n[^#]*```sh\n#!\/bin\/sh\n([^`]*)```/.exec(page) ?? [];
   const folder = await tempDir();
@@ -97,14 +97,14 @@ test("a script for Patroni 3 hears of a master, by the lines of docs/operations/
   await expect.poll(told.lines).toEqual(["on_role_change replica shop", "moves on_role_change master shop"]);
 });
 
-test("a leader whose sidecar is replaced is told of no other role", async () => {
+test("reports no role change while a leader's sidecar is restarted", async () => {
   const { made, now, lines, seen, output } = await callback(WRITES, { settleMs: 60_000 });
   now.role = null;
   made.start();
   await seen();
   now.role = "primary";
   await expect.poll(lines).toEqual(["a b on_role_change primary shop n1"]);
-  // While the sidecar prepares to leave, it already says that it leads no more.
+  // While the sidecar prepares to detach, it already reports that it is no longer the leader.
   made.pause();
   now.role = null;
   const beside = await callback("true");
@@ -113,12 +113,12 @@ test("a leader whose sidecar is replaced is told of no other role", async () => 
   made.leave();
   await writeFile(output, "of the last run");
   made.close();
-  // A run would begin with an empty file, at once.
+  // A new run would truncate the file immediately.
   expect(await readFile(output, "utf8")).toBe("of the last run");
   expect(await lines()).toHaveLength(1);
 });
 
-test("a node that knows no leader is a replica: at once if it led, else after a while", async () => {
+test("reports replica without a known leader: at once for a former leader, otherwise after a delay", async () => {
   const { made, now, lines } = await callback(WRITES, { settleMs: 500 });
   now.role = null;
   made.start();
@@ -129,7 +129,7 @@ test("a node that knows no leader is a replica: at once if it led, else after a 
   await expect.poll(lines).toHaveLength(3);
 });
 
-test("changes during a run are left out, except for the last one", async () => {
+test("skips all but the last role change during a run", async () => {
   const { made, now, lines, seen, ended, told } = await callback(
     `${WRITES}; until [ -e "$TOLD.go" ]; do sleep 0.05; done`,
   );
@@ -144,7 +144,7 @@ test("changes during a run are left out, except for the last one", async () => {
   expect([ended.length, await lines()]).toEqual([1, ["a b on_role_change replica shop n1"]]);
 });
 
-test("a failure and a deadline are told, with what the command printed", async () => {
+test("logs a failure with the command's output, and logs a timeout", async () => {
   const fails = await callback("echo no such address >&2; exit 7");
   fails.made.start();
   await expect.poll(() => fails.warnings).toEqual([expect.stringMatching(/\b7\b.*no such address/)]);
@@ -156,7 +156,7 @@ test("a failure and a deadline are told, with what the command printed", async (
   await expect.poll(() => hangs.warnings, { timeout: 8000 }).toEqual([expect.stringMatching(/\b1 s\b/)]);
 });
 
-test("on_start tells that Postgres serves, and on_stop that it is gone, with its last role", () => {
+test("on_start runs when PostgreSQL accepts clients, and on_stop with its last role when it stops", () => {
   const now: { role: Role | null; runs: boolean } = { role: null, runs: true };
   const news = startNews(
     () => now.role,
@@ -169,7 +169,7 @@ test("on_start tells that Postgres serves, and on_stop that it is gone, with its
   };
   expect(after({})).toBeNull();
   expect(after({ role: "replica" })).toBe("on_start replica");
-  // Another role is no start.
+  // A role change is not a start.
   expect(after({ role: "primary" })).toBe("on_start replica");
   expect(after({ role: null })).toBe("on_start replica");
   expect(after({ runs: false })).toBe("on_stop primary");

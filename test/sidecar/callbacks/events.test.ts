@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { NodeConfig } from "../../../src/config/cluster_config.js";
 import { callbacksOf } from "../../../src/sidecar/callbacks/events.js";
 
-test("a witness tells no command that it is a replica", () => {
+test("a witness runs no role callbacks", () => {
   const commands = { on_role_change: "true", on_start: "true", on_stop: null };
   const of = (witness: boolean) => {
     const node = { id: "n3", data_dir: "/data", witness, callbacks: commands } as unknown as NodeConfig;

@@ -13,7 +13,7 @@ import { NEEDS_ROOT } from "../../setup/skip.js";
 
 const OTHER = 12_345;
 
-describe("what Postgres' user cannot read", NEEDS_ROOT, () => {
+describe("paths that the PostgreSQL user cannot read", NEEDS_ROOT, () => {
   let root: string;
   const at = (...names: string[]) => join(root, ...names);
   const paths = (folder: string) => ({ ca: at("ca.crt"), cert: at("tls.crt"), key: at(folder, "tls.key") });
@@ -40,11 +40,11 @@ describe("what Postgres' user cannot read", NEEDS_ROOT, () => {
     const result = await loadConfig({ file: at("quorate.yaml"), env: {}, secrets: "skip" });
     if (result.kind === "refused") throw new Error(JSON.stringify(result.problems));
     const [node] = result.config.nodes;
-    if (node === undefined) throw new Error("no node");
+    if (node === undefined) throw new Error("the configuration has no node");
     return { config: result.config, node: { ...node, data_dir: at(folder, "data") } };
   }
 
-  it("a data directory in a folder of root's that this user can move comes with the command that makes it", async () => {
+  it("suggests a command to create a data_dir in a root-owned directory that the user can move", async () => {
     const user = await chooseOsUser({});
     await mkdir(at("theirs"));
     await chown(at("theirs"), user.uid, user.gid);
@@ -57,7 +57,7 @@ describe("what Postgres' user cannot read", NEEDS_ROOT, () => {
     );
   });
 
-  it("a key of root's at a path that others can bend comes with the command that mends it", async () => {
+  it("suggests a command to fix a root-owned key at a path that other users can redirect", async () => {
     const user = await chooseOsUser({});
     await keyIn("of-root", 0o700, 0);
     await keyIn("theirs", 0o755, OTHER);
@@ -72,7 +72,7 @@ describe("what Postgres' user cannot read", NEEDS_ROOT, () => {
     expect(await closedFiles(paths("missing"), user)).toEqual([]);
   });
 
-  it("config check and reload hear of such a key before a sidecar is started", async () => {
+  it("config check and reload report such a key before a sidecar starts", async () => {
     await keyIn("theirs", 0o755, OTHER);
     await mkdir(at("theirs", "data", "state"), { recursive: true });
     expect(await tryNode((await nodeOf("theirs")).node)).toMatchObject([
@@ -80,7 +80,7 @@ describe("what Postgres' user cannot read", NEEDS_ROOT, () => {
     ]);
   });
 
-  it("a node that was never started is missing, and not closed, below a folder of root's", async () => {
+  it("a node that never started under a root-owned directory is missing, not inaccessible", async () => {
     await keyIn("of-root", 0o700, 0);
     const { config, node } = await nodeOf("of-root");
     await expect(readOfNode(node, join(node.data_dir, "state"))).rejects.toMatchObject({ code: "ENOENT" });

@@ -9,8 +9,7 @@ import { NEEDS_ROOT } from "../../setup/skip.js";
 const USER = { name: "nobody", uid: 65_534, gid: 65_534, drop: true };
 const STATE = 'QUORATE-STATE 3 5 x\n{"cluster":"shop","node":"n1","incarnation":"i"}\n';
 
-/** Paths below a directory of root, with the owner of each. */
-describe("root gives the directories of a node to Postgres' user", NEEDS_ROOT, () => {
+describe("transferring a node's directories from root to the PostgreSQL user", NEEDS_ROOT, () => {
   let root: string;
   const at = (...names: string[]) => join(root, ...names);
   const ownerOf = async (...names: string[]) => (await lstat(at(...names))).uid;
@@ -30,7 +29,7 @@ describe("root gives the directories of a node to Postgres' user", NEEDS_ROOT, (
       await writeFile(at(...names, "state", file), STATE, { mode: 0o600 });
   }
 
-  it("makes them, and gives nothing above them", async () => {
+  it("creates the directories and leaves their parents owned by root", async () => {
     give(at("shop", "n1"));
     expect([await ownerOf("shop"), await ownerOf("shop", "n1"), await ownerOf("shop", "n1", "state")]).toEqual([
       0,
@@ -39,7 +38,7 @@ describe("root gives the directories of a node to Postgres' user", NEEDS_ROOT, (
     ]);
   });
 
-  it("gives what an earlier version wrote as root, and not where a link leads", async () => {
+  it("transfers files that an older version wrote as root, without following symlinks", async () => {
     await makeOld("n1");
     await writeFile(at("secret"), "s", { mode: 0o600 });
     await symlink(at("secret"), at("n1", "state", "link"));
@@ -49,11 +48,11 @@ describe("root gives the directories of a node to Postgres' user", NEEDS_ROOT, (
     expect(await ownerOf("secret")).toBe(0);
   });
 
-  it("gives only files of a sidecar once the directory is the user's", async () => {
+  it("transfers only sidecar files once the user owns the directory", async () => {
     await makeOld("n1");
     give(at("n1"));
     const state = (name: string) => at("n1", "state", name);
-    // The earlier version runs again for a while. The user moves a file of root's here, and links to others.
+    // The older version runs again for a while. The user moves a root-owned file here and links to others.
     await rm(state("quorate.state"));
     await writeFile(state("quorate.state"), STATE, { mode: 0o600 });
     await writeFile(state("moved"), "root's own", { mode: 0o600 });
@@ -66,7 +65,7 @@ describe("root gives the directories of a node to Postgres' user", NEEDS_ROOT, (
     expect(await ownerOf("other.state")).toBe(0);
   });
 
-  it("follows no link that the user planted above the data directory", async () => {
+  it("does not follow a symlink that the user created above the data directory", async () => {
     await mkdir(at("home"));
     await chown(at("home"), USER.uid, USER.gid);
     await mkdir(at("etc", "n1", "state"), { recursive: true });
@@ -80,7 +79,7 @@ describe("root gives the directories of a node to Postgres' user", NEEDS_ROOT, (
     await expect(lstat(at("etc", "n2"))).rejects.toThrow(/ENOENT/);
   });
 
-  it("gives the node of an earlier version that lies in the user's home, and no other node", async () => {
+  it("transfers an older version's node in the user's home directory, and no other node", async () => {
     await makeOld("home", "n1");
     await makeOld("home", "other");
     const other = await readFile(at("home", "other", "state", "quorate.state"), "utf8");
@@ -92,7 +91,7 @@ describe("root gives the directories of a node to Postgres' user", NEEDS_ROOT, (
     expect([await ownerOf("home", "other"), await ownerOf("home", "other", "state")]).toEqual([0, 0]);
   });
 
-  it("knows which paths the user has a say in", async () => {
+  it("detects which paths the user can modify", async () => {
     const user = { uid: USER.uid, groups: [USER.gid] };
     await mkdir(at("shared"));
     await chmod(at("shared"), 0o1777);

@@ -8,7 +8,7 @@ import { NEEDS_ROOT } from "../../setup/skip.js";
 
 const OTHER = 12_345;
 
-describe("paths that nobody but root can bend", NEEDS_ROOT, () => {
+describe("paths that only root can redirect", NEEDS_ROOT, () => {
   let root: string;
   const at = (...names: string[]) => join(root, ...names);
 
@@ -27,7 +27,7 @@ describe("paths that nobody but root can bend", NEEDS_ROOT, () => {
     await chown(at(name), owner, owner);
   }
 
-  it("names the first place at which others could make the path lead elsewhere", async () => {
+  it("returns the first path component that another user could redirect", async () => {
     await folder("tls", 0o755);
     await folder("home", 0o700, OTHER);
     await folder("open", 0o775);
@@ -36,7 +36,7 @@ describe("paths that nobody but root can bend", NEEDS_ROOT, () => {
     await link(at("tls", "tls.key"), at("shared", "second name"));
     await symlink("../home/tls.key", at("tls", "link"));
     await symlink("tls/tls.key", at("live"));
-    // What a renewal leaves to its user is still at a path of root's.
+    // A file that certificate renewal left owned by another user is still at a path that only root controls.
     await writeFile(at("tls", "theirs"), "");
     await chown(at("tls", "theirs"), OTHER, OTHER);
     for (const path of [at("tls", "tls.key"), at("live"), at("shared", "tls.key"), at("tls", "theirs")])
@@ -47,7 +47,7 @@ describe("paths that nobody but root can bend", NEEDS_ROOT, () => {
     expect(bentAt(at("tls", "link"))).toBe(at("home"));
   });
 
-  it("opens the configuration of Debian's layout that only root may write, and no other", async () => {
+  it("opens only those Debian configuration files that only root can write", async () => {
     vi.stubEnv("PG_CLUSTER_CONF_ROOT", at("etc"));
     for (const name of ["main", "other", "theirs"]) {
       await mkdir(at("etc", "15", name), { recursive: true });

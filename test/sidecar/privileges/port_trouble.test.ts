@@ -6,13 +6,13 @@ import { portTrouble } from "../../../src/sidecar/privileges/open_ports.js";
 
 const on = (port: number) => ({ id: "n1", host: "127.0.0.1", port }) as NodeConfig;
 
-test("a changed port that something else listens on is found before the sidecar ends", async () => {
+test("detects that a changed port is in use before the sidecar stops", async () => {
   const other = createServer().listen(0, "127.0.0.1");
   onTestFinished(() => void other.close());
   await once(other, "listening");
   const { port } = other.address() as AddressInfo;
   expect(await portTrouble(on(1), on(port))).toContain(String(port));
-  // The sidecar itself listens there.
+  // The port is unchanged, so the listener is the sidecar itself.
   expect(await portTrouble(on(port), on(port))).toBe(null);
   other.close();
   await once(other, "close");

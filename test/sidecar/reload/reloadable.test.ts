@@ -8,7 +8,7 @@ type Configured = Parameters<typeof startReloadable>[0];
 const named = (file: string) => ({ config: { file }, node: { id: "n1" } }) as unknown as Configured;
 const ORDER = { force: false, cause: "by hand" };
 
-/** Sidecars that do nothing but begin and end. The one of `broken.yaml` does not begin. */
+/** Starts fake sidecars that only record their start and stop. The one for `broken.yaml` fails to start. */
 async function started(readAgain: () => Promise<ReadAgain>) {
   const story: string[] = [];
   const last: { reading?: Reading; reload?: Reload } = {};
@@ -25,7 +25,7 @@ async function started(readAgain: () => Promise<ReadAgain>) {
   return { sidecar, story, last, reload };
 }
 
-test("the next sidecar begins once the order is answered, and a stop waits for it", async () => {
+test("starts the next sidecar after responding to the request, and a stop waits for it", async () => {
   const { sidecar, story, reload } = await started(async () => ({ kind: "taken", ...named("new.yaml") }));
   expect(await reload()).toEqual({ kind: "begun" });
   expect(story).toEqual(["start old.yaml"]);
@@ -34,7 +34,7 @@ test("the next sidecar begins once the order is answered, and a stop waits for i
   expect(story).toEqual(["start old.yaml", "stop old.yaml: reload", "start new.yaml", "stop new.yaml: leave"]);
 });
 
-test("if the new configuration does not work, the old one is in force again, and the reason is told", async () => {
+test("restores the old configuration and reports the reason if the new one fails to start", async () => {
   const { sidecar, story, last, reload } = await started(async () => ({ kind: "taken", ...named("broken.yaml") }));
   await reload();
   await sidecar.stop("fence");
@@ -42,7 +42,7 @@ test("if the new configuration does not work, the old one is in force again, and
   expect(last.reading?.failed?.reason).toBe("port 7432 is taken");
 });
 
-test("a refused file, and one that cannot be judged, leave the sidecar as it is", async () => {
+test("leaves the sidecar running if the file is rejected or cannot be validated", async () => {
   const refusal = { code: "configuration_refused", reason: "line 7", missing: [], nextStep: "mend it" } as const;
   let asked = 0;
   const { story, reload } = await started(async () => {
@@ -55,7 +55,7 @@ test("a refused file, and one that cannot be judged, leave the sidecar as it is"
   expect(story).toEqual(["start old.yaml"]);
 });
 
-test("no other sidecar begins once this one is stopped, however long the file took to judge", async () => {
+test("starts no new sidecar after a stop during validation", async () => {
   let judged: (read: ReadAgain) => void = () => undefined;
   const { sidecar, story, reload } = await started(() => new Promise((done) => (judged = done)));
   const answer = reload();
