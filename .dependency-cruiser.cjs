@@ -1,7 +1,7 @@
 /**
- * Who may import whom (docs: "Who may import whom" in the design).
- * Every folder of src lists what it may see of src; anything else is an error,
- * so that a new folder needs a line here before it can be used.
+ * The import rules (see docs/development/code-layout.md).
+ * Each directory of src lists the other parts of src that it may import. Any other import is an error,
+ * so a new directory needs an entry here before it can be used.
  */
 const MAY_IMPORT = {
   core: [],
@@ -9,20 +9,20 @@ const MAY_IMPORT = {
   postgres: ["core", "runtime/ports", "platform", "no_debugger"],
   // The operating system: processes, users, files, systemd.
   platform: [],
-  // Certificates: who holds them, reading, making. What both the configuration and the transport need.
+  // Certificate identities, loading and generation, shared by the configuration and the transport.
   tls: ["platform"],
   transport: ["core", "runtime/ports", "tls"],
   store: ["core", "runtime/ports"],
   telemetry: ["core", "runtime/ports"],
   config: ["core", "platform/shell_word", "postgres/managed_settings", "tls"],
-  // Pure: data in, SVG out. What the page of a sidecar and a report draw alike.
+  // Pure functions from data to SVG, shared by the sidecar's web page and reports.
   drawing: ["core"],
   http: ["core", "drawing", "telemetry", "api/status_snapshot"],
   // The public JSON schemas, and the status snapshot that fills them.
   api: ["core", "runtime/(enough|failover_estimate|vote_shown)"],
-  // Administrative operations: what the commands decide and do. It parses no arguments.
+  // The logic of the administrative commands, without argument parsing.
   admin: ["api", "core", "config", "platform", "telemetry", "tls", "transport/((admin|order)_)?client"],
-  // Parses arguments and prints.
+  // Argument parsing and output.
   cli: [
     "admin",
     "api",
@@ -36,7 +36,7 @@ const MAY_IMPORT = {
     "tls",
     "transport/((admin|order|change)_)?client",
   ],
-  // Online migration between two clusters: a client of both. It needs no sidecar.
+  // Online migration. It is a client of both clusters, and needs no sidecar.
   migration: [
     "core/look_up",
     "feed/(login|sessions)",
@@ -44,9 +44,9 @@ const MAY_IMPORT = {
     "postgres/session/scram_verifier",
     "postgres/sql/(authentication|move_notes)",
   ],
-  // The agent beside a PgBouncer.
+  // `quorate pooler`, which controls a PgBouncer.
   pooler: ["core", "config", "platform", "telemetry/log", "tls", "transport/route_client"],
-  // The port of a node that keeps the end of the log, and no Postgres.
+  // The adapter for a witness, which stores recent WAL and runs no PostgreSQL server.
   witness: [
     "core",
     "runtime/ports",
@@ -59,7 +59,7 @@ const MAY_IMPORT = {
     "postgres/wal_stream",
     "postgres/watch/room_left",
   ],
-  // The composition root of one node: it alone names all adapters.
+  // The composition root of a node, and the only directory that imports all adapters.
   sidecar: [
     "api/status_snapshot(_parts)?",
     "core",
@@ -91,9 +91,9 @@ const MAY_IMPORT = {
     "transport/(admin_)?client",
     "api/schemas",
   ],
-  // `quorate/feed`: a client of Postgres. It needs no sidecar and no configuration.
+  // `quorate/feed`: a PostgreSQL client that needs no sidecar and no configuration.
   feed: ["core/log/lsn", "postgres/session/(scram_client|database_of_uri)"],
-  // `quorate/testing`: the clusters of the demo, for the tests of applications.
+  // `quorate/testing`: local clusters for application tests.
   testing: [
     "local_cluster",
     "no_debugger",
@@ -106,11 +106,11 @@ const MAY_IMPORT = {
   ],
 };
 
-/** A module of a folder may be one file or a folder of its own: runtime/ports.ts or runtime/ports/. */
+/** A module is either a file or a directory: runtime/ports.ts or runtime/ports/. */
 const target = (module) => `^src/${module}(/|[.]ts$)`;
 
-/** Rooms of the core, the ground first. A room may import rooms below it; rooms on one floor do not know one another. */
-const CORE_FLOORS = [
+/** The layers of the core, lowest first. A module may import lower layers, but not other modules of its own layer. */
+const CORE_LAYERS = [
   ["assert", "limits", "bigint_json", "same_items", "snake_case", "look_up", "lease_bounds", "nearest_word"],
   ["timings"],
   ["log"],
@@ -128,8 +128,8 @@ const CORE_FLOORS = [
   ["step", "next_tick"],
 ];
 
-/** Rooms of the local Postgres, the ground first. The same holds for them. */
-const POSTGRES_FLOORS = [
+/** The layers of src/postgres, lowest first. The same rule applies. */
+const POSTGRES_LAYERS = [
   ["data_directory", "managed_settings", "sql"],
   ["programs", "session"],
   ["server"],
@@ -141,76 +141,76 @@ const POSTGRES_FLOORS = [
   ["leaving", "local_postgres"],
 ];
 
-const floorRules = (folder, floors) =>
-  floors.flatMap((floor, i) =>
-    floor.map((room) => ({
-      name: `${folder}-${room}`,
+const layerRules = (directory, layers) =>
+  layers.flatMap((layer, i) =>
+    layer.map((moduleName) => ({
+      name: `${directory}-${moduleName}`,
       severity: "error",
-      comment: `src/${folder}/${room} may import itself and the floors below: ${floors.slice(0, i).flat().join(", ")}`,
-      from: { path: target(`${folder}/${room}`) },
+      comment: `src/${directory}/${moduleName} may import itself and the lower layers: ${layers.slice(0, i).flat().join(", ")}`,
+      from: { path: target(`${directory}/${moduleName}`) },
       to: {
-        path: `^src/${folder}/`,
-        pathNot: [room, ...floors.slice(0, i).flat()].map((r) => target(`${folder}/${r}`)),
+        path: `^src/${directory}/`,
+        pathNot: [moduleName, ...layers.slice(0, i).flat()].map((allowed) => target(`${directory}/${allowed}`)),
       },
     })),
   );
 
-/** Helpers without state, which every directory but the core may import. */
+/** Stateless helpers that every directory except the core may import. */
 const SHARED = "platform/(errors|format|polling)";
 
-const folderRules = Object.entries(MAY_IMPORT).map(([folder, allowed]) => ({
-  name: `${folder}-imports`,
+const directoryRules = Object.entries(MAY_IMPORT).map(([directory, allowed]) => ({
+  name: `${directory}-imports`,
   severity: "error",
-  comment: `src/${folder} may import ${["itself", ...allowed].join(", ")} and nothing else of src`,
-  from: { path: `^src/${folder}/` },
-  to: { path: "^src/", pathNot: [folder, SHARED, ...allowed].map(target) },
+  comment: `src/${directory} may import ${["itself", ...allowed].join(", ")} and nothing else in src`,
+  from: { path: `^src/${directory}/` },
+  to: { path: "^src/", pathNot: [directory, SHARED, ...allowed].map(target) },
 }));
 
 module.exports = {
   forbidden: [
-    ...folderRules,
-    ...floorRules("core", CORE_FLOORS),
-    ...floorRules("postgres", POSTGRES_FLOORS),
+    ...directoryRules,
+    ...layerRules("core", CORE_LAYERS),
+    ...layerRules("postgres", POSTGRES_LAYERS),
     {
       name: "core-is-pure",
       severity: "error",
-      comment: "src/core imports nothing from outside: no package and no Node module",
+      comment: "src/core must not import other directories, packages or Node.js modules",
       from: { path: "^src/core/" },
       to: { pathNot: "^src/core/" },
     },
     {
       name: "admin-parses-no-arguments",
       severity: "error",
-      comment: "src/admin and src/api do not depend on the command line",
+      comment: "src/admin and src/api must not depend on the command-line parser",
       from: { path: "^src/(admin|api)/" },
       to: { path: "node_modules/commander/" },
     },
     {
-      name: "sim-sees-core-and-runtime",
+      name: "sim-imports-core-and-runtime",
       severity: "error",
-      comment: "the simulator is another shell around the same core and loop: no adapter may creep in",
+      comment: "the simulator runs the real core and runtime, and must not import any adapter",
       from: { path: "^test/sim/" },
       to: { path: "^src/", pathNot: ["core", "runtime"].map(target) },
     },
     {
-      name: "unlisted-folder",
+      name: "unlisted-directory",
       severity: "error",
-      comment: "a new folder of src needs a line in MAY_IMPORT",
-      from: { path: "^src/[^/]+/", pathNot: Object.keys(MAY_IMPORT).map((folder) => `^src/${folder}/`) },
+      comment: "a new directory in src needs an entry in MAY_IMPORT",
+      from: { path: "^src/[^/]+/", pathNot: Object.keys(MAY_IMPORT).map((directory) => `^src/${directory}/`) },
       to: {},
     },
     {
-      name: "src-knows-no-tests",
+      name: "src-imports-no-tests",
       severity: "error",
-      comment: "the program never depends on its tests or benches",
+      comment: "src must not depend on tests or benchmarks",
       from: { path: "^src/" },
       to: { path: "^(test|bench)/" },
     },
     {
       name: "no-cycles",
       severity: "error",
-      // Types included: a rule that forgives type imports also forgives a cycle that passes one of them.
-      comment: "two files that import each other can only be read together",
+      // Includes type imports: exempting them would also exempt every cycle that contains one.
+      comment: "files in an import cycle cannot be understood separately",
       from: { path: "^src/" },
       to: { circular: true },
     },

@@ -3,34 +3,36 @@ import pg from "pg";
 import { HOST } from "../src/local_cluster/plan.js";
 import { wallMs } from "../src/local_cluster/waiting.js";
 
-/** What one client of an application has seen of one fault. */
+/** What one client observed during one fault. */
 export interface SeenByClient {
   readonly errors: SeenError[];
-  /** From the last success to the next one. */
+  /** The longest time between two successful transactions. */
   longestMs: number;
-  /** Of each transaction that succeeded. */
+  /** The duration of each successful transaction. */
   readonly tookMs: number[];
 }
 
 export interface SeenError {
-  /** When the client began the transaction that failed; null: it was connecting. */
+  /** Start of the failed transaction, or null if the client was connecting. */
   readonly beganMs: number | null;
-  /** Whether Postgres had answered to that. */
+  /** Whether PostgreSQL had responded to BEGIN. */
   readonly hadBegun: boolean;
   readonly text: string;
 }
 
 const RETRY_MS = 20;
-/** Half of the clients write without a pause, half now and then, as most connections of a pool do. */
+/** Half of the clients write almost continuously. The others are mostly idle, like most connections in a pool. */
 const REST_MS = [5, 300] as const;
 
-/** The clients of one application. None repeats a transaction: it notes the error, and begins the next one. */
+/**
+ * The clients of one application. A client never retries a transaction: it records the error and starts the next one.
+ */
 export class Application {
   private seen: SeenByClient[] = [];
   private over = false;
   private readonly all: Promise<void>[];
 
-  /** @param ports one, or several of which only the leader's takes writes. */
+  /** @param ports a single port, or several of which only the leader's accepts writes. */
   constructor(
     readonly name: string,
     private readonly ports: readonly number[],
@@ -40,7 +42,7 @@ export class Application {
     this.all = Array.from({ length: clients }, (_, i) => this.live(i));
   }
 
-  /** What was seen since the last call. */
+  /** Returns the observations since the last call. */
   take(): readonly SeenByClient[] {
     const { seen } = this;
     this.seen = seen.map(fresh);
@@ -75,14 +77,14 @@ export class Application {
         await delay(RETRY_MS);
         continue;
       }
-      // Its own rest is no wait.
+      // The client's think time does not count as waiting.
       await delay((REST_MS[i % 2] ?? 0) * (0.5 + Math.random()));
       lastMs = performance.now();
     }
     await client?.end().catch(() => undefined);
   }
 
-  /** As libpq with several hosts and `target_session_attrs=read-write`. */
+  /** Connects like libpq with several hosts and `target_session_attrs=read-write`. */
   private async connect(): Promise<pg.Client> {
     let last: unknown = new Error("no host");
     for (const port of this.ports) {
@@ -93,7 +95,7 @@ export class Application {
         if (this.ports.length === 1) return client;
         const { rows } = await client.query<{ transaction_read_only: string }>("show transaction_read_only");
         if (rows[0]?.transaction_read_only === "off") return client;
-        last = new Error("this session takes no writes");
+        last = new Error("the session is read-only");
       } catch (error) {
         last = error;
       }

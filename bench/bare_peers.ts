@@ -7,10 +7,10 @@ import type { Beside } from "./bare_peer.js";
 const PROGRAM = fileURLToPath(new URL("./bare_peer.ts", import.meta.url));
 const HOST = "127.0.0.1";
 
-/** Starts a bare process for each node. They end with the signal, or when this process ends. */
+/** Starts a baseline process for each node. They exit when the signal aborts or this process exits. */
 export async function startBarePeers(nodes: readonly NodePlan[], signal: AbortSignal): Promise<readonly number[]> {
   const started = nodes.map(() => fork(PROGRAM, { signal, stdio: ["ignore", "inherit", "inherit", "ipc"] }));
-  // An aborted child tells it as an error.
+  // Aborting a child emits an error event.
   for (const child of started) child.on("error", () => undefined);
   const ports = await Promise.all(started.map((child) => portOf(child, signal)));
   for (const [index, child] of started.entries()) {
@@ -27,10 +27,10 @@ export async function startBarePeers(nodes: readonly NodePlan[], signal: AbortSi
 
 async function portOf(child: ChildProcess, signal: AbortSignal): Promise<number> {
   const ended = once(child, "exit", { signal }).then(([code]) => {
-    throw new Error(`a bare process ended with ${code}`);
+    throw new Error(`a baseline process exited with code ${code}`);
   });
   const [port] = (await Promise.race([once(child, "message", { signal }), ended])) as [number];
-  // It ends with the benchmark.
+  // The process is expected to exit when the benchmark ends.
   ended.catch(() => undefined);
   return port;
 }

@@ -13,13 +13,13 @@ import type { Binaries } from "../src/postgres/programs/binaries.js";
 import { findBinaries } from "../src/postgres/programs/binaries.js";
 import { type Flags, readFlags, UsageError } from "./options.js";
 
-/** Everything that a bench needs to run. */
+/** The environment of a running benchmark. */
 export interface Bench {
   readonly flags: Flags;
   readonly signal: AbortSignal;
   readonly home: DemoHome;
   readonly binaries: Binaries;
-  /** Prints progress on standard error; standard output holds the result alone. */
+  /** Prints progress to standard error. Standard output is reserved for the result. */
   say(text: string): void;
 }
 
@@ -29,8 +29,8 @@ const EXIT_INTERRUPTED = 130;
 const FORM_MS = 90_000;
 
 /**
- * Runs one bench in a directory of its own, and prints its result. Afterwards no process, shared memory or directory is left,
- * also after a failure or Ctrl-C.
+ * Runs a benchmark in a temporary directory and prints its result. Removes all its processes, shared memory and files
+ * afterwards, even after a failure or Ctrl-C.
  */
 export async function runBench<T>(
   defaults: Flags,
@@ -38,7 +38,9 @@ export async function runBench<T>(
   render: (result: T) => string,
 ): Promise<void> {
   const say = (text: string) => void process.stderr.write(`${text}\n`);
-  const interruption = catchInterruption((name, first) => say(first ? `${name}: ending everything` : "still ending"));
+  const interruption = catchInterruption((name, first) =>
+    say(first ? `${name}: shutting down` : "still shutting down"),
+  );
   const { signal } = interruption;
   let home: DemoHome | null = null;
   try {
@@ -54,14 +56,14 @@ export async function runBench<T>(
     }
   } finally {
     const left = home === null ? [] : await endDemo(home);
-    if (left.length > 0) say(`left behind: ${left.join("; ")}`);
+    if (left.length > 0) say(`could not clean up: ${left.join("; ")}`);
     if (left.length > 0) process.exitCode = EXIT_FAILED;
     if (signal.aborted) process.exitCode = EXIT_INTERRUPTED;
     interruption.release();
   }
 }
 
-/** The first Postgres that is found, the first of this major version, or the one in this directory. */
+/** Selects the binaries by major version or directory. With an empty string, selects the first installation found. */
 export async function chooseBinaries(major: string): Promise<Binaries> {
   const user = await chooseOsUser({});
   if (major === "") return findBinaries({ user });
@@ -73,7 +75,7 @@ export async function chooseBinaries(major: string): Promise<Binaries> {
     if (String(binaries.major) === major) return binaries;
     seen.push(`${binaries.version} (${source})`);
   }
-  throw new UsageError(`--postgres ${major}: not found here; there is ${seen.join(", ") || "none"}`);
+  throw new UsageError(`--postgres ${major}: version not found; available: ${seen.join(", ") || "none"}`);
 }
 
 export interface ClusterOptions {
@@ -81,16 +83,16 @@ export interface ClusterOptions {
   readonly nodes?: number;
   readonly seated?: (planned: readonly NodePlan[]) => readonly NodePlan[];
   readonly settings?: Readonly<Record<string, string | number>>;
-  /** The built `main.js` of another version. */
+  /** Path to the built `main.js` of another version. */
   readonly program?: string;
   readonly walSegment?: string;
-  /** The default if absent. */
+  /** The failure detection timeout. Omit it for the default. */
   readonly detect?: string;
-  /** Called with each data directory before anything starts. */
+  /** Called with each data directory before any node starts. */
   readonly prepare?: (dataDir: string) => Promise<void>;
 }
 
-/** A healthy cluster in the bench's directory. */
+/** Starts a cluster in the benchmark's directory and waits until it is healthy. */
 export async function formCluster(
   { home, signal, binaries, say }: Bench,
   options: ClusterOptions = {},
@@ -113,9 +115,9 @@ export async function formCluster(
   for (const { dataDir } of nodes) await options.prepare?.(dataDir);
   const cluster = new LocalCluster(home, plan, signal, options.program);
   await cluster.writeConfig();
-  say(`forming a cluster of ${count} with Postgres ${binaries.version} in ${home.dir}`);
+  say(`starting a cluster of ${count} nodes with PostgreSQL ${binaries.version} in ${home.dir}`);
   cluster.startAll();
-  await cluster.untilHealthy("the cluster to form", FORM_MS).catch(async (error: unknown) => {
+  await cluster.untilHealthy("the cluster to bootstrap", FORM_MS).catch(async (error: unknown) => {
     if (!signal.aborted) say(await cluster.logTails());
     throw error;
   });

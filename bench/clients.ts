@@ -15,8 +15,8 @@ import { quantile, rounded } from "./statistics.js";
 import { startWays } from "./ways.js";
 
 /**
- * Measures what the clients of an application see when the leader changes. Each application finds the leader in another way. They
- * take turns: the clients of one that loses its leader would take the processors from the others.
+ * Measures the errors and waits that clients see during a leader change, for each connection method. The methods run
+ * one at a time, because reconnecting clients would take CPU time from the others.
  */
 
 type Result = z.output<typeof benchClientsShape>;
@@ -33,7 +33,7 @@ async function measure(bench: Bench): Promise<Result> {
   const { leader } = await cluster.untilHealthy("a leader", HEAL_MS);
   await createTable(bench, cluster, leader);
   const ways = await startWays(cluster, bench.home.dir, flag(bench.flags, "only"));
-  // The agents and proxies look for the leader first.
+  // Give the poolers and proxies time to find the leader.
   await delay(SETTLED_MS);
   const seen = new Map<string, Judged[]>();
   try {
@@ -78,20 +78,20 @@ async function meet(bench: Bench, cluster: LocalCluster, application: Applicatio
 
 async function createTable({ signal }: Bench, cluster: LocalCluster, leader: string | null): Promise<void> {
   const port = cluster.plan.nodes.find(({ id }) => id === leader)?.pgPort ?? 0;
-  // A leader lets clients in a moment after it is established.
-  const what = { what: "the leader to let clients in", deadlineMs: HEAL_MS, signal };
+  // A leader accepts clients shortly after it is established.
+  const what = { what: "the leader to accept client connections", deadlineMs: HEAL_MS, signal };
   const client = await until(() => connect({ host: HOST, port }).catch(() => null), what);
   await client.query("create table written (client int)");
   hangUp(client);
 }
 
-/** @returns when the leader was sent the signal, or was asked to leave. */
+/** @returns the time at which the leader was killed or the switchover was requested. */
 async function change({ signal }: Bench, cluster: LocalCluster, fault: Fault): Promise<number> {
   const leader = leaderOf(await cluster.untilHealthy("a healthy cluster", HEAL_MS));
   if (fault === "postmaster") return (await strike("postmaster", cluster.home, leader, signal)).atMs;
   const port = cluster.plan.nodes.find(({ id }) => id === leader.id)?.port ?? 0;
   const to = { id: leader.id, host: HOST, port, cluster: cluster.plan.cluster, deadlineMs: HEAL_MS, tls: null };
-  const request = { to: null, deadlineMs: ORDER_MS, cause: "the bench asks" };
+  const request = { to: null, deadlineMs: ORDER_MS, cause: "requested by the benchmark" };
   const atMs = wallMs();
   const reply = await giveOrder(to, ORDERS.switchover, request);
   if (!reply.ok || reply.result.kind !== "done")
@@ -101,10 +101,10 @@ async function change({ signal }: Bench, cluster: LocalCluster, fault: Fault): P
 
 interface Judged {
   readonly errors: number;
-  /** An error ended a transaction that was under way when the leader changed. No proxy can save that one. */
+  /** An error ended a transaction that was in progress at the leader change. No proxy can prevent that. */
   readonly wasBusy: boolean;
   readonly longestMs: number;
-  /** What its transactions took before the fault. */
+  /** Transaction durations before the fault. */
   readonly usualMs: readonly number[];
 }
 
@@ -134,7 +134,11 @@ function summarize(seen: readonly Judged[]) {
 }
 
 function describe(of: ReturnType<typeof summarize>): string {
-  return `${of.errors} errors; of ${of.clients} clients ${of.cut} were cut in a transaction, and ${of.idle_with_errors} others saw an error; waited ${of.wait_median_ms} ms, at most ${of.wait_max_ms} ms; before, a transaction took ${of.transaction_median_ms} ms`;
+  return (
+    `${of.errors} errors; ${of.cut} of ${of.clients} clients were interrupted in a transaction, and ` +
+    `${of.idle_with_errors} others saw an error; median wait ${of.wait_median_ms} ms, maximum ${of.wait_max_ms} ` +
+    `ms; transaction latency before the fault ${of.transaction_median_ms} ms`
+  );
 }
 
 function render({ summary }: Result): string {

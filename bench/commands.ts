@@ -9,8 +9,8 @@ import { flag, wholeNumber } from "./options.js";
 import { quantile, rounded } from "./statistics.js";
 
 /**
- * Measures the processor time of the commands that people and monitoring type often, in a healthy cluster of this machine.
- * `--beside DIR` runs those of another version in turn, a checkout that is built.
+ * Measures the CPU time of frequently used commands against a healthy local cluster. `--beside DIR` alternates them
+ * with the commands of another version, given as a built checkout.
  */
 
 type Result = z.output<typeof benchCommandsShape>;
@@ -26,7 +26,7 @@ const OFTEN = [
   ["--version"],
 ] as const;
 
-/** Prints the seconds of the command and its children, user and system, instead of what the command says. */
+/** Prints the user and system CPU seconds of the command and its children, and discards its output. */
 const TIMED = 'TIMEFORMAT="%3U %3S"; time "$@" > /dev/null 2>&1';
 
 async function measure(bench: Bench): Promise<Result> {
@@ -55,7 +55,7 @@ async function measure(bench: Bench): Promise<Result> {
 
 async function processorMs({ home, signal }: Bench, command: readonly string[]): Promise<number> {
   const env: NodeJS.ProcessEnv = { ...process.env, QUORATE_CONFIG: home.config };
-  // With it, Node reads all certificates of the machine before it does anything else.
+  // With this variable, Node.js loads all system certificates at startup.
   delete env.NODE_EXTRA_CA_CERTS;
   const { stderr } = await promisify(execFile)("bash", ["-c", TIMED, "bash", process.execPath, ...command], {
     env,
@@ -67,8 +67,9 @@ async function processorMs({ home, signal }: Bench, command: readonly string[]):
 
 function render({ summary }: Result): string {
   const line = ({ command, cpu_ms, beside_cpu_ms }: Result["summary"][number]) =>
-    `  ${command.padEnd(22)} ${cpu_ms} ms${beside_cpu_ms === undefined ? "" : `, the other version ${beside_cpu_ms} ms`}`;
-  return ["processor time of a command, median", ...summary.map(line)].join("\n");
+    `  ${command.padEnd(22)} ${cpu_ms} ` +
+    `ms${beside_cpu_ms === undefined ? "" : `, other version ${beside_cpu_ms} ms`}`;
+  return ["median CPU time per command", ...summary.map(line)].join("\n");
 }
 
 await runBench({ rounds: "15", beside: "" }, measure, render);

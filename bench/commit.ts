@@ -11,8 +11,8 @@ import { startPlainCluster } from "./plain_cluster.js";
 import { pairedRatio, rounded } from "./statistics.js";
 
 /**
- * Measures commits a second, against plain Postgres that is set up by hand with the same `synchronous_standby_names` and
- * settings. Both clusters run all the time, and get load in turn. Which one goes first alternates.
+ * Measures commit throughput against a baseline without Quorate that has the same `synchronous_standby_names` and
+ * settings. Both clusters run throughout and receive load in turn, in alternating order.
  */
 
 type Result = z.output<typeof benchCommitShape>;
@@ -27,9 +27,11 @@ async function measure(bench: Bench): Promise<Result> {
   const count = wholeNumber(bench.flags, "pairs", 1);
   const policy = parsePolicy(flag(bench.flags, "policy"));
   if (policy === null)
-    throw new UsageError(`--policy ${flag(bench.flags, "policy")}: write majority, at_least:2 or zones:2`);
+    throw new UsageError(
+      `invalid value for --policy: "${flag(bench.flags, "policy")}". Specify majority, at_least:2 or zones:2.`,
+    );
   if (milliseconds(bench.flags, "delay") > 0)
-    throw new UsageError("--delay is not in this version: it comes with the relay, whose wire it delays; leave it out");
+    throw new UsageError("--delay is not supported: this benchmark cannot add network latency");
   const settings = { max_connections: Math.max(50, ...levels.map((clients) => clients + 20)) };
   const cluster = await formCluster(bench, { policy, nodes: NODES, settings });
   const { ours, plain, needed } = await startBoth(bench, cluster);
@@ -39,7 +41,8 @@ async function measure(bench: Bench): Promise<Result> {
       const pair = await measurePair(bench, { ours, plain, clients, oursFirst: round % 2 === 0 });
       pairs.push(pair);
       bench.say(
-        `pair ${round + 1}/${count}, ${clients} clients: plain ${pair.baseline_tps}, Quorate ${pair.tps} commits/s`,
+        `pair ${round + 1}/${count}, ${clients} clients: baseline ${pair.baseline_tps}, Quorate ${pair.tps} ` +
+          "commits/s",
       );
     }
   }
@@ -53,14 +56,14 @@ async function measure(bench: Bench): Promise<Result> {
   };
 }
 
-/** Quorate's leader and the plain primary, each with an empty table. */
+/** Returns Quorate's primary and the baseline primary, each with an empty table. */
 async function startBoth(bench: Bench, cluster: LocalCluster) {
   const status = await cluster.untilHealthy("a leader", HEAL_MAX_MS);
   const leader = leaderOf(status);
-  // The plain primary waits for as many standbys as the leader does.
+  // The baseline waits for as many standbys as the leader does.
   const names = status.enforced?.names ?? "";
   const needed = Number(/^ANY (\d+) /.exec(names)?.[1]);
-  if (!Number.isInteger(needed)) throw new Error(`the leader tells no setting that could be copied: '${names}'`);
+  if (!Number.isInteger(needed)) throw new Error(`could not parse the leader's synchronous_standby_names: '${names}'`);
   const ours = { host: HOST, port: leader.port };
   const model = await connect(ours, CONNECT_PATIENTLY_MS);
   try {

@@ -11,7 +11,7 @@ import { pause } from "../src/local_cluster/waiting.js";
 import type { Bench } from "./bench.js";
 import type { StallingDisks } from "./stalling_disk.js";
 
-/** What troubles a cluster in which nothing is broken. */
+/** Background load and storage stalls for a cluster in which no node has failed. */
 
 const run = promisify(execFile);
 
@@ -26,7 +26,7 @@ export const DISTURBANCES = [
 ] as const;
 export type Disturbance = (typeof DISTURBANCES)[number];
 
-/** So much is written at once: one query takes less than its deadline also on a slow machine. */
+/** Batch size, small enough for one query to meet its timeout on a slow machine. */
 const LOAD_MB = 10;
 const BUSY_PER_CORE = 10;
 const STALL_S = 1;
@@ -35,13 +35,13 @@ const BETWEEN_STALLS_MS = 8_000;
 export interface Scene {
   readonly bench: Bench;
   readonly cluster: LocalCluster;
-  /** Null: the data directories are on the disk of this machine. */
+  /** Null if the data directories are on the machine's own disk. */
   readonly disks: StallingDisks | null;
-  /** The size of what is loaded and dumped. */
+  /** The size of the table that is loaded or dumped. */
   readonly megabytes: number;
 }
 
-/** Troubles the cluster until `over` aborts, and then resolves. */
+/** Runs the disturbance until `over` aborts. */
 export async function disturb(kind: Disturbance, scene: Scene, over: AbortSignal): Promise<void> {
   if (kind === "none") return;
   if (kind === "busy") return keepBusy(over);
@@ -52,7 +52,7 @@ export async function disturb(kind: Disturbance, scene: Scene, over: AbortSignal
   }
 }
 
-/** Makes the table anew, with rows that compress badly. After a failover it begins again. */
+/** Recreates the table and fills it with poorly compressible rows. The caller retries after a failover. */
 export async function load(
   { bench, cluster }: Pick<Scene, "bench" | "cluster">,
   table: string,
@@ -69,16 +69,16 @@ export async function load(
       select i, (select string_agg(md5(random()::text || part), '') from generate_series(1, 31) part)
         from generate_series(1, ${LOAD_MB * 1000}) i`;
     for (let done = 0; done < megabytes && !over.aborted; done += LOAD_MB) await client.query(text);
-    bench.say(`${table} is loaded`);
+    bench.say(`loaded table ${table}`);
   } catch (error) {
-    bench.say(`${table} was not loaded: ${(error as Error).message}`);
+    bench.say(`could not load table ${table}: ${(error as Error).message}`);
     await breathe(1000, over);
   } finally {
     hangUp(client);
   }
 }
 
-/** Dumps the database of the leader to the disk on which the cluster lies. */
+/** Dumps the leader's database to the disk that holds the cluster. */
 async function dump({ bench, cluster }: Scene, over: AbortSignal): Promise<void> {
   const leader = await leaderNow(cluster);
   if (leader === undefined) return breathe(1000, over);
@@ -86,15 +86,15 @@ async function dump({ bench, cluster }: Scene, over: AbortSignal): Promise<void>
   const to = ["-h", HOST, "-p", String(leader.pgPort), "-U", "postgres", "-f", file, "postgres"];
   try {
     await run(join(bench.binaries.binDir, "pg_dump"), to, { signal: over });
-    bench.say("a dump is complete");
+    bench.say("pg_dump completed");
   } catch (error) {
-    if (!over.aborted) bench.say(`a dump failed: ${(error as Error).message}`);
+    if (!over.aborted) bench.say(`pg_dump failed: ${(error as Error).message}`);
   } finally {
     await rm(file, { force: true });
   }
 }
 
-/** The processes are in sessions of their own, since some kernels give each session the same share of a core. */
+/** Each process gets its own session, because some kernels divide CPU time equally among sessions. */
 async function keepBusy(over: AbortSignal): Promise<void> {
   const all = Array.from({ length: BUSY_PER_CORE * availableParallelism() }, () =>
     spawn("sh", ["-c", "while :; do :; done"], { detached: true, stdio: "ignore" }),
@@ -117,7 +117,7 @@ async function leaderNow({ plan }: LocalCluster): Promise<LocalCluster["plan"]["
   return plan.nodes.find(({ id }) => id === status?.leader);
 }
 
-/** A pause that the end of the disturbance cuts short. */
+/** Sleeps, and returns early when the disturbance ends. */
 function breathe(ms: number, over: AbortSignal): Promise<void> {
   return pause(ms, over).catch(() => undefined);
 }

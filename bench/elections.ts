@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { logFile } from "../src/local_cluster/sidecars.js";
 
-/** A line of a sidecar's log that tells of an election, or why there was one. */
+/** A sidecar log event about an election or its cause. */
 export interface Told {
   readonly atMs: number;
   readonly node: string;
@@ -21,7 +21,7 @@ const MARKS = new Set([
   "taken_over",
 ]);
 
-/** What the sidecars say about elections since `fromMs`, a time of the wall clock, in order. */
+/** Returns the election events of all sidecars since the wall-clock time `fromMs`, in order. */
 export async function toldSince({ plan, home }: LocalCluster, fromMs: number): Promise<readonly Told[]> {
   const logs = await Promise.all(
     plan.nodes.map(async ({ id }) => {
@@ -36,7 +36,7 @@ export async function toldSince({ plan, home }: LocalCluster, fromMs: number): P
 }
 
 function read(node: string, line: string): Told | null {
-  // Postgres and Node.js write plain text.
+  // PostgreSQL and Node.js write plain text lines.
   if (!line.startsWith("{") || !line.endsWith("}")) return null;
   const { time, mark, msg } = JSON.parse(line) as { readonly [name: string]: unknown };
   return { atMs: Date.parse(String(time)), node, mark: String(mark), text: String(msg) };

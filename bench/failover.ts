@@ -17,21 +17,22 @@ import { quantile, rounded } from "./statistics.js";
 import { type HandedOver, handOver } from "./switchover.js";
 
 /**
- * Measures how long writes are out when the leader dies. It kills the leader of one cluster again and again, while clients
- * try to write every 10 ms. At the end it looks for every acknowledged row on every node.
+ * Measures the write downtime of a failover. Kills the leader of one cluster repeatedly while clients try to write
+ * every 10 ms, and finally checks that every node has every acknowledged row.
  *
- * Without a leader the clients ask each sidecar's health check, as a proxy does. With `--find postgres` they knock at each
- * Postgres: every refusal costs a process, and these take half of the processors from the nodes.
+ * While there is no leader, the clients poll the sidecars' health checks, as a proxy does. With `--find postgres` they
+ * connect to each PostgreSQL server instead. Each rejected connection costs a process, and these take half of the
+ * nodes' CPU time.
  *
- * `--beside DIR` kills another version as well, a checkout that is built, in turns. Two runs of their own would show the mood of
- * the machine. `--wal-segment 4MB --beside .` compares two sizes.
+ * `--beside DIR` alternates the trials with another version, given as a built checkout, so that varying machine load
+ * affects both alike. `--wal-segment 4MB --beside .` compares two segment sizes.
  */
 
 type Result = z.output<typeof benchFailoverShape>;
 type Trial = Result["trials"][number];
 type Fault = Trial["fault"];
 
-/** The faults of the demo, which kill, and a switchover, which does not. */
+/** The demo's crash faults, and a switchover. */
 const KNOWN: readonly Fault[] = [...FAULTS, "switchover"];
 
 const WRITE_BEFORE_MS = 500;
@@ -39,14 +40,14 @@ const WRITE_AFTER_MS = 300;
 const HEAL_MAX_MS = 90_000;
 const STUCK = { outage_ms: null, unserved_ms: null, phases: null, term: null, lost: 0 } as const;
 
-/** One version in a cluster of its own. */
+/** The trials of one version, which has its own cluster. */
 interface Series {
   readonly bench: Bench;
   readonly cluster: LocalCluster;
   readonly writer: Writer;
   readonly ledger: Ledger;
   readonly beside: boolean;
-  /** The highest number of a row when each trial ended. */
+  /** The highest row number at the end of each trial. */
   readonly bounds: number[];
   readonly trials: Trial[];
 }
@@ -63,12 +64,12 @@ async function measure(bench: Bench): Promise<Result> {
     if (otherHome !== null)
       all.push(await begin({ ...bench, home: otherHome }, { program: join(resolve(other), "dist/main.js") }));
     for (let round = 0; round < each; round++) {
-      // The faults take turns, so that each meets the cluster at about the same age, and so do the versions.
+      // Alternate faults and versions, so that each runs at about the same cluster age.
       for (const fault of faults) for (const series of all) await trial(series, fault);
     }
     for (const series of all) await countLost(series);
     const [own, beside] = all;
-    if (own === undefined) throw new Error("unreachable: one cluster was formed");
+    if (own === undefined) throw new Error("unreachable: no cluster was started");
     const { plan } = own.cluster;
     const summaryOf = ({ trials }: Series) =>
       Object.fromEntries(faults.map((fault) => [fault, summarize(trials.filter((t) => t.fault === fault))]));
@@ -93,7 +94,7 @@ async function measure(bench: Bench): Promise<Result> {
       await ledger.close();
     }
     const left = otherHome === null ? [] : await endDemo(otherHome);
-    if (left.length > 0) bench.say(`left behind: ${left.join("; ")}`);
+    if (left.length > 0) bench.say(`could not clean up: ${left.join("; ")}`);
   }
 }
 
@@ -120,10 +121,12 @@ async function trial(series: Series, fault: Fault): Promise<void> {
   writer.rest();
   trials.push(beside ? { ...done, beside } : done);
   bounds.push(ledger.highest());
-  bench.say(`${trials.length}${beside ? " beside" : ""} ${describe(done)}`);
+  bench.say(`${trials.length}${beside ? " (other version)" : ""} ${describe(done)}`);
 }
 
-/** One fault. If the cluster does not come back within the deadlines, the trial is stuck; after it has healed the series goes on. */
+/**
+ * Injects one fault. The trial is stuck if the cluster misses a deadline; the series continues once it has recovered.
+ */
 async function tryOnce(series: Series, fault: Fault): Promise<Trial> {
   const { bench, cluster, ledger } = series;
   const { signal } = bench;
@@ -137,7 +140,7 @@ async function tryOnce(series: Series, fault: Fault): Promise<Trial> {
     if (signal.aborted || !(error instanceof DemoFailed)) throw error;
     bench.say(`stuck: ${error.message}\n${await cluster.logTails()}`);
     for (const { id } of cluster.plan.nodes) if (cluster.pidOf(id) === null) cluster.start(id);
-    await cluster.untilHealthy("the cluster to heal after a stuck trial", HEAL_MAX_MS);
+    await cluster.untilHealthy("the cluster to recover after a stuck trial", HEAL_MAX_MS);
     return { ...STUCK, fault, acked: ledger.counts().acked - before };
   }
 }
@@ -172,7 +175,7 @@ async function countLost({ bench, cluster, writer, ledger, trials, bounds }: Ser
     `on every node: ${lost} lost, ${duplicated} duplicated, ${phantom} phantom of ${ledger.counts().acked} rows`,
   );
   if (duplicated + phantom > 0)
-    throw new Error(`${duplicated} rows are duplicated and ${phantom} phantom; report this`);
+    throw new Error(`found ${duplicated} duplicated and ${phantom} phantom rows; report this as a bug`);
 }
 
 function summarize(trials: readonly Trial[]): NonNullable<Result["summary"][Fault]> {
@@ -195,13 +198,14 @@ function summarize(trials: readonly Trial[]): NonNullable<Result["summary"][Faul
 
 function nodeOf(cluster: LocalCluster, id: string): LocalCluster["plan"]["nodes"][number] {
   const node = cluster.plan.nodes.find((candidate) => candidate.id === id);
-  if (node === undefined) throw new Error(`${id} is no node of this cluster`);
+  if (node === undefined) throw new Error(`${id} is not a node of this cluster`);
   return node;
 }
 
-/** Whether clients look for the leader by the health checks of the sidecars, and not by connections to each Postgres. */
+/** Whether clients find the leader through the sidecars' health checks instead of connecting to each server. */
 function readFinder(text: string): boolean {
-  if (text !== "health" && text !== "postgres") throw new UsageError(`--find ${text}: write health or postgres`);
+  if (text !== "health" && text !== "postgres")
+    throw new UsageError(`invalid value for --find: "${text}". Specify health or postgres.`);
   return text === "health";
 }
 
@@ -209,7 +213,7 @@ export function readFaults(text: string): readonly Fault[] {
   return text.split(",").map((name) => {
     const fault = KNOWN.find((known) => known === name);
     if (fault === undefined)
-      throw new UsageError(`--fault ${text}: write ${KNOWN.join(" or ")}, or several with commas`);
+      throw new UsageError(`invalid value for --fault: "${text}". Choose from ${KNOWN.join(",")}.`);
     return fault;
   });
 }
@@ -218,16 +222,21 @@ function describe(trial: Trial): string {
   if (trial.outage_ms === null || trial.phases === null) return `${trial.fault}: stuck`;
   const { detect_ms, recruit_ms, promote_ms, establish_ms } = trial.phases;
   const unserved = trial.unserved_ms == null ? "" : `, ${trial.unserved_ms} ms since the last acknowledgement`;
-  return `${trial.fault}: ${trial.outage_ms} ms${unserved} (noticed ${detect_ms}, recruited ${recruit_ms}, promoted ${promote_ms}, first write ${establish_ms}), term ${trial.term}`;
+  return (
+    `${trial.fault}: ${trial.outage_ms} ms${unserved} (detection ${detect_ms}, recruitment ${recruit_ms}, ` +
+    `promotion ${promote_ms}, first write ${establish_ms}), term ${trial.term}`
+  );
 }
 
 function render({ summary, beside }: Result): string {
   const lines = (of: Result["summary"], whose: string) =>
     Object.entries(of).map(
       ([fault, s]) =>
-        `${fault}${whose}: n ${s.n}, median ${s.median_ms} ms${s.unserved_median_ms == null ? "" : ` from the order and ${s.unserved_median_ms} ms from the last acknowledgement`}, p90 ${s.p90_ms} ms, max ${s.max_ms} ms, lost ${s.lost}, stuck ${s.stuck}`,
+        `${fault}${whose}: n ${s.n}, median ${s.median_ms} ` +
+        `ms${s.unserved_median_ms == null ? "" : ` from the request and ${s.unserved_median_ms} ms from the last acknowledgement`}, ` +
+        `p90 ${s.p90_ms} ms, max ${s.max_ms} ms, lost ${s.lost}, stuck ${s.stuck}`,
     );
-  return [...lines(summary, ""), ...(beside === undefined ? [] : lines(beside, " beside"))].join("\n");
+  return [...lines(summary, ""), ...(beside === undefined ? [] : lines(beside, " (other version)"))].join("\n");
 }
 
 await runBench(

@@ -14,8 +14,8 @@ import { UsageError, wholeNumber } from "./options.js";
 import { quantile, rounded } from "./statistics.js";
 
 /**
- * Measures how many rows a second `quorate feed` prints, beside `pg_recvlogical` with the same plugin, which writes the bytes as
- * they come. Both read the same log of a leader, in turn, each from a slot of its own.
+ * Measures the rows per second that `quorate feed` prints, compared with `pg_recvlogical`, which uses the same plugin
+ * and writes its output unparsed. Both read the same WAL from the leader, in turn, each from its own slot.
  */
 
 type Result = z.output<typeof benchFeedShape>;
@@ -29,7 +29,9 @@ async function measure(bench: Bench): Promise<Result> {
   const rounds = wholeNumber(bench.flags, "rounds", 1);
   const recvlogical = join(bench.binaries.binDir, "pg_recvlogical");
   if (!existsSync(recvlogical))
-    throw new UsageError(`${recvlogical} does not exist: choose a Postgres of the distribution, such as --postgres 15`);
+    throw new UsageError(
+      `${recvlogical} does not exist. Hint: select a distribution package of PostgreSQL, such as --postgres 15.`,
+    );
   const cluster = await formCluster(bench, { settings: { wal_level: "logical", max_wal_size: "4GB" } });
   const leader = leaderOf(await cluster.untilHealthy("the cluster", CONNECT_PATIENTLY_MS)).id;
   const port = cluster.plan.nodes.find(({ id }) => id === leader)?.pgPort ?? 0;
@@ -62,7 +64,7 @@ async function measure(bench: Bench): Promise<Result> {
   }
 }
 
-/** Resolves to the end of the log that both read. */
+/** Writes the rows, and returns the LSN up to which both consumers read. */
 async function write(client: pg.Client, rows: number, rounds: number): Promise<string> {
   await client.query("create table bench (id int primary key, item text, price numeric, at timestamptz default now())");
   await client.query(`create publication ${PUBLICATION} for table bench`);
@@ -87,10 +89,10 @@ async function timed({ signal }: Bench, work: () => Promise<void>): Promise<numb
 async function ended(program: string, args: readonly string[], signal: AbortSignal): Promise<void> {
   const child = spawn(program, args, { stdio: ["ignore", "ignore", "inherit"], signal });
   const [code] = (await once(child, "exit")) as [number | null];
-  if (code !== 0) throw new Error(`${program} ended with ${code}`);
+  if (code !== 0) throw new Error(`${program} exited with code ${code}`);
 }
 
-/** Until the command has printed the last row. */
+/** Runs `quorate feed` until it has printed the last row. */
 async function fed(uri: string, slot: string, rows: number, signal: AbortSignal): Promise<void> {
   const args = [quorateCommand(), "feed", PUBLICATION, "--slot", slot, "--uri", uri, "--ack", "written"];
   const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "ignore"], signal });
@@ -110,7 +112,7 @@ function render({ pairs, summary }: Result): string {
   const lines = pairs.map(
     (pair) => `  ${pair.feed_rows_per_s} rows/s, pg_recvlogical ${pair.recvlogical_rows_per_s} rows/s`,
   );
-  return [`quorate feed prints ${summary.ratio} of the rows that pg_recvlogical writes`, ...lines].join("\n");
+  return [`quorate feed reaches ${summary.ratio} times the throughput of pg_recvlogical`, ...lines].join("\n");
 }
 
 await runBench({ rows: "500000", rounds: "3" }, measure, render);

@@ -11,15 +11,15 @@ import { wholeNumber } from "./options.js";
 import { rounded } from "./statistics.js";
 
 /**
- * Measures how long the event loop of a sidecar is held while many clients ask its HTTP port as fast as they can. The same
- * answers are served by a plain node:http server, and by Quorate's. The process of the server does nothing else.
+ * Measures how long a sidecar's event loop is blocked while many clients send HTTP requests as fast as they can. A
+ * plain node:http server and Quorate's server return the same responses. The server process does nothing else.
  */
 
 type Result = z.output<typeof benchHttpShape>;
 
 const HOST = "127.0.0.1";
 const PATHS = ["/metrics", "/primary", "/cluster", "/ui"];
-/** What one client writes at once: as many requests as fit into one read of the server. */
+/** Each client write holds as many requests as fit into one read by the server. */
 const PIPELINED_BYTES = 65_536;
 const SERVER = fileURLToPath(new URL("./http_server.ts", import.meta.url));
 
@@ -39,7 +39,7 @@ async function measure(bench: Bench): Promise<Result> {
 }
 
 async function load({ signal, say }: Bench, kind: ServerKind, clients: number, seconds: number) {
-  say(`${clients} clients ask the ${kind} server for ${seconds} s`);
+  say(`${clients} clients send requests to the ${kind} server for ${seconds} s`);
   const server = fork(SERVER, [kind], { signal, stdio: ["ignore", "inherit", "inherit", "ipc"] });
   const ended = once(server, "exit");
   try {
@@ -65,7 +65,7 @@ async function load({ signal, say }: Bench, kind: ServerKind, clients: number, s
   }
 }
 
-/** Writes requests without waiting for answers, and connects again when the server closes the connection. */
+/** Pipelines requests, and reconnects when the server closes the connection. */
 async function ask(port: number, path: string, over: AbortSignal): Promise<void> {
   const request = `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`;
   const many = request.repeat(Math.floor(PIPELINED_BYTES / request.length));
@@ -92,10 +92,11 @@ async function ask(port: number, path: string, over: AbortSignal): Promise<void>
 
 function render({ settings, summary: { idle, plain, quorate } }: Result): string {
   const line = (name: string, { max_delay_ms, max_held_ms, answers_per_s }: typeof idle) =>
-    `  ${name.padEnd(16)} ${max_delay_ms} ms, of it ${max_held_ms} ms of processor time; ${answers_per_s} answers/s`;
+    `  ${name.padEnd(16)} ${max_delay_ms} ms, including ${max_held_ms} ms of CPU time; ${answers_per_s} ` +
+    "responses/s";
   return [
-    `largest delay of the event loop while ${settings.clients} clients ask as fast as they can`,
-    line("no client", idle),
+    `maximum event loop delay with ${settings.clients} clients sending requests as fast as they can`,
+    line("no clients", idle),
     line("plain node:http", plain),
     line("Quorate", quorate),
   ].join("\n");

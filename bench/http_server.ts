@@ -7,22 +7,24 @@ import { HttpServer } from "../src/http/server.js";
 import { EventMetrics } from "../src/telemetry/prometheus.js";
 import { leader } from "../test/http/fake_view.js";
 
-/** The measured process of bench/http.ts: serves the answers of a leader of three nodes, and reports when it is asked to. */
+/**
+ * The server process of bench/http.ts. Responds as the leader of three nodes, and reports its measurements on request.
+ */
 
 export type ServerKind = "plain" | "quorate";
 
 export interface Loaded {
-  /** The longest time between two turns of the event loop. On a busy machine most of it is the wait for a core. */
+  /** The longest time between two event loop iterations. On a busy machine, most of it is spent waiting for a CPU. */
   readonly delayMs: number;
-  /** The most processor time that the process used between two turns. */
+  /** The most CPU time used between two iterations. */
   readonly heldMs: number;
   readonly answers: number;
 }
 
 const HOST = "127.0.0.1";
-/** Time between two looks at the clocks: a turn that is shorter is not seen. */
+/** The sampling interval. Shorter delays are not measured. */
 const EVERY_MS = 1;
-/** V8 compiles the code and its first garbage is collected before the measurement. */
+/** Lets V8 compile the code and run its first garbage collections before the measurement. */
 const WARM_UP_ROUNDS = 300;
 
 const metrics = new EventMetrics({ cluster: "shop", node: "n1" });
@@ -65,7 +67,7 @@ async function serveQuorate(): Promise<number> {
   return server.port ?? 0;
 }
 
-/** As an HTTP server is usually written: each request is answered as soon as it is parsed, and each answer is rendered. */
+/** The conventional HTTP server: handles each request as soon as it is parsed, and caches no response. */
 async function servePlain(): Promise<number> {
   const server = createServer({ maxHeaderSize: 8192 }, async (request, response) => {
     const kept = new KeptAnswers({ turns: new Turns(), nowMs: () => 0 });
@@ -88,7 +90,7 @@ async function warmUp(): Promise<void> {
   }
 }
 
-/** Looks at both clocks once in a turn. */
+/** Samples wall-clock time and CPU time once per event loop iteration. */
 function watchLoop(): () => Loaded {
   let delayMs = 0;
   let heldMs = 0;

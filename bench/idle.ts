@@ -9,17 +9,18 @@ import { cpuSeconds, memory } from "./process_cost.js";
 import { rounded } from "./statistics.js";
 
 /**
- * Measures the processor time and memory of the sidecars in an idle, healthy cluster. It reports the most expensive one.
- * Beside them run processes that only exchange such messages, and show what these alone cost.
+ * Measures the CPU time and memory of the sidecars in an idle, healthy cluster, and reports the highest values.
+ * Baseline processes that only exchange similar messages run alongside, to show the cost of messaging alone.
  *
- * `--beside DIR` compares its leader with that of another version instead, a checkout that is built. `--age 60` first lets both
- * grow an hour old: V8 compiles what runs often.
+ * `--beside DIR` instead compares the leader with that of another version, given as a built checkout. `--age 60` first
+ * runs both for an hour, so that V8 has optimized the hot code.
  */
 
 type Result = z.output<typeof benchIdleShape>;
 
 /**
- * Measured alone: code is compiled in this time, and V8 needs some 25 s to collect the garbage that the founding left.
+ * The first minute is measured separately: V8 compiles code, and needs about 25 s to collect the garbage from
+ * bootstrap.
  */
 const FIRST_MS = 60_000;
 
@@ -79,7 +80,7 @@ async function measureBeside(bench: Bench, untilOver: AbortSignal): Promise<Resu
   };
 }
 
-/** What part of a core each process takes from now on, for so long. */
+/** Measures the percentage of a core that each process uses over the next `ms`. */
 async function cpuPercents(pids: readonly number[], ms: number, signal: AbortSignal): Promise<readonly number[]> {
   const before = await Promise.all(pids.map(cpuSeconds));
   const startedAt = performance.now();
@@ -94,7 +95,7 @@ function render({ summary }: Result): string {
   const { bare_first_minute_cpu_percent: bareFirst, bare_cpu_percent: bareLater } = summary;
   return [
     `one idle sidecar: ${first} % of a core in its first minute, then ${later} %, ${pss_mb} MB`,
-    `a process that only exchanges such messages: ${bareFirst} %, then ${bareLater} %`,
+    `baseline process that only exchanges messages: ${bareFirst} %, then ${bareLater} %`,
   ].join("\n");
 }
 

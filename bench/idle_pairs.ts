@@ -10,15 +10,15 @@ import type { benchIdlePairsShape } from "./json_shapes.js";
 import { cpuSeconds } from "./process_cost.js";
 import { mean, pairedRatio, rounded } from "./statistics.js";
 
-/** Long enough for the ticks of a hundredth of a second in which Linux counts. */
+/** Long enough for Linux's CPU time resolution of 10 ms. */
 const WINDOW_MS = 20_000;
 const HEALTHY_MS = 90_000;
 
 type Result = z.output<typeof benchIdlePairsShape>;
 
 /**
- * Two leaders in the same windows of time, so that the mood of the machine meets both.
- * @param other a checkout of another version that is built.
+ * Measures two leaders in the same time windows, so that varying machine load affects both alike.
+ * @param other a built checkout of another version.
  */
 export async function compareIdle(bench: Bench, other: string, minutes: number, seconds: number): Promise<Result> {
   const home = await makeHome(join(bench.home.dir, "beside"));
@@ -35,7 +35,7 @@ export async function compareIdle(bench: Bench, other: string, minutes: number, 
       const after = await Promise.all(pids.map(cpuSeconds));
       const [own = 0, theirs = 0] = after.map((s, i) => rounded(((s - (before[i] ?? 0)) / WINDOW_MS) * 100_000, 2));
       pairs.push({ cpu_percent: own, beside_cpu_percent: theirs });
-      bench.say(`${pairs.length}: ${own} % of a core, beside ${theirs} %`);
+      bench.say(`${pairs.length}: ${own} % of a core, other version ${theirs} %`);
     }
     const compared = pairs.map((pair) => ({ baseline: pair.beside_cpu_percent, value: pair.cpu_percent }));
     const { ratio, ci95 } = pairedRatio(compared);
@@ -49,17 +49,20 @@ export async function compareIdle(bench: Bench, other: string, minutes: number, 
     };
   } finally {
     const left = await endDemo(home);
-    if (left.length > 0) bench.say(`left behind: ${left.join("; ")}`);
+    if (left.length > 0) bench.say(`could not clean up: ${left.join("; ")}`);
   }
 }
 
 async function leaderPid(cluster: LocalCluster): Promise<number> {
   const pid = cluster.pidOf(leaderOf(await cluster.untilHealthy("a leader", HEALTHY_MS)).id);
-  if (pid === null) throw new Error("the leader's sidecar has ended");
+  if (pid === null) throw new Error("the leader's sidecar has exited");
   return pid;
 }
 
 export function renderPairs({ pairs, settings, summary: { ratio, ci95 } }: Result): string {
   const [own, theirs] = [mean(pairs.map((p) => p.cpu_percent)), mean(pairs.map((p) => p.beside_cpu_percent))];
-  return `an idle leader ${settings.minutes_old} minutes old: ${rounded(own, 2)} % of a core, beside ${rounded(theirs, 2)} %: ${ratio} times as much (${ci95.join(" to ")}, ${pairs.length} windows)`;
+  return (
+    `idle leader after ${settings.minutes_old} minutes: ${rounded(own, 2)} % of a core, other version ` +
+    `${rounded(theirs, 2)} %: ratio ${ratio} (${ci95.join(" to ")}, ${pairs.length} windows)`
+  );
 }

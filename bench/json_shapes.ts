@@ -1,7 +1,7 @@
 import * as z from "zod";
 import { phases } from "../src/api/schemas.js";
 
-/** What `npm run bench:…` prints with `-o json`. */
+/** Schemas of the output of `npm run bench:… -- -o json`. */
 
 const count = z.number().int().nonnegative();
 const ms = z.number().nonnegative();
@@ -19,7 +19,7 @@ const outages = z.partialRecord(
   z.looseObject({
     n: count,
     median_ms: ms.nullable(),
-    /** Null for a kill: its outage begins with the fault. */
+    /** Null for a kill, whose downtime starts with the fault. */
     unserved_median_ms: ms.nullable().optional(),
     p90_ms: ms.nullable(),
     max_ms: ms.nullable(),
@@ -34,27 +34,27 @@ export const benchFailoverShape = z.looseObject({
   trials: z.array(
     z.looseObject({
       fault: benchFault,
-      /** From the fault or the order to the first acknowledged write; null for a trial that got stuck. */
+      /** From the fault or request to the first acknowledged write. Null for a stuck trial. */
       outage_ms: ms.nullable(),
-      /** For a switchover: the same from the old leader's last acknowledgement, which comes after the order. */
+      /** For a switchover: the downtime from the old leader's last acknowledgement, which follows the request. */
       unserved_ms: ms.nullable().optional(),
       phases: phases.nullable(),
       acked: count,
       lost: count,
       term: count.nullable(),
-      /** Of the version beside this one, in a cluster of its own. */
+      /** True for a trial of the other version. */
       beside: z.boolean().optional(),
     }),
   ),
   summary: outages,
-  /** Of the version beside this one. */
+  /** The summary of the other version. */
   beside: outages.optional(),
 });
 
 export const benchClientsShape = z.looseObject({
   ...bench,
   bench: z.literal("clients"),
-  /** For each fault, and for each way in which clients find the leader. */
+  /** One entry for each fault and connection method. */
   summary: z.array(
     z.looseObject({
       fault: z.enum(["switchover", "postmaster"]),
@@ -62,13 +62,13 @@ export const benchClientsShape = z.looseObject({
       /** Clients times trials. */
       clients: count,
       errors: count,
-      /** Had a transaction under way that failed. */
+      /** Clients whose transaction in progress failed. */
       cut: count,
-      /** Saw errors, and none in a transaction. */
+      /** Clients that saw errors only outside a transaction. */
       idle_with_errors: count,
       wait_median_ms: ms,
       wait_max_ms: ms,
-      /** Before the fault. */
+      /** Measured before the fault. */
       transaction_median_ms: ms,
     }),
   ),
@@ -81,14 +81,14 @@ export const benchMoveShape = z.looseObject({
   copy_s: count,
   verify_s: z.number(),
   pause_while_verifying_ms: ms,
-  /** The longest time in which no write was acknowledged. */
+  /** The longest time without an acknowledged write during the initial copy. */
   pause_while_copying_ms: ms,
-  /** The same at the switch. */
+  /** The same during the cutover. */
   pause_ms: ms,
   /** The same at a second cutover, after the large objects were created. */
   pause_with_large_objects_ms: ms.nullable(),
   acked: count,
-  /** Acknowledged, and not in the new cluster. */
+  /** Acknowledged rows that are missing on the target. */
   lost: count,
 });
 
@@ -106,17 +106,17 @@ export const benchIdleShape = z.looseObject({
   ...bench,
   bench: z.literal("idle"),
   summary: z.looseObject({
-    /** Of the first minute in which the cluster was healthy. */
+    /** Measured in the first minute after the cluster became healthy. */
     first_minute_cpu_percent: z.number().nonnegative(),
     cpu_percent: z.number().nonnegative(),
     pss_mb: z.number().nonnegative(),
-    /** Of the most expensive process that only exchanges such messages. */
+    /** The highest value among the baseline processes. */
     bare_first_minute_cpu_percent: z.number().nonnegative().optional(),
     bare_cpu_percent: z.number().nonnegative().optional(),
   }),
 });
 
-/** With `--beside`: the leader, by that of the other version in the same windows of time. */
+/** With `--beside`: the leader's CPU usage relative to the other version's, in the same time windows. */
 export const benchIdlePairsShape = z.looseObject({
   ...bench,
   bench: z.literal("idle_pairs"),
@@ -129,7 +129,7 @@ export const benchIdlePairsShape = z.looseObject({
 export const benchCommandsShape = z.looseObject({
   ...bench,
   bench: z.literal("commands"),
-  /** Medians. `beside_cpu_ms` is of another version, with `--beside`. */
+  /** Medians. `beside_cpu_ms` is for the other version, with `--beside`. */
   summary: z.array(z.looseObject({ command: z.string(), cpu_ms: ms, beside_cpu_ms: ms.optional() })),
 });
 
@@ -143,7 +143,7 @@ export const benchHttpShape = z.looseObject({
   ...bench,
   bench: z.literal("http"),
   settings: z.looseObject({ clients: count, seconds: count, paths: z.array(z.string()) }),
-  /** The largest delay of the event loop without clients, of a plain node:http server, and of Quorate's. */
+  /** The maximum event loop delay without clients, with a plain node:http server, and with Quorate's server. */
   summary: z.looseObject({ idle: httpLoad, plain: httpLoad, quorate: httpLoad }),
 });
 
@@ -151,18 +151,18 @@ export const benchFeedShape = z.looseObject({
   ...bench,
   bench: z.literal("feed"),
   pairs: z.array(z.looseObject({ recvlogical_rows_per_s: count, feed_rows_per_s: count })),
-  /** The rows of `quorate feed` by those of `pg_recvlogical`: the median of the pairs. */
+  /** Median throughput of `quorate feed` relative to `pg_recvlogical`. */
   summary: z.looseObject({ ratio: z.number().nonnegative() }),
 });
 
-/** `patroni` has its defaults, `patroni_quick` the shortest times that it allows. */
+/** `patroni` uses Patroni's defaults, and `patroni_quick` the shortest timeouts that it allows. */
 const peer = z.enum(["quorate", "patroni", "patroni_quick"]);
 const kill = z.enum(["postmaster", "node"]);
 
 export const benchPeersShape = z.looseObject({
   ...bench,
   bench: z.literal("peers"),
-  /** `outage_ms` is from the fault to the first acknowledged write; null for a trial that got stuck. */
+  /** `outage_ms` runs from the fault to the first acknowledged write, and is null for a stuck trial. */
   trials: z.array(z.looseObject({ peer, fault: kill, outage_ms: ms.nullable(), acked: count, lost: count })),
   summary: z.array(
     z.looseObject({
@@ -181,21 +181,21 @@ export const benchPeersShape = z.looseObject({
 export const benchScaleShape = z.looseObject({
   ...bench,
   bench: z.literal("scale"),
-  /** The usual size first. The outages follow the death of the leader's postmaster. */
+  /** The baseline size comes first. Downtime is measured after killing the leader's postmaster. */
   sizes: z.array(
     z.looseObject({
       size: z.enum(["usual", "files", "connections", "databases", "nodes", "wal"]),
       what: z.string(),
       trials: z.array(z.looseObject({ outage_ms: ms, rejoin_ms: ms })),
-      /** Medians: until the first write, and from then until the old leader follows the new one. */
+      /** Medians: the time to the first write, and from then until the old leader follows the new one. */
       outage_ms: ms,
       rejoin_ms: ms,
-      /** Of the most expensive idle sidecar. */
+      /** The highest value among the idle sidecars. */
       cpu_percent: z.number().nonnegative(),
       pss_mb: z.number().nonnegative(),
-      /** Of the whole command `quorate status`. */
+      /** The wall-clock time of `quorate status`. */
       status_ms: ms,
-      /** What Postgres needs without Quorate, until it takes writes: after an order to promote, and after a crash. */
+      /** The time until PostgreSQL without Quorate accepts writes, after a promotion request and after a crash. */
       plain: z.looseObject({ promote_ms: ms, restart_ms: ms }),
     }),
   ),

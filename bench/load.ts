@@ -7,7 +7,7 @@ const STATEMENT = {
 
 const WARM_UP_MS = 300;
 
-/** Makes the empty table for the load. */
+/** Creates the empty table for `measureCommits`. */
 export async function prepareLoad(place: Place): Promise<void> {
   const client = await connect(place, CONNECT_PATIENTLY_MS);
   try {
@@ -17,7 +17,7 @@ export async function prepareLoad(place: Place): Promise<void> {
   }
 }
 
-/** Measures commits a second. Each client runs transactions of one insert, one after the other. */
+/** Measures commits per second. Each client runs single-insert transactions back to back. */
 export async function measureCommits(
   place: Place,
   clients: number,

@@ -21,7 +21,7 @@ export const DATABASE = "shop";
 export const HEAL_MS = 120_000;
 const RETRY_MS = 5;
 
-/** `endDemo` of the bench ends it. */
+/** Starts the source server. The benchmark's `endDemo` stops it. */
 export async function singlePostgres(bench: Bench): Promise<Place> {
   const user = await chooseOsUser({});
   const root = join(bench.home.dir, "plain");
@@ -32,7 +32,7 @@ export async function singlePostgres(bench: Bench): Promise<Place> {
   const settings = Object.fromEntries(Object.entries(SETTINGS).map(([name, value]) => [name, String(value)]));
   await startPostgres(bench, user, dataDir, { ...settings, port: String(port), listen_addresses: HOST });
   const place = { host: HOST, port };
-  const what = { what: "the single Postgres to take connections", deadlineMs: HEAL_MS, signal: bench.signal };
+  const what = { what: "the source server to accept connections", deadlineMs: HEAL_MS, signal: bench.signal };
   hangUp(await until(() => connect(place).catch(() => null), what));
   return place;
 }
@@ -82,7 +82,7 @@ export class Writers {
     await Promise.all(this.all);
   }
 
-  /** How many of the rows acknowledged so far this server lacks. */
+  /** Counts the rows acknowledged so far that are missing on this server. */
   async missingAt(port: number): Promise<number> {
     const acked = [...this.acked];
     const client = await connect({ host: HOST, port, database: DATABASE }, CONNECT_PATIENTLY_MS);

@@ -10,14 +10,14 @@ import { wholeNumber } from "./options.js";
 import { longestPause, rounded } from "./statistics.js";
 
 /**
- * Measures how long no client can write while `quorate move` brings a large database from a single Postgres to a cluster, and
- * whether each acknowledged row is there.
+ * Measures the write downtime while `quorate move` migrates a large database from a standalone server to a cluster, and
+ * checks that no acknowledged row is lost.
  */
 
 type Result = z.output<typeof benchMoveShape>;
 
 const SETTLED_MS = 3_000;
-/** With its header and its key, a row has a kilobyte. */
+/** Pads a row, including its header and key, to 1 kB. */
 const PAD = 960;
 const ROWS_AT_ONCE = 200_000;
 
@@ -102,7 +102,7 @@ async function fill({ say, signal }: Bench, place: Place, gigabytes: number): Pr
     await client.query(
       `insert into orders select i, repeat(md5(i::text), ${PAD / 32}) from generate_series(${from}, ${to}) as i`,
     );
-    say(`${Math.round((100 * to) / rows)} % of ${gigabytes} GB are written`);
+    say(`wrote ${Math.round((100 * to) / rows)} % of ${gigabytes} GB`);
   }
   hangUp(client);
 }
@@ -112,7 +112,11 @@ function render({ settings, copy_s, pause_ms, pause_while_copying_ms, acked, los
     settings.large_objects === 0
       ? ""
       : `, and ${more.pause_with_large_objects_ms} ms with ${settings.large_objects} large objects`;
-  return `${settings.gb} GB, ${settings.clients} clients that write: copied in ${copy_s} s, with ${pause_while_copying_ms} ms without a write at most; verified in ${more.verify_s} s, with ${more.pause_while_verifying_ms} ms; at the switch ${pause_ms} ms${objects}; ${missing} of ${acked} acknowledged rows are missing`;
+  return (
+    `${settings.gb} GB, ${settings.clients} writing clients: copied in ${copy_s} s (longest write pause ` +
+    `${pause_while_copying_ms} ms); verified in ${more.verify_s} s (${more.pause_while_verifying_ms} ms); cutover ` +
+    `downtime ${pause_ms} ms${objects}; ${missing} of ${acked} acknowledged rows are missing`
+  );
 }
 
 await runBench({ gb: "5", clients: "16", "large-objects": "0" }, measure, render);

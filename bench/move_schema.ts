@@ -45,7 +45,10 @@ async function loadSchema(binDir: string, port: number, file: string): Promise<v
   await withClient(port, (client) => client.query(`alter role ${ROLE} nosuperuser`));
 }
 
-/** Parents fill before their children over several passes. The last pass skips foreign keys and triggers. @returns the tables with rows. */
+/**
+ * Fills parents before their children over several passes. The last pass skips foreign keys and triggers.
+ * @returns the tables that have rows.
+ */
 async function fill(client: pg.Client, tables: readonly Table[], rows: number): Promise<readonly Table[]> {
   const counts = new Map(tables.map((table) => [table, 0]));
   await client.query("set synchronous_commit = off");
@@ -107,7 +110,7 @@ async function run(bench: Bench) {
     statement: () => randomWrite(pick(filled) ?? assert.fail("no table accepts generated rows")),
     isRejection,
   });
-  /** The writes must go on, on the cluster that now accepts them. */
+  /** Checks that writes continue on the cluster that now accepts them. */
   const verifyUnderWrites = async (port: number) => {
     const before = writers.acked.length;
     await delay(WRITE_MS, undefined, { signal: bench.signal });

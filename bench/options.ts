@@ -1,13 +1,13 @@
 import { parseArgs } from "node:util";
 
-/** A flag was wrong: exit code 64. */
+/** An invalid command line. The exit code is 64. */
 export class UsageError extends Error {
   override readonly name = "UsageError";
 }
 
 export type Flags = Readonly<Record<string, string>>;
 
-/** Reads the flags. Each takes a value, and an unknown one is refused. */
+/** Parses the options. Each takes a value, and unknown options are rejected. */
 export function readFlags(argv: readonly string[], defaults: Flags): Flags {
   const names = Object.keys(defaults);
   const options = Object.fromEntries(names.map((name) => [name, { type: "string" as const }]));
@@ -19,12 +19,12 @@ export function readFlags(argv: readonly string[], defaults: Flags): Flags {
       allowPositionals: false,
     });
     const output = values.output ?? "text";
-    if (output !== "text" && output !== "json") throw new Error(`-o ${String(output)}: write text or json`);
+    if (output !== "text" && output !== "json") throw new Error(`-o ${String(output)}: expected text or json`);
     const given = Object.entries(values).flatMap(([name, value]) => (typeof value === "string" ? [[name, value]] : []));
     return { ...defaults, output, ...Object.fromEntries(given) };
   } catch (error) {
     const known = names.map((name) => `--${name} ${defaults[name] === "" ? "VALUE" : defaults[name]}`).join(" ");
-    throw new UsageError(`${(error as Error).message}; known: ${known} -o json`);
+    throw new UsageError(`${(error as Error).message}; valid options: ${known} -o json`);
   }
 }
 
@@ -35,7 +35,7 @@ export function flag(flags: Flags, name: string): string {
 export function wholeNumber(flags: Flags, name: string, least: number): number {
   const value = Number(flag(flags, name));
   if (Number.isInteger(value) && value >= least) return value;
-  throw new UsageError(`--${name} ${flag(flags, name)}: write a whole number from ${least} on`);
+  throw new UsageError(`--${name} ${flag(flags, name)}: expected an integer of at least ${least}`);
 }
 
 export function wholeNumbers(flags: Flags, name: string): readonly number[] {
@@ -44,14 +44,14 @@ export function wholeNumbers(flags: Flags, name: string): readonly number[] {
     .map((text) => {
       const value = Number(text);
       if (Number.isInteger(value) && value > 0) return value;
-      throw new UsageError(`--${name} ${flag(flags, name)}: write whole numbers with commas between them`);
+      throw new UsageError(`--${name} ${flag(flags, name)}: expected a comma-separated list of positive integers`);
     });
 }
 
-/** `1ms` or `1`; 0 if empty. */
+/** Parses `1ms` or `1`. An empty value is 0. */
 export function milliseconds(flags: Flags, name: string): number {
   const text = flag(flags, name);
   const value = text === "" ? 0 : Number(text.replace(/ms$/, ""));
   if (Number.isFinite(value) && value >= 0) return value;
-  throw new UsageError(`--${name} ${text}: write it like 1ms`);
+  throw new UsageError(`--${name} ${text}: expected a duration such as 1ms`);
 }

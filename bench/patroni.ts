@@ -11,14 +11,14 @@ import { HOME_VARIABLE } from "../src/local_cluster/processes.js";
 import { until } from "../src/local_cluster/waiting.js";
 import { giveTo, type OsUser, spawnIdentity } from "../src/platform/os_user.js";
 
-/** Patroni and etcd as Debian packages them, on loopback. `endDemo` of their home ends them. */
+/** Runs Debian's Patroni and etcd on loopback. `endDemo` on their directory stops them. */
 
 const run = promisify(execFile);
 const [PATRONI, PATRONICTL, ETCD] = ["/usr/bin/patroni", "/usr/bin/patronictl", "/usr/bin/etcd"];
 /** Far longer than any step takes. */
 const DEADLINE_MS = 180_000;
 
-/** What is not installed; empty: all is there. */
+/** The required binaries that are not installed. */
 export const missing = [PATRONI, PATRONICTL, ETCD].filter((program) => !existsSync(program));
 
 export interface PatroniPlan {
@@ -28,11 +28,11 @@ export interface PatroniPlan {
   readonly nodes: readonly Pick<NodePlan, "id" | "pgPort" | "dataDir">[];
   readonly binDir: string;
   readonly user: OsUser;
-  /** The dynamic configuration, apart from Postgres; Patroni's defaults for what is absent. */
+  /** Patroni's dynamic configuration, excluding PostgreSQL parameters. Omitted keys use Patroni's defaults. */
   readonly dynamic: Readonly<Record<string, number | boolean>>;
-  /** Postgres settings that Patroni wants to be the same on every node. */
+  /** PostgreSQL parameters that Patroni requires to be equal on all nodes. */
   readonly shared: Readonly<Record<string, string | number>>;
-  /** Postgres settings in the configuration file of each node. */
+  /** PostgreSQL parameters in each node's configuration file. */
   readonly local: Readonly<Record<string, string | number>>;
 }
 
@@ -69,9 +69,9 @@ export class PatroniCluster {
     return made;
   }
 
-  /** The leader, once all members run. */
+  /** Waits until all members are running, and returns the leader. */
   async healthy(signal: AbortSignal = new AbortController().signal): Promise<string> {
-    let seen = "nothing answers";
+    let seen = "no response";
     const probe = async () => {
       const answer = await fetch(`http://${HOST}:${this.restPorts[0]}/cluster`).catch(() => null);
       if (answer === null) return null;
@@ -94,16 +94,16 @@ export class PatroniCluster {
     this.spawn(id, PATRONI, [this.fileOf(id)]);
   }
 
-  /** As `systemctl stop patroni` does. */
+  /** Stops Patroni as `systemctl stop patroni` does. */
   async stop(id: string): Promise<void> {
     process.kill(this.pidOf(id), "SIGTERM");
     await this.processes.get(id)?.ended;
   }
 
-  /** Of the node's Patroni. */
+  /** The PID of the node's Patroni process. */
   pidOf(id: string): number {
     const running = this.processes.get(id);
-    if (running === undefined) throw new Error(`Patroni does not run on ${id}`);
+    if (running === undefined) throw new Error(`Patroni is not running on ${id}`);
     return running.pid;
   }
 
@@ -144,7 +144,7 @@ export class PatroniCluster {
     await writeFile(this.fileOf(id), stringify(config));
   }
 
-  /** `endDemo` kills what has this variable. */
+  /** Sets the environment variable by which `endDemo` finds the processes to kill. */
   private spawn(name: string, program: string, args: readonly string[]): void {
     const { home, user } = this.plan;
     const log = openSync(join(home.logs, `${name}.patroni.log`), "a");

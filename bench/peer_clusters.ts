@@ -13,16 +13,16 @@ import { readPostmasterPid } from "../src/postgres/data_directory/postmaster_pid
 import { type Bench, formCluster } from "./bench.js";
 import { PatroniCluster } from "./patroni.js";
 
-/** A cluster that loses its leader, with Quorate or Patroni. */
+/** A cluster managed by Quorate or Patroni, whose leader the benchmark kills. */
 export interface Peer {
   readonly nodes: readonly NodePlan[];
-  /** How often the manager looks at its Postgres and renews its claim to lead; the faults are spread over this time. */
+  /** The interval at which the manager checks PostgreSQL and renews its lease. Faults are spread over this interval. */
   readonly cycleMs: number;
-  /** The leader, once all others follow it. */
+  /** Waits until all other nodes follow the leader, and returns it. */
   healthy(): Promise<string>;
-  /** Kills the leader that `healthy` has found last. */
+  /** Kills the leader that `healthy` last returned. */
   strike(fault: Fault): Promise<Strike>;
-  /** Starts again what the fault has ended and no one else starts. */
+  /** Restarts whatever the fault killed and nothing else restarts. */
   revive(fault: Fault): void;
 }
 
@@ -39,7 +39,7 @@ export async function quoratePeer(bench: Bench): Promise<Peer> {
       return leader.id;
     },
     strike(fault) {
-      if (leader === null) throw new DemoFailed("the bench has not asked for the leader");
+      if (leader === null) throw new DemoFailed("the leader is unknown: call healthy() first");
       if (fault === "node") cluster.expectDeath(leader.id);
       return strike(fault, bench.home, leader, bench.signal);
     },
@@ -57,7 +57,7 @@ export interface PatroniTimes {
   readonly synchronous_mode: boolean;
 }
 
-/** @param scope letters that no other cluster of this bench has. */
+/** @param scope a name that is unique among the benchmark's clusters. */
 export async function patroniPeer(bench: Bench, scope: string, times: PatroniTimes): Promise<Peer> {
   const { home, binaries, signal } = bench;
   const nodes = planNodes(home, 3, await freePorts(portsNeeded(3))).map((node) => {
@@ -90,10 +90,10 @@ export async function patroniPeer(bench: Bench, scope: string, times: PatroniTim
       return leader.id;
     },
     async strike(fault) {
-      if (leader === null) throw new DemoFailed("the bench has not asked for the leader");
+      if (leader === null) throw new DemoFailed("the leader is unknown: call healthy() first");
       const manager = readEntry(cluster.pidOf(leader.id));
       const postmaster = readEntry((await readPostmasterPid(join(leader.dataDir, "pgdata")))?.pid ?? 0);
-      if (manager === null || postmaster === null) throw new DemoFailed(`${leader.id} has ended by itself`);
+      if (manager === null || postmaster === null) throw new DemoFailed(`${leader.id} exited before the fault`);
       return kill(fault, { manager, postmaster, dir: leader.dataDir }, signal);
     },
     revive(fault) {
@@ -102,7 +102,7 @@ export async function patroniPeer(bench: Bench, scope: string, times: PatroniTim
   };
 }
 
-/** The members that Patroni lists may be those of a moment ago: Postgres itself is asked who follows. */
+/** Queries PostgreSQL directly, because Patroni's member list can be stale. */
 async function isFollowed(node: NodePlan, followers: number, synchronous: boolean): Promise<boolean> {
   const client = await connect({ host: HOST, port: node.pgPort }).catch(() => null);
   if (client === null) return false;

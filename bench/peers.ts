@@ -17,19 +17,19 @@ import { type PatroniTimes, type Peer, patroniPeer, quoratePeer } from "./peer_c
 import { quantile, rounded } from "./statistics.js";
 
 /**
- * Measures how long writes are out when the leader dies, with Quorate and with Patroni. All clusters stand on this machine
- * for the whole run, and lose their leaders in turns; clients write only at the one whose turn it is.
+ * Compares the write downtime of a failover with Quorate and with Patroni. All clusters run on this machine throughout
+ * and fail over in turn. Clients write only to the cluster under test.
  */
 
 type Result = z.output<typeof benchPeersShape>;
 type Trial = Result["trials"][number];
 type Name = Trial["peer"];
 
-/** Both as the documentation of Patroni has them: its defaults, and the least that it allows. */
+/** The default and the minimum timeouts, according to Patroni's documentation. */
 const PATRONI: Readonly<Record<Exclude<Name, "quorate">, PatroniTimes>> = {
   patroni: { ttl: 30, loop_wait: 10, retry_timeout: 10, primary_start_timeout: 300, synchronous_mode: false },
-  // With a start timeout of 0 it fails over after a crash, instead of a restart in place. Only the synchronous mode
-  // keeps acknowledged rows then.
+  // With a start timeout of 0, Patroni fails over after a crash instead of restarting in place. Only synchronous mode
+  // then preserves acknowledged rows.
   patroni_quick: { ttl: 20, loop_wait: 1, retry_timeout: 3, primary_start_timeout: 0, synchronous_mode: true },
 };
 
@@ -40,13 +40,13 @@ const OUTAGE_MAX_MS = 120_000;
 
 async function measure(bench: Bench): Promise<Result> {
   if (missing.length > 0)
-    throw new UsageError(`not installed: ${missing.join(", ")}; install them: apt-get install patroni etcd-server`);
+    throw new UsageError(`not installed: ${missing.join(", ")}. Hint: run apt-get install patroni etcd-server.`);
   const names = choose(bench, "peers", NAMES);
   const faults = choose(bench, "fault", FAULTS);
   const each = wholeNumber(bench.flags, "trials", 1);
   const peers = new Map<Name, Peer>();
   for (const name of names) {
-    bench.say(`forming ${name}`);
+    bench.say(`starting ${name}`);
     const peer =
       name === "quorate" ? await quoratePeer(bench) : await patroniPeer(bench, name.replace("_", "-"), PATRONI[name]);
     await peer.healthy();
@@ -82,8 +82,8 @@ async function measure(bench: Bench): Promise<Result> {
 }
 
 /**
- * One fault, and a look for every acknowledged row on every node.
- * @param phase where in the manager's cycle the fault falls, from 0 to 1.
+ * Injects one fault, and checks that every node has every acknowledged row.
+ * @param phase the point in the manager's cycle at which the fault occurs, from 0 to 1.
  */
 async function trial(
   { home, signal }: Bench,
@@ -119,9 +119,9 @@ async function trial(
 
 async function emptyTable(peer: Peer, leader: string, signal: AbortSignal): Promise<void> {
   const place = { host: HOST, port: peer.nodes.find(({ id }) => id === leader)?.pgPort ?? 0 };
-  // A leader opens its door a moment after its status says that it is established.
+  // A leader accepts clients shortly after it reports that it is established.
   const client = await until(() => connect(place).catch(() => null), {
-    what: `${leader} to take connections`,
+    what: `${leader} to accept connections`,
     deadlineMs: CONNECT_PATIENTLY_MS,
     signal,
   });
@@ -157,7 +157,7 @@ function choose<T extends string>({ flags }: Bench, name: string, known: readonl
     .map((text) => {
       const found = known.find((one) => one === text);
       if (found === undefined)
-        throw new UsageError(`--${name} ${flag(flags, name)}: write ${known.join(" or ")}, or several with commas`);
+        throw new UsageError(`invalid value for --${name}: "${flag(flags, name)}". Choose from ${known.join(",")}.`);
       return found;
     });
 }

@@ -11,8 +11,8 @@ import { chooseOsUser, giveTo, type OsUser, spawnIdentity } from "../src/platfor
 import type { Bench } from "./bench.js";
 
 /**
- * A primary and its standbys without Quorate, as a careful operator sets them up by hand: `ANY k (…)`, a slot for each
- * standby, and the same settings as the Postgres of Quorate's leader.
+ * The baseline: a primary and its standbys without Quorate, as an operator would configure them by hand. It has `ANY k
+ * (…)`, a slot for each standby, and the same settings as Quorate's primary.
  */
 
 const run = promisify(execFile);
@@ -33,20 +33,23 @@ const OWN = new Set([
   "primary_conninfo",
   "primary_slot_name",
   "cluster_name",
-  // Without archiving it reads "(disabled)", which would be a command here.
+  // With archiving off, this setting reads "(disabled)", which would be run as a command.
   "archive_command",
 ]);
 
 export interface PlainOptions {
   readonly bench: Bench;
-  /** An open connection to Quorate's leader: the settings are read from it. */
+  /** A connection to Quorate's primary, from which the settings are copied. */
   readonly model: pg.Client;
   readonly standbys: number;
-  /** How many standbys must have a commit before it returns. */
+  /** The number of standbys that must acknowledge a commit. */
   readonly needed: number;
 }
 
-/** Starts the cluster, and resolves with the primary's address when all standbys stream. `endDemo` of the bench ends it. */
+/**
+ * Starts the cluster, and returns the primary's address once all standbys are streaming. The benchmark's `endDemo`
+ * stops it.
+ */
 export async function startPlainCluster({ bench, model, standbys, needed }: PlainOptions): Promise<Place> {
   const user = await chooseOsUser({});
   const root = join(bench.home.dir, "plain");
@@ -64,7 +67,7 @@ export async function startPlainCluster({ bench, model, standbys, needed }: Plai
   await start(primary, primaryPort, { synchronous_standby_names: `ANY ${needed} (${quoted})` });
   const place = { host: HOST, port: primaryPort };
   const client = await until(() => connect(place).catch(() => null), {
-    what: "the plain primary to take connections",
+    what: "the baseline primary to accept connections",
     deadlineMs: START_MS,
     signal: bench.signal,
   });
@@ -89,13 +92,13 @@ export async function startPlainCluster({ bench, model, standbys, needed }: Plai
 export async function untilStreaming(client: pg.Client, wanted: number, signal: AbortSignal): Promise<void> {
   const streaming = "select count(*)::int as n from pg_stat_replication where state = 'streaming'";
   await until(async () => ((await client.query<{ n: number }>(streaming)).rows[0]?.n === wanted ? true : null), {
-    what: `${wanted} plain standbys to stream`,
+    what: `${wanted} baseline standbys to stream`,
     deadlineMs: START_MS,
     signal,
   });
 }
 
-/** All settings that Quorate gives its Postgres, on the command line and in files, with the values in force. */
+/** Returns the effective values of all settings that Quorate passes to PostgreSQL, on the command line or in files. */
 export async function readSettings(model: pg.Client): Promise<Readonly<Record<string, string>>> {
   const { rows } = await model.query<{ name: string; value: string }>(
     "select name, current_setting(name) as value from pg_settings where source in ('command line', 'configuration file')",
@@ -129,7 +132,7 @@ export async function initialise(
   await run(join(binaries.binDir, "initdb"), all, { cwd: dataDir, timeout: INITDB_MS, ...spawnIdentity(user) });
 }
 
-/** Copies the data directory of a stopped Postgres. */
+/** Copies the data directory of a stopped server. */
 export async function copyTo(target: string, source: string, user: OsUser): Promise<void> {
   await cp(source, target, { recursive: true, preserveTimestamps: true });
   if (user.drop) await run("chown", ["-R", `${user.uid}:${user.gid}`, target]);
@@ -147,7 +150,7 @@ export async function startPostgres(
     if (user.drop) await chown(dataDir, user.uid, user.gid);
     const all = { unix_socket_directories: "", ...settings };
     const args = Object.entries(all).map(([name, value]) => `-c '${name}=${value}'`);
-    // Its parent ends at once. An adoption refuses a Postgres whose parent may start it again.
+    // Starts through pg_ctl, which exits immediately: adoption refuses a server whose parent process could restart it.
     const starter = spawn(join(binaries.binDir, "pg_ctl"), ["start", "-W", "-s", "-D", dataDir, "-o", args.join(" ")], {
       cwd: dataDir,
       stdio: ["ignore", log.fd, log.fd],

@@ -12,7 +12,9 @@ import { stopFast } from "../src/postgres/server/fence.js";
 import type { Bench } from "./bench.js";
 import { startPostgres } from "./plain_cluster.js";
 
-/** How long Postgres needs by itself to take writes again, with data that a cluster of Quorate has left. */
+/**
+ * Measures how long PostgreSQL without Quorate takes to accept writes again, on the data of a stopped Quorate cluster.
+ */
 
 const DEADLINE_MS = 180_000;
 const EVERY_MS = 10;
@@ -20,7 +22,7 @@ const EVERY_MS = 10;
 type Settings = Readonly<Record<string, string>>;
 type Where = Pick<Bench, "home" | "binaries" | "signal">;
 
-/** From the kill of the postmaster to the first write after a restart. */
+/** Measures the time from killing the postmaster to the first write after a restart. */
 export async function crashRestart(
   where: Where,
   node: NodePlan,
@@ -35,13 +37,13 @@ export async function crashRestart(
   const release = await burden(place, where.signal);
   const pid = (await readPostmasterPid(dataDir))?.pid;
   const postmaster = listPostgres(dataDir).find((entry) => entry.pid === pid);
-  if (postmaster === undefined) throw new DemoFailed(`no postmaster runs in ${dataDir}`);
+  if (postmaster === undefined) throw new DemoFailed(`no postmaster is running in ${dataDir}`);
   const atMs = performance.now();
   sendSignal(postmaster, "SIGKILL");
-  // A new postmaster does not start beside the processes of the old one, which end by themselves. The postmaster has no command
-  // line any more before it has ended.
+  // A new postmaster refuses to start until all processes of the old one have exited. The dying postmaster loses its
+  // command line before it exits, so check its PID as well.
   const gone = () => (!existsSync(`/proc/${postmaster.pid}`) && listPostgres(dataDir).length === 0 ? true : null);
-  await until(gone, { ...waitFor(where, "the processes of the killed Postgres to end"), everyMs: EVERY_MS });
+  await until(gone, { ...waitFor(where, "the processes of the killed server to exit"), everyMs: EVERY_MS });
   await start(where, node, settings);
   await write(where, place);
   const tookMs = performance.now() - atMs;
@@ -50,7 +52,7 @@ export async function crashRestart(
   return tookMs;
 }
 
-/** From the order to promote a standby to its first write. */
+/** Measures the time from a promotion request to the first write. */
 export async function promotion(where: Where, node: NodePlan, settings: Settings): Promise<number> {
   const dataDir = join(node.dataDir, "pgdata");
   const signalFile = join(dataDir, "standby.signal");
@@ -58,7 +60,10 @@ export async function promotion(where: Where, node: NodePlan, settings: Settings
   await giveTo(await chooseOsUser({}), signalFile);
   await start(where, node, { ...settings, primary_conninfo: "" });
   const place = { host: HOST, port: node.pgPort };
-  const client = await until(() => connect(place).catch(() => null), waitFor(where, "the standby to take connections"));
+  const client = await until(
+    () => connect(place).catch(() => null),
+    waitFor(where, "the standby to accept connections"),
+  );
   const atMs = performance.now();
   await client.query("select pg_promote(false)").finally(() => hangUp(client));
   await write(where, place);
@@ -80,7 +85,7 @@ async function start(where: Where, node: NodePlan, settings: Settings): Promise<
   });
 }
 
-/** Tries on new connections until a row is acknowledged. */
+/** Retries on new connections until a write is acknowledged. */
 async function write(where: Where, place: Place): Promise<void> {
   const attempt = async () => {
     const client = await connect(place).catch(() => null);
@@ -95,7 +100,7 @@ async function write(where: Where, place: Place): Promise<void> {
       )
       .finally(() => hangUp(client));
   };
-  await until(attempt, { ...waitFor(where, "a write by a plain Postgres"), everyMs: EVERY_MS });
+  await until(attempt, { ...waitFor(where, "a write on the standalone server"), everyMs: EVERY_MS });
 }
 
 function waitFor({ signal }: Where, what: string) {

@@ -18,14 +18,14 @@ import { StallingDisks } from "./stalling_disk.js";
 import { longestPause } from "./statistics.js";
 
 /**
- * Counts the elections of a cluster in which nothing is broken, while something else troubles the machine: a dump, busy processes,
- * or storage that stops for a second now and then. There should be none.
+ * Counts spurious elections in a healthy cluster under a disturbance: a dump, CPU saturation, or storage that
+ * repeatedly stalls for a second. There should be none.
  *
- * `taskset -c 1 npm run bench:quiet` keeps to one core, with the ten busy processes of that core alone.
+ * `taskset -c 1 npm run bench:quiet` uses one core, with ten busy processes.
  */
 
 const HEAL_MAX_MS = 300_000;
-/** Clients that rest between two writes leave the load to the disturbance. */
+/** The clients pause between writes, so that the disturbance is the main load. */
 const REST_MS = 10;
 
 interface Row {
@@ -33,7 +33,7 @@ interface Row {
   readonly detect_ms: number;
   readonly leader_changes: number;
   readonly terms: number;
-  /** The longest time in which no client got an acknowledgement. */
+  /** The longest time without an acknowledged commit. */
   readonly longest_wait_ms: number;
 }
 
@@ -70,7 +70,7 @@ async function measure(bench: Bench): Promise<Result> {
   };
 }
 
-/** In a cluster of its own. */
+/** Measures one failure detection timeout in a new cluster. */
 async function measureDetect(outer: Bench, asked: Asked, detectMs: number): Promise<readonly Row[]> {
   const bench = { ...outer, home: await makeHome(undefined) };
   const disks = asked.kinds.some((kind) => kind.startsWith("storage")) ? await makeDisks(bench) : null;
@@ -98,10 +98,10 @@ async function measureDetect(outer: Bench, asked: Asked, detectMs: number): Prom
   } finally {
     await writer?.abort();
     await ledger.close();
-    // The processes have to end before the disks go, and the disks before the directory.
+    // Stop the processes before unmounting the disks, and unmount before removing the directory.
     if (disks !== null) await endDemo(bench.home);
     await disks?.unmount();
-    for (const left of await endDemo(bench.home)) bench.say(`left behind: ${left}`);
+    for (const left of await endDemo(bench.home)) bench.say(`could not clean up: ${left}`);
   }
 }
 
@@ -137,7 +137,8 @@ async function measureOne(scene: Scene, disturbance: Disturbance, minutes: numbe
 }
 
 async function makeDisks({ home }: Bench): Promise<StallingDisks> {
-  if (process.geteuid?.() !== 0) throw new UsageError("storage that stops takes root; leave it out of --disturbance");
+  if (process.geteuid?.() !== 0)
+    throw new UsageError("storage stalls require root. Hint: omit them from --disturbance.");
   const files = join(home.dir, "disks");
   await mkdir(files);
   return new StallingDisks(files);
@@ -147,19 +148,20 @@ function readKinds(text: string): readonly Disturbance[] {
   return text.split(",").map((name) => {
     const kind = DISTURBANCES.find((known) => known === name);
     if (kind !== undefined) return kind;
-    throw new UsageError(`--disturbance ${text}: write ${DISTURBANCES.join(" or ")}, or several with commas`);
+    throw new UsageError(`invalid value for --disturbance: "${text}". Choose from ${DISTURBANCES.join(",")}.`);
   });
 }
 
 function readDetect(text: string): number {
   const ms = parseDuration(text);
-  if (ms === undefined) throw new UsageError(`--detect ${text}: write it like 1500ms, or several with commas`);
+  if (ms === undefined)
+    throw new UsageError(`invalid value for --detect: "${text}". Specify comma-separated durations such as 1500ms.`);
   return ms;
 }
 
 function render({ settings, rows }: Result): string {
   return [
-    "| disturbance | `detect` | minutes | changes of the leader | terms | longest wait of a commit |",
+    "| disturbance | `detect` | minutes | leader changes | terms | longest commit wait |",
     "|---|---|---|---|---|---|",
     ...rows.map(({ disturbance, detect_ms, leader_changes, terms, longest_wait_ms }) => {
       const cells = [disturbance, `${detect_ms} ms`, settings.minutes, leader_changes, terms, `${longest_wait_ms} ms`];

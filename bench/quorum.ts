@@ -10,23 +10,25 @@ import { heldUntilMs } from "../src/core/term/lease_held.js";
 import { spareFollowers, survivable } from "../src/runtime/enough.js";
 import { quantile } from "./statistics.js";
 
-/** Measures the maths of policies: what a leader asks with every look at its followers, and what `status` asks now and then. */
+/**
+ * Measures the policy computations that the leader runs on every poll of its followers, and those that `status` runs.
+ */
 
 const HELP = `Usage: npm run -s bench:quorum
 
-Prints how long the questions about a durability policy take, in microseconds of one processor: the median of many
-batches, and the slowest batch. "first" questions are asked about rules that were never seen before.
+Prints the CPU time of durability policy computations in microseconds: the median of many batches, and the
+slowest batch. Computations marked "first" use a ruleset that is not cached yet.
 
-  -o json      one JSON object
+  -o json      print one JSON object
   -h, --help
 `;
 
 const zones2 = { spread: "zone", at_least: 2 };
 const POLICIES: Readonly<Record<string, (cohort: readonly Member[]) => Policy>> = {
   majority: () => "majority",
-  "copies in 2 zones": () => zones2,
-  "a tree of 4": () => ({ all: ["majority", { any: [zones2, { at_least: 2, of: { same: "zone" } }] }] }),
-  "weights that all differ": (cohort) => ({
+  "acks in 2 zones": () => zones2,
+  "nested, 4 rules": () => ({ all: ["majority", { any: [zones2, { at_least: 2, of: { same: "zone" } }] }] }),
+  "distinct weights": (cohort) => ({
     weight: Object.fromEntries(cohort.map(({ id }, i) => [id, i + 1])),
     at_least: Math.ceil((cohort.length * (cohort.length + 1)) / 4),
   }),
@@ -47,7 +49,7 @@ function cohortOf(nodes: number): Member[] {
   });
 }
 
-/** Each question is asked for new rules where it is remembered, and for the same ones where it is asked again and again. */
+/** Cached computations get a new ruleset on each call. Those that the leader repeats reuse the same one. */
 function questions(nodes: number, policy: Policy, cohort: readonly Member[]): Readonly<Record<string, () => unknown>> {
   const fresh = (): Ruleset => ({ policy, cohort: [...cohort] });
   const ids: NodeId[] = cohort.map(({ id }) => id);
@@ -74,22 +76,22 @@ function questions(nodes: number, policy: Policy, cohort: readonly Member[]): Re
   const granted = Object.fromEntries(cohort.map((m, i) => [m.id, { incarnation: m.incarnation, untilMs: i }]));
   return {
     "quorum LSN": () => quorumLsn(rules, leader, flushed, live),
-    "setting, first": () => enforcementFor([fresh()], leader, live),
-    "setting without one, first": () => enforcementFor([fresh()], leader, live, ids.slice(2)),
-    "missing for an election": () => missingFor([fresh()], new Set(half)),
-    "losses survived": () => survivable([fresh()], ids, () => false),
-    "followers to spare": () => spareFollowers(inForce(fresh()), leader, ids),
-    "refusals that block": () => blocks(fresh(), new Set(half)),
-    "lease held": () => heldUntilMs([fresh()], { id: leader, incarnation: `${leader}-a` }, granted),
+    "sync names, first": () => enforcementFor([fresh()], leader, live),
+    "sync names, 1 down, first": () => enforcementFor([fresh()], leader, live, ids.slice(2)),
+    "missing votes": () => missingFor([fresh()], new Set(half)),
+    "tolerated failures": () => survivable([fresh()], ids, () => false),
+    "spare followers": () => spareFollowers(inForce(fresh()), leader, ids),
+    "blocking refusals": () => blocks(fresh(), new Set(half)),
+    "lease expiry": () => heldUntilMs([fresh()], { id: leader, incarnation: `${leader}-a` }, granted),
   };
 }
 
 const WARM_US = 50_000;
 const BATCHES = 31;
-/** A batch is long enough for the kernel's clock of processor time. */
+/** The duration of a batch, long enough for the resolution of the kernel's CPU clock. */
 const BATCH_US = 1000;
 
-/** In processor time: what else runs on the machine does not count. */
+/** Measures CPU time, so that other processes do not affect the result. */
 function measure(ask: () => unknown): Pick<Result, "median_us" | "max_us"> {
   const timed = (times: number) => {
     const from = process.cpuUsage();
@@ -97,7 +99,7 @@ function measure(ask: () => unknown): Pick<Result, "median_us" | "max_us"> {
     const { user, system } = process.cpuUsage(from);
     return (user + system) / times;
   };
-  // V8 compiles what runs often.
+  // Warm up, so that V8 optimizes the code.
   let times = 1;
   for (let spentUs = 0; spentUs < WARM_US; ) {
     const each = Math.max(0.1, timed(times));
@@ -125,7 +127,7 @@ for (const nodes of [3, 7, 25])
   }
 if (values.output === "json") process.stdout.write(`${JSON.stringify({ results })}\n`);
 else {
-  process.stdout.write(`${"question".padEnd(28)}${"policy".padEnd(26)}nodes    median µs   slowest µs\n`);
+  process.stdout.write(`${"computation".padEnd(28)}${"policy".padEnd(26)}nodes    median µs   slowest µs\n`);
   for (const { question, policy, nodes, median_us, max_us } of results.sort((a, b) =>
     a.question < b.question ? -1 : 1,
   ))

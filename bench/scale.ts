@@ -24,9 +24,9 @@ import { DIMENSIONS, type Size, sizeOf } from "./scale_sizes.js";
 import { quantile, rounded } from "./statistics.js";
 
 /**
- * Measures a cluster of usual size, and others that are large in one dimension each: how long writes are out when the
- * leader's postmaster dies, what the most expensive idle sidecar costs, and how long `quorate status` takes. Beside them
- * stands what a plain Postgres needs by itself with the same data.
+ * Measures a cluster of baseline size, and clusters that are large in one dimension each: the write downtime after
+ * killing the leader's postmaster, the highest idle sidecar usage, and the duration of `quorate status`. For
+ * comparison, it also measures promotion and crash recovery of standalone PostgreSQL on the same data.
  */
 
 const run = promisify(execFile);
@@ -35,7 +35,7 @@ type Result = z.output<typeof benchScaleShape>;
 type Row = Result["sizes"][number];
 
 const HEAL_MAX_MS = 300_000;
-/** Far shorter than what V8 needs to collect the garbage of the founding, but the same for all sizes. */
+/** Much shorter than V8 needs to collect the garbage from bootstrap, but equal for all sizes. */
 const SETTLE_MS = 5_000;
 const STATUS_TIMES = 5;
 const STATUS_MAX_MS = 30_000;
@@ -46,7 +46,7 @@ async function measure(bench: Bench): Promise<Result> {
   const only = flag(bench.flags, "only").split(",");
   const chosen = DIMENSIONS.filter((name) => only.includes(name));
   if (chosen.length !== only.length)
-    throw new UsageError(`--only ${only.join(",")}: write ${DIMENSIONS.join(" or ")}, or several with commas`);
+    throw new UsageError(`invalid value for --only: "${only.join(",")}". Choose from ${DIMENSIONS.join(",")}.`);
   const settings = { trials: wholeNumber(bench.flags, "trials", 1), idle_s: wholeNumber(bench.flags, "seconds", 1) };
   const sizes: Row[] = [];
   for (const name of ["usual", ...chosen] as const) {
@@ -77,7 +77,7 @@ async function measureSize(outer: Bench, size: Size, { trials, idle_s }: Asked):
     const cluster = await formCluster(bench, size);
     const first = placeOf(await leaderIn(cluster));
     await size.fill(first, signal);
-    await cluster.untilHealthy("the followers to have it all", HEAL_MAX_MS);
+    await cluster.untilHealthy("the followers to catch up", HEAL_MAX_MS);
     say(`${size.name}: filled after ${took()}`);
     const release = await size.burden(first, signal);
     const idle = await idleCost(cluster, idle_s, signal);
@@ -89,10 +89,10 @@ async function measureSize(outer: Bench, size: Size, { trials, idle_s }: Asked):
     const settings = await readSettings(model).finally(() => hangUp(model));
     const [one, other] = cluster.plan.nodes;
     await stopSidecars(cluster, signal);
-    if (one === undefined || other === undefined) throw new DemoFailed("a cluster with too few nodes");
+    if (one === undefined || other === undefined) throw new DemoFailed("the cluster has too few nodes");
     const promote_ms = rounded(await promotion(bench, other, settings), 0);
     const restart_ms = rounded(await crashRestart(bench, one, settings, size.burden), 0);
-    // The program removes some hundred thousand files ten times faster than the end of a demo does.
+    // `rm` removes several hundred thousand files ten times faster than `endDemo` does.
     await run("rm", ["-rf", ...cluster.plan.nodes.map(({ dataDir }) => join(dataDir, "pgdata", "base"))]);
     say(`${size.name}: done after ${took()}`);
     const median = (of: (trial: (typeof struck)[number]) => number) => rounded(quantile(struck.map(of), 0.5) ?? 0, 0);
@@ -110,14 +110,14 @@ async function measureSize(outer: Bench, size: Size, { trials, idle_s }: Asked):
     if (!signal.aborted) say(`${size.name}: ${String(error)}`);
     throw error;
   } finally {
-    for (const left of await endDemo(bench.home)) say(`left behind: ${left}`);
+    for (const left of await endDemo(bench.home)) say(`could not clean up: ${left}`);
   }
 }
 
 async function leaderIn(cluster: LocalCluster): Promise<NodePlan> {
   const { id } = leaderOf(await cluster.untilHealthy("a leader", HEAL_MAX_MS));
   const node = cluster.plan.nodes.find((planned) => planned.id === id);
-  if (node === undefined) throw new DemoFailed(`${id} leads, and is no node of this cluster`);
+  if (node === undefined) throw new DemoFailed(`leader ${id} is not a node of this cluster`);
   return node;
 }
 
@@ -125,7 +125,7 @@ function placeOf({ pgPort }: NodePlan): Place {
   return { host: HOST, port: pgPort };
 }
 
-/** Of the most expensive sidecar. */
+/** Returns the highest CPU and memory usage among the sidecars. */
 async function idleCost(cluster: LocalCluster, seconds: number, signal: AbortSignal) {
   await pause(SETTLE_MS, signal);
   const pids = cluster.plan.nodes.flatMap(({ id }) => cluster.pidOf(id) ?? []);
@@ -139,7 +139,7 @@ async function idleCost(cluster: LocalCluster, seconds: number, signal: AbortSig
   return { cpu_percent: rounded(Math.max(...used), 1), pss_mb: Math.max(...sizes.map(({ pss_mb }) => pss_mb)) };
 }
 
-/** Of the whole command, as a person types it. */
+/** Measures the whole command, including process startup. */
 async function statusTime(config: string, signal: AbortSignal): Promise<number> {
   const times: number[] = [];
   while (times.length < STATUS_TIMES) {
@@ -165,12 +165,14 @@ async function failovers(bench: Bench, cluster: LocalCluster, size: Size, each: 
       const failover = await failOver({ cluster, writer, fault: "postmaster", signal });
       release();
       const fromMs = performance.now();
-      await cluster.untilHealthy("the old leader to be back", HEAL_MAX_MS);
+      await cluster.untilHealthy("the old leader to rejoin", HEAL_MAX_MS);
       const rejoin_ms = rounded(performance.now() - fromMs, 0);
       trials.push({ outage_ms: failover.outage_ms, rejoin_ms });
       const { detect_ms, recruit_ms, promote_ms, establish_ms } = failover.phases;
       say(
-        `${size.name} ${trials.length}/${each}: ${failover.outage_ms} ms (noticed ${detect_ms}, recruited ${recruit_ms}, promoted ${promote_ms}, first write ${establish_ms}); the old leader was back after ${rejoin_ms} ms`,
+        `${size.name} ${trials.length}/${each}: ${failover.outage_ms} ms (detection ${detect_ms}, recruitment ` +
+          `${recruit_ms}, promotion ${promote_ms}, first write ${establish_ms}); the old leader rejoined after ` +
+          `${rejoin_ms} ms`,
       );
     }
     await writer.stop();
@@ -181,17 +183,21 @@ async function failovers(bench: Bench, cluster: LocalCluster, size: Size, each: 
   return trials;
 }
 
-/** Each stops its Postgres cleanly. */
+/** Each sidecar shuts its PostgreSQL server down cleanly. */
 async function stopSidecars(cluster: LocalCluster, signal: AbortSignal): Promise<void> {
   const sidecars = cluster.plan.nodes.flatMap(({ id }) => readEntry(cluster.pidOf(id) ?? 0) ?? []);
   for (const { id } of cluster.plan.nodes) cluster.expectDeath(id);
   for (const sidecar of sidecars) sendSignal(sidecar, "SIGINT");
   const gone = () => (sidecars.some(stillRuns) ? null : true);
-  await until(gone, { what: "the sidecars to end", deadlineMs: STOP_MAX_MS, signal });
+  await until(gone, { what: "the sidecars to exit", deadlineMs: STOP_MAX_MS, signal });
 }
 
 function describe({ size, what, outage_ms, rejoin_ms, cpu_percent, pss_mb, status_ms, plain }: Row): string {
-  return `${size} (${what}): writes out for ${outage_ms} ms, the old leader back after ${rejoin_ms} ms, an idle sidecar ${cpu_percent} % and ${pss_mb} MB, status ${status_ms} ms; plain Postgres: promoted in ${plain.promote_ms} ms, restarted after a crash in ${plain.restart_ms} ms`;
+  return (
+    `${size} (${what}): write downtime ${outage_ms} ms, rejoin ${rejoin_ms} ms, idle sidecar ${cpu_percent} % and ` +
+    `${pss_mb} MB, status ${status_ms} ms; standalone PostgreSQL: promotion ${plain.promote_ms} ms, crash recovery ` +
+    `${plain.restart_ms} ms`
+  );
 }
 
 function render({ sizes }: Result): string {

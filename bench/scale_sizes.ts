@@ -1,7 +1,7 @@
 import type pg from "pg";
 import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/local_cluster/client.js";
 
-/** What makes a cluster large, one thing at a time. */
+/** A dimension in which a cluster can be large. */
 
 export type Dimension = "files" | "connections" | "databases" | "nodes" | "wal";
 
@@ -10,9 +10,9 @@ export interface Size {
   readonly what: string;
   readonly nodes: number;
   readonly settings: Readonly<Record<string, string | number>>;
-  /** Fills the cluster once. */
+  /** Loads the data, once per cluster. */
   fill(leader: Place, signal: AbortSignal): Promise<void>;
-  /** Burdens the Postgres that is about to be killed. @returns what ends the burden. */
+  /** Puts load on the server that is about to be killed. @returns a function that removes the load. */
   burden(leader: Place, signal: AbortSignal): Promise<() => void>;
 }
 
@@ -41,10 +41,10 @@ const LARGE: Readonly<Record<Dimension, Omit<Size, "name">>> = {
   files: {
     ...USUAL,
     what: "200,000 files",
-    // Postgres copies a database far faster than it makes tables.
+    // Copying a database is much faster than creating its tables.
     fill: async (leader, signal) => {
       await ask(leader, signal, "create database many");
-      // Each table has a key, and room for long texts with a key of its own: four files.
+      // Each table has four files: the heap, its primary key, the TOAST table and the TOAST index.
       const make = `do $$ begin
         for i in 1..${TABLES} loop
           execute format('create table public.t%s (id int primary key, words text)', i);

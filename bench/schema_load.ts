@@ -7,7 +7,7 @@ const { escapeLiteral } = pg;
 interface Column {
   readonly name: string;
   readonly type: string;
-  /** Of the element, for an array, and of the base type, for a domain. */
+  /** The element type of an array, or the base type of a domain. */
   readonly base: string;
   readonly isArray: boolean;
   readonly labels: readonly string[];
@@ -128,7 +128,7 @@ export function randomWrite(table: Table): string {
   return insertInto(table);
 }
 
-/** Whether the schema has refused a generated row: bad data, a constraint, a trigger, an index limit or a deadlock. */
+/** Whether the schema rejected a generated row: invalid data, a constraint, a trigger, an index limit or a deadlock. */
 export function isRejection(error: unknown): boolean {
   return error instanceof pg.DatabaseError && /^(2[1237]|40|54|P0)/.test(error.code ?? "");
 }

@@ -7,23 +7,23 @@ import { promisify } from "node:util";
 
 const run = promisify(execFile);
 
-/** Both files are sparse. The outer one has room for the inner one and its own journal. */
+/** Both files are sparse. The outer file system must hold the inner one and its own journal. */
 const OUTER_BYTES = 12 * 2 ** 30;
 const INNER_BYTES = 10 * 2 ** 30;
 const ENDING_MS = 20_000;
 
 /**
- * Filesystems whose storage can stop for a while. Each lies in a file of another filesystem, which is frozen: so the processes on
- * it go on until they wait for the disk, as with a SAN that does not answer. It takes root, and loop devices.
+ * File systems whose storage can be stalled. Each is backed by a file on an outer file system, which is frozen.
+ * Processes keep running until they wait for I/O, as with an unresponsive SAN. Requires root and loop devices.
  */
 export class StallingDisks {
   readonly #files: string;
-  /** In the order in which they were mounted. */
+  /** In mount order. */
   readonly #mounted: string[] = [];
   readonly #below = new Map<string, string>();
   readonly #resumes: (() => Promise<unknown>)[] = [];
 
-  /** @param files an existing directory for the files. */
+  /** @param files an existing directory for the image files. */
   constructor(files: string) {
     this.#files = files;
   }
@@ -33,24 +33,24 @@ export class StallingDisks {
     const below = join(this.#files, name);
     await this.#mountFile(join(this.#files, `${name}.img`), OUTER_BYTES, below);
     await this.#mountFile(join(below, "inner.img"), INNER_BYTES, path);
-    // A data directory has to be empty.
+    // A data directory must be empty.
     await rmdir(join(path, "lost+found"));
     this.#below.set(path, below);
   }
 
-  /** A file system of its own that never stops: `syncfs` on it writes no other node's data. */
+  /** Mounts a separate file system that never stalls, so that `syncfs` on it flushes no other node's data. */
   async mountSeparate(path: string): Promise<void> {
     await this.#mountFile(join(this.#files, `${basename(path)}.img`), INNER_BYTES, path);
     const { stdout: device } = await run("findmnt", ["--noheadings", "--output", "SOURCE", path]);
-    // Without it every page would be cached twice.
+    // Without direct I/O, every page would be cached twice.
     await run("losetup", ["--direct-io=on", device.trim()]);
     await rmdir(join(path, "lost+found"));
   }
 
-  /** Resolves when the storage answers again. It does so too if this process dies meanwhile. */
+  /** Resolves when the stall is over. The storage resumes even if this process dies meanwhile. */
   async stall(paths: readonly string[], seconds: number): Promise<void> {
     const below = paths.flatMap((path) => this.#below.get(path) ?? []);
-    // A freeze writes first what the page cache holds, which would make the stop longer.
+    // A freeze first flushes the page cache, which would lengthen the stall.
     for (const path of below) await run("sync", ["-f", path]);
     const all = (option: string) => below.map((path) => `fsfreeze ${option} '${path}'`).join("; ");
     const child = spawn("sh", ["-c", `${all("-f")}; sleep ${seconds}; ${all("-u")}`], {
@@ -60,7 +60,7 @@ export class StallingDisks {
     await once(child, "exit");
   }
 
-  /** Stops the storage until `resume` is called or this process exits. Resolves when it has stopped. */
+  /** Stalls the storage until `resume` is called or this process exits. Resolves once it is stalled. */
   async hang(path: string): Promise<void> {
     const below = this.#below.get(path);
     if (below === undefined) throw new Error(`${path} is not a mount point of these disks`);
@@ -79,7 +79,7 @@ export class StallingDisks {
     for (const resume of this.#resumes.splice(0)) await resume();
   }
 
-  /** No process may use them any more, but the last ones may still be ending: after a kill, those below Postgres end last. */
+  /** Retries while a file system is busy: after a kill, the postmaster's children take a moment to exit. */
   async unmount(): Promise<void> {
     const deadlineMs = Date.now() + ENDING_MS;
     for (const path of this.#mounted.splice(0).reverse()) {

@@ -1,4 +1,4 @@
-/** The value below which this share of the values lies, by linear interpolation; null without values. */
+/** Returns the quantile by linear interpolation, or null for an empty list. */
 export function quantile(values: readonly number[], share: number): number | null {
   if (values.length === 0) return null;
   const sorted = [...values].sort((a, b) => a - b);
@@ -25,8 +25,8 @@ const STUDENT = [
 const NORMAL = 1.96;
 
 /**
- * The ratio of paired measurements, with its 95 % confidence interval. It uses Student's t over the logarithms, because
- * ratios multiply. With one pair alone both ends of the interval are the ratio itself.
+ * Returns the ratio of paired measurements with its 95 % confidence interval, using Student's t on the logarithms of
+ * the ratios. With a single pair, both ends of the interval equal the ratio.
  */
 export function pairedRatio(pairs: readonly { readonly baseline: number; readonly value: number }[]): Interval {
   const logs = pairs.map(({ baseline, value }) => Math.log(value / baseline));
@@ -41,11 +41,11 @@ export function rounded(value: number, digits: number): number {
   return Number(value.toFixed(digits));
 }
 
-/** The longest time between two of these moments that follow one another, if it overlaps this span. */
+/** Returns the longest gap between consecutive timestamps that overlaps the interval. */
 export function longestPause(moments: readonly number[], from: number, to: number): number {
   const first = moments.findLastIndex((moment) => moment <= from);
   const last = moments.findIndex((moment) => moment >= to);
   const within = moments.slice(Math.max(0, first), last < 0 ? undefined : last + 1);
-  // The moments may be too many for the arguments of Math.max.
+  // There may be too many timestamps to spread into Math.max.
   return within.reduce((longest, moment, i) => Math.max(longest, moment - (within[i - 1] ?? moment)), 0);
 }

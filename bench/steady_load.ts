@@ -1,7 +1,7 @@
 import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/local_cluster/client.js";
 import { longestPause } from "./statistics.js";
 
-/** Clients that insert rows one after the other at a leader that does not change, and remember when each was acknowledged. */
+/** Clients that insert rows continuously on a fixed leader, and record the time of each acknowledgement. */
 export class SteadyLoad {
   readonly #acks: number[] = [];
   readonly #connections: Awaited<ReturnType<typeof connect>>[];
@@ -13,17 +13,17 @@ export class SteadyLoad {
     this.#loops = connections.map((connection) => this.#insert(connection));
   }
 
-  /** Makes its own table. */
+  /** Creates the table and starts the clients. */
   static async start(place: Place, clients: number): Promise<SteadyLoad> {
     const [first, ...others] = await Promise.all(
       Array.from({ length: clients }, () => connect(place, CONNECT_PATIENTLY_MS)),
     );
-    if (first === undefined) throw new Error("a load needs a client");
+    if (first === undefined) throw new Error("at least one client is required");
     await first.query("create table if not exists public.bench_steady (at timestamptz default now())");
     return new SteadyLoad([first, ...others]);
   }
 
-  /** The longest time between two acknowledgements that follow one another, if it overlaps this span of `performance.now()`. */
+  /** The longest gap between consecutive acknowledgements that overlaps this interval of `performance.now()`. */
   longestPauseMs(fromMs: number, toMs: number): number {
     return longestPause(this.#acks, fromMs, toMs);
   }

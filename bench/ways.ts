@@ -18,23 +18,24 @@ import { HOST } from "../src/local_cluster/plan.js";
 import { chooseOsUser } from "../src/platform/os_user.js";
 import { UsageError } from "./options.js";
 
-/** How an application finds the leader. */
+/** A method by which an application connects to the leader. */
 export interface Way {
   readonly name: string;
   readonly ports: readonly number[];
   readonly end: () => Promise<void>;
 }
 
-/** PgBouncer as most people have it hears of the next leader from a script. */
+/** The poll interval of the script that reconfigures PgBouncer in a conventional setup. */
 const TOLD_EVERY_MS = 50;
-/** PgBouncer's default: it hands out a connection that was just used without trying it. */
+/** PgBouncer's default: it reuses a recently used server connection without checking it. */
 const UNCHECKED = "server_check_delay = 30\n";
 
-/** Those whose names have this part: the others would take processor time from them. */
+/** Starts only the methods whose names contain `part`, because the others would compete for CPU time. */
 export async function startWays(cluster: LocalCluster, folder: string, part: string): Promise<readonly Way[]> {
   const wanted = Object.entries(WAYS).filter(([name]) => name.includes(part));
-  if (wanted.length === 0) throw new UsageError(`--only ${part}: there are ${Object.keys(WAYS).join(", ")}`);
-  // Before anything runs that would have to be ended.
+  if (wanted.length === 0)
+    throw new UsageError(`--only ${part} matches no connection method; available: ${Object.keys(WAYS).join(", ")}`);
+  // Check first, so that a failure leaves no process running.
   for (const { program } of wanted.map(([, way]) => way)) if (program !== null) required(program);
   const ways: Way[] = [];
   for (const [name, { start }] of wanted) ways.push({ name, ...(await start(cluster, folder)) });
@@ -54,7 +55,7 @@ const WAYS: Readonly<
 > = {
   "PgBouncer with quorate pooler": { program: "pgbouncer", start: heldBouncer("held", "") },
   "the same without server_check_delay = 0": { program: "pgbouncer", start: heldBouncer("unchecked", UNCHECKED) },
-  "PgBouncer that hears of the next leader": { program: "pgbouncer", start: toldBouncer },
+  "PgBouncer reconfigured by a script": { program: "pgbouncer", start: toldBouncer },
   "HAProxy with health checks": { program: "haproxy", start: haproxy },
   "a list of hosts in the client": {
     program: null,
@@ -69,7 +70,7 @@ async function bouncerPlace(folder: string, name: string): Promise<BouncerPlace>
 
 function required(program: string): string {
   const found = programNamed(program);
-  if (found === null) throw new UsageError(`${program} is not installed; next: apt-get install ${program}`);
+  if (found === null) throw new UsageError(`${program} is not installed. Hint: run apt-get install ${program}.`);
   return found;
 }
 
@@ -81,7 +82,7 @@ function heldBouncer(name: string, settings: string) {
   };
 }
 
-/** The same PgBouncer without the agent: a script writes the next leader into its file, and lets it read that. */
+/** PgBouncer without `quorate pooler`: a script writes the new leader to its configuration and reloads it. */
 async function toldBouncer(cluster: LocalCluster, folder: string): Promise<Started> {
   const place = await bouncerPlace(folder, "told");
   await prepareBouncer(place, UNCHECKED);
@@ -115,7 +116,7 @@ async function toldBouncer(cluster: LocalCluster, folder: string): Promise<Start
   };
 }
 
-/** As docs/connecting/haproxy.md has it. */
+/** The configuration from docs/connecting/haproxy.md. */
 async function haproxy({ plan }: LocalCluster, folder: string): Promise<Started> {
   const [port = 0] = await freePorts(1);
   const file = join(folder, "haproxy.cfg");

@@ -8,8 +8,8 @@ import { wholeNumber } from "./options.js";
 import { quantile, rounded } from "./statistics.js";
 
 /**
- * Measures how long a commit takes that waits for the follower alone, and for the witness alone, in turns: the other one is frozen
- * meanwhile.
+ * Measures commit latency when only the follower acknowledges, and when only the witness does. The two alternate, and
+ * the other node is frozen meanwhile.
  */
 const MEASURE_MS = 1_500;
 const HEAL_MAX_MS = 90_000;
@@ -28,7 +28,7 @@ async function measure(bench: Bench) {
   const { nodes } = cluster.plan;
   const follower = nodes.find(({ id, witness }) => witness !== true && id !== leader.id);
   const witness = readEntry(cluster.pidOf(nodes.at(-1)?.id ?? "") ?? 0);
-  if (follower === undefined || witness === null) throw new Error("a node of the cluster is gone");
+  if (follower === undefined || witness === null) throw new Error("the follower or the witness is not running");
   const turns: Turn[] = [];
   for (let turn = 0; turn < wholeNumber(bench.flags, "turns", 1); turn++)
     for (const waitsFor of ["follower", "witness"] as const) {
@@ -38,8 +38,8 @@ async function measure(bench: Bench) {
         for (const entry of frozen) sendSignal(entry, "SIGCONT");
       });
       turns.push({ waits_for: waitsFor, commit_ms: rounded((1000 * clients) / perSecond, 2) });
-      bench.say(`a commit that waits for the ${waitsFor}: ${turns.at(-1)?.commit_ms} ms`);
-      await cluster.untilHealthy("the frozen node", HEAL_MAX_MS);
+      bench.say(`commit latency with the ${waitsFor}: ${turns.at(-1)?.commit_ms} ms`);
+      await cluster.untilHealthy("the frozen node to recover", HEAL_MAX_MS);
     }
   const median = (of: Turn["waits_for"]) =>
     quantile(
@@ -59,7 +59,8 @@ async function measure(bench: Bench) {
 
 await runBench({ clients: "1", turns: "5" }, measure, ({ summary, turns }) =>
   [
-    `median of ${turns.length / 2} turns: a commit that waits for the follower takes ${summary.follower_ms} ms, for the witness ${summary.witness_ms} ms`,
+    `median commit latency of ${turns.length / 2} rounds: ${summary.follower_ms} ms with the follower, ` +
+      `${summary.witness_ms} ms with the witness`,
     `ratio ${summary.ratio}`,
   ].join("\n"),
 );

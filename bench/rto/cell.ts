@@ -113,7 +113,7 @@ class Cell {
     await Promise.all([...this.#writers, ...this.#bulkLoads].map((client) => client.stop()));
   }
 
-  /** Writes the WAL of a column. Resolves with the startup process that it has stopped, if any. */
+  /** Writes the WAL that a column requires. Returns the startup process that it stopped, if any. */
   async #prepare(column: Column, primary: pg.Client, standbys: readonly pg.Client[]): Promise<ProcEntry | null> {
     // Completes any checkpoint that the bootstrap has left running.
     await primary.query("checkpoint");
@@ -150,7 +150,7 @@ class Cell {
     if (column === "heavy")
       this.#bulkLoads.push(startBulkLoad(nodes, this.options.megabytesPerSecond, ROW_BYTES.heavy));
     const first = await this.#commit("before the fault", FIRST_COMMIT_MS, () => true);
-    // The random part keeps the fault from always meeting the same phase of the sidecars' timers.
+    // Jitter, so that the fault does not always hit the same phase of the sidecars' timers.
     await pause(WRITE_BEFORE_MS * (1 + Math.random() / 2), this.bench.signal);
     return first;
   }

@@ -85,7 +85,7 @@ async function crashInsideRecord(target: Target): Promise<Verify> {
   const wait = { deadlineMs: LARGE_RECORD_MS, everyMs: 5, signal };
   let writerError = "no error";
   let inserted = await lsnOf(primary, "pg_current_wal_insert_lsn()");
-  // The crash leaves this statement unanswered.
+  // This statement never returns, because of the crash.
   writer
     .query(`select pg_logical_emit_message(false, 'rto', repeat(repeat('x', 1024), ${LARGE_RECORD / 1024}))`)
     .catch((error) => {

@@ -33,8 +33,8 @@ export async function sampleReplay(standby: pg.Client, signal: AbortSignal): Pro
 }
 
 /**
- * The complete records that a standby had received and not replayed at its first sample, and for how long it was seen to
- * replay them. The time is a lower bound, so it never excuses a downtime that has another cause.
+ * Returns the size of the complete records that a standby had received but not replayed at its first sample, and the
+ * observed time to replay them. The time is a lower bound, so it never hides downtime that has another cause.
  */
 export function backlogOf(samples: readonly Sample[], switchPoint: number): { bytes: number; ms: number } {
   const [first] = samples;
@@ -44,7 +44,10 @@ export function backlogOf(samples: readonly Sample[], switchPoint: number): { by
   return { bytes: Math.max(0, end - first.replayed), ms: last.atMs - first.atMs };
 }
 
-/** How long after its first sample a standby had replayed the whole old timeline; infinite if it was not seen to. */
+/**
+ * The time from the first sample until the standby had replayed the whole old timeline. Infinite if no sample shows
+ * that.
+ */
 export function readyAfterMs(samples: readonly Sample[], switchPoint: number): number {
   const ready = samples.find(({ replayed }) => replayed >= switchPoint);
   return ready === undefined ? Number.POSITIVE_INFINITY : ready.atMs - (samples[0]?.atMs ?? 0);

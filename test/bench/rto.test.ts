@@ -34,7 +34,7 @@ test.each<[string, Cell, string[]]>([
   expect(missedTargets([cell("idle", [2000]), other]).map(({ code }) => code)).toEqual(codes);
 });
 
-test("the matrix has the median, the worst round, the backlog and failed cells", { tags: ["wording"] }, () => {
+test("the matrix shows the median, the worst round, the backlog and failed cells", { tags: ["wording"] }, () => {
   const cells = [
     cell("idle", [2000, 2600, 2100]),
     { ...cell("heavy", []), errors: ["timeout"] },

@@ -3,19 +3,19 @@ import { milliseconds, readFlags, wholeNumber, wholeNumbers } from "../../bench/
 import { pairedRatio, quantile } from "../../bench/statistics.js";
 
 describe("statistics", () => {
-  test("quantiles lie between the values", () => {
+  test("interpolates quantiles", () => {
     expect(quantile([], 0.5)).toBeNull();
     expect(quantile([7], 0.9)).toBe(7);
     expect(quantile([4, 1, 3, 2], 0.5)).toBe(2.5);
     expect(quantile([10, 20, 30], 1)).toBe(30);
   });
 
-  test("equal pairs have the ratio 1 and no width", () => {
+  test("equal pairs have ratio 1 and an interval of zero width", () => {
     const pairs = [100, 200, 50].map((tps) => ({ baseline: tps, value: tps }));
     expect(pairedRatio(pairs)).toEqual({ ratio: 1, ci95: [1, 1] });
   });
 
-  test("noise widens the interval around the ratio; the machine getting slower does not", () => {
+  test("noise widens the confidence interval, but a machine that slows down does not", () => {
     const noisy = pairedRatio([0.9, 1.1, 0.95, 1.05].map((ratio) => ({ baseline: 100, value: 100 * ratio })));
     expect(noisy.ci95[0]).toBeLessThan(noisy.ratio);
     expect(noisy.ci95[1]).toBeGreaterThan(noisy.ratio);
@@ -28,7 +28,7 @@ describe("statistics", () => {
 describe("flags", () => {
   const defaults = { trials: "20", clients: "1,8" };
 
-  test("defaults, values and the output", () => {
+  test("parses values and the output format, and applies defaults", () => {
     expect(readFlags(["--trials", "3", "-o", "json"], defaults)).toEqual({
       trials: "3",
       clients: "1,8",
@@ -38,7 +38,7 @@ describe("flags", () => {
     expect(milliseconds({ delay: "1ms" }, "delay")).toBe(1);
   });
 
-  test("what is wrong is refused with what is known", () => {
+  test("rejects invalid options and lists the valid ones", () => {
     expect(() => readFlags(["--trial", "3"], defaults)).toThrow(/--trials 20/);
     expect(() => readFlags(["-o", "xml"], defaults)).toThrow(/-o xml/);
     expect(() => wholeNumber({ trials: "0" }, "trials", 1)).toThrow(/--trials 0/);

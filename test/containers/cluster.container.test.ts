@@ -7,21 +7,21 @@ import { whyNoDocker } from "./docker.js";
 import { buildImages, RELEASED_IMAGE, TODAY } from "./images.js";
 import { ContainerLoad } from "./load.js";
 
-/* One cluster goes through all of this under load: its start takes longer than most of the tests. */
+/** All tests share one cluster under load, because starting it takes longer than most of them. */
 
 const NO_DOCKER = await whyNoDocker();
-/** The upgrade needs a second image, from which the cluster starts. */
+/** The upgrade test needs a second image, from which the cluster starts. */
 const wanted = byDepth(false, true);
 const released = wanted && (await hasReleased());
 const NO_UPGRADE = wanted
-  ? `the git history lacks commit ${FIRST_RELEASED} (git fetch --unshallow)`
+  ? `commit ${FIRST_RELEASED} is missing from the git history (git fetch --unshallow)`
   : "runs with QUORATE_TEST_DEPTH=full";
 
 const startedAt = performance.now();
 const say = (what: string) =>
   process.stdout.write(`${((performance.now() - startedAt) / 1000).toFixed(0).padStart(4)} s  ${what}\n`);
 
-/** As `pg_controldata` prints them. */
+/** The states as `pg_controldata` prints them. */
 const CLEAN_STATES = ["shut down", "shut down in recovery"];
 
 let cluster: ContainerCluster;
@@ -30,12 +30,12 @@ let load: ContainerLoad;
 beforeAll(async () => {
   if (NO_DOCKER !== null) return;
   await buildImages({ released });
-  say("the image is built");
+  say("built the image");
   cluster = await ContainerCluster.create();
   await cluster.up(released ? RELEASED_IMAGE : TODAY);
   const { leader } = await cluster.healthy();
   load = await ContainerLoad.start(cluster, leader, await cluster.password());
-  say("three containers are a cluster, and take writes");
+  say("the three containers formed a cluster and accept writes");
 });
 
 afterAll(async () => {
@@ -43,7 +43,9 @@ afterAll(async () => {
   await cluster?.remove();
 });
 
-/** The cluster is healthy, takes writes, and each node has every acknowledged row exactly once. */
+/**
+ * Checks that the cluster is healthy and accepts writes, and that each node has every acknowledged row exactly once.
+ */
 async function expectAllIsWell(): Promise<void> {
   const { leader } = await cluster.healthy();
   await load.goesOn();
@@ -54,12 +56,12 @@ async function expectAllIsWell(): Promise<void> {
 
 let failed: string | null = null;
 
-/** A test that fails shows what the nodes had to say. Those after it would find a cluster that is not healthy. */
+/** A failing test prints the nodes' logs. Later tests are skipped, because the cluster may be unhealthy. */
 function story(name: string, act: () => Promise<void>, skipped: string | null = null): void {
   test(name, { tags: ["gate"] }, async ({ skip }) => {
     skip(NO_DOCKER !== null, NO_DOCKER ?? "");
     skip(skipped !== null, skipped ?? "");
-    skip(failed !== null, `the cluster is left as it was after "${failed}"`);
+    skip(failed !== null, `an earlier test failed: "${failed}"`);
     onTestFailed(async () => {
       failed = name;
       process.stderr.write(`${await cluster.logs()}\n`);
@@ -69,15 +71,15 @@ function story(name: string, act: () => Promise<void>, skipped: string | null = 
   });
 }
 
-/** Waits until a node other than `old` leads, and takes writes. */
+/** Waits until a node other than `old` is the leader and accepts writes. */
 async function successorOf(old: string): Promise<string> {
-  const { leader } = await cluster.until(`another leader than ${old}`, (status) => status.leader !== old);
+  const { leader } = await cluster.until(`a leader other than ${old}`, (status) => status.leader !== old);
   await load.goesOn();
   return leader;
 }
 
 story(
-  "the released version is replaced by this one, node by node",
+  "a rolling upgrade from the released version succeeds",
   async () => {
     const { leader } = await cluster.healthy();
     const followers = cluster.nodes.map(({ id }) => id).filter((id) => id !== leader);
@@ -89,9 +91,9 @@ story(
   released ? null : NO_UPGRADE,
 );
 
-story("`docker stop` of the leader hands over, and its Postgres ends cleanly", async () => {
+story("`docker stop` of the leader switches over and shuts PostgreSQL down cleanly", async () => {
   const { leader } = await cluster.healthy();
-  expect(await cluster.stop(leader), "its exit code; 137 if Docker had to kill it").toBe(0);
+  expect(await cluster.stop(leader), "exit code (137 if Docker had to kill the container)").toBe(0);
   const [, state] = /^Database cluster state: +(.*?)\s*$/m.exec(await cluster.controlData(leader)) ?? [];
   expect(CLEAN_STATES).toContain(state);
   const successor = await successorOf(leader);
@@ -99,21 +101,21 @@ story("`docker stop` of the leader hands over, and its Postgres ends cleanly", a
   await cluster.start(leader);
 });
 
-story("`docker kill` of the leader: another node takes over", async () => {
+story("`docker kill` of the leader causes a failover", async () => {
   const { leader } = await cluster.healthy();
   await cluster.kill(leader);
   await successorOf(leader);
   await cluster.start(leader);
 });
 
-story("the leader loses its network, and gets it back", async () => {
+story("the leader is disconnected from the network, and rejoins after a failover", async () => {
   const { leader } = await cluster.healthy();
   await cluster.unplug(leader);
   await successorOf(leader);
   await cluster.plugIn(leader);
 });
 
-story("all containers are restarted at once", async () => {
+story("the cluster recovers when all containers restart at once", async () => {
   const ids = cluster.nodes.map(({ id }) => id);
   await Promise.all(ids.map((id) => cluster.stop(id)));
   await Promise.all(ids.map((id) => cluster.start(id)));

@@ -19,14 +19,14 @@ type Container = ReturnType<ContainerRuntimeClient["container"]["getById"]>;
 const run = promisify(execFile);
 const FILES = ["docker-compose.yml", "test/containers/compose.yml"];
 const IDS = ["n1", "n2", "n3"];
-/** On a machine that does much else at the same time. */
+/** Long enough for a heavily loaded machine. */
 const HEALTHY_MS = 300_000;
 const EVERY_MS = 500;
-/** A busy machine silences a sidecar for longer than the default. That would be a failover that no test has asked for. */
+/** A busy machine can stall a sidecar for longer than the default timeout, which would cause a spurious failover. */
 const PATIENCE = "timings: { detect: 4s }\n";
 const LOG_LINES = "40";
 
-/** The three nodes of docker-compose.yml, each with a port of this machine. */
+/** The three nodes of docker-compose.yml, each with a published port. */
 export class ContainerCluster {
   readonly #project = `quorate-test-${randomUUID().slice(0, 8)}`;
   readonly #images = new Map<string, string>();
@@ -51,7 +51,7 @@ export class ContainerCluster {
     return join(this.#folder, "quorate.yaml");
   }
 
-  /** As `docker compose up`. A node that runs another image gets a new container, and keeps its volumes. */
+  /** Runs `docker compose up`. A node whose image changes gets a new container and keeps its volumes. */
   async up(image: string, ids: readonly string[] = IDS): Promise<void> {
     for (const id of ids) this.#images.set(id, image);
     const perNode = this.nodes.flatMap(({ id, pgPort }) => [
@@ -62,12 +62,15 @@ export class ContainerCluster {
       .withProjectName(this.#project)
       .withEnvironment({ IMAGE: TODAY, CONFIG: this.#config, ...Object.fromEntries(perNode) })
       .withClientOptions((await hasPlugin()) ? {} : { executable: { standalone: true } })
-      // Health is what `quorate status` says. The library would look for ports on this machine's address among containers.
+      // `quorate status` decides health. The default strategy would probe ports at the wrong address when run in a
+      // container.
       .withDefaultWaitStrategy(Wait.forSuccessfulCommand("true"))
       .up([...ids]);
   }
 
-  /** As `docker stop`, with the time that docker-compose.yml gives. @returns the exit code: 137 if that was not enough. */
+  /**
+   * Runs `docker stop` with the grace period of docker-compose.yml. @returns the exit code, 137 if the period expired.
+   */
   async stop(id: string): Promise<number> {
     const container = await this.#container(id);
     await container.stop();
@@ -89,30 +92,30 @@ export class ContainerCluster {
 
   async plugIn(id: string): Promise<void> {
     const { id: Container } = await this.#container(id);
-    // The others look for the node by the name that Compose gave it.
+    // The other nodes resolve this node by its Compose service name.
     await this.#network().connect({ Container, EndpointConfig: { Aliases: [id] } });
   }
 
-  /** Runs a command in the container of a node. @throws with its output, unless its exit code is 0. */
+  /** Runs a command in a node's container. @throws with its output if the exit code is not 0. */
   async command(id: string, command: readonly string[]): Promise<string> {
     const { exitCode, stdout, output } = await this.client.container.exec(await this.#container(id), [...command]);
-    if (exitCode !== 0) throw new Error(`${command.join(" ")} on ${id} ended with ${exitCode}: ${output}`);
+    if (exitCode !== 0) throw new Error(`${command.join(" ")} on ${id} exited with code ${exitCode}: ${output}`);
     return stdout;
   }
 
-  /** The superuser's password. The released version has no command for it. */
+  /** Reads the superuser's password from its file, because the released version has no command for it. */
   async password(): Promise<string> {
     const read = `require("/var/lib/quorate/compose/n1/state/credentials.json").superuserPassword`;
     return (await this.command("n1", ["node", "-p", read])).trim();
   }
 
-  /** Why the latest leader leads. */
+  /** The recorded cause of the latest term. */
   async causeOfTerm(id: string): Promise<string> {
     const history = historyShape.parse(JSON.parse(await this.command(id, ["quorate", "history", "-o", "json"])));
     return history.terms.at(-1)?.cause ?? "";
   }
 
-  /** What `pg_controldata` says of the data of a node whose container does not run. */
+  /** Runs `pg_controldata` on the data of a node whose container is stopped. */
   async controlData(id: string): Promise<string> {
     const { dockerode } = this.client.container;
     const programs = "/usr/lib/postgresql/*/bin/pg_controldata";
@@ -131,12 +134,14 @@ export class ContainerCluster {
     }
   }
 
-  /** Waits until one node leads, all serve, nothing is blocked, and `also` is true. */
+  /** Waits until there is a leader, all nodes are running, nothing is blocked, and `also` is true. */
   async healthy(also: (status: Status) => boolean = () => true): Promise<{ readonly leader: string }> {
     return this.until("a healthy cluster", (status) => status.nodes.every(serves) && also(status));
   }
 
-  /** Waits for an established leader and a status that fits, as any node sees it: one without a network sees no other. */
+  /**
+   * Waits until any node reports an established leader and a matching status. A disconnected node sees no other node.
+   */
   async until(what: string, holds: (status: Status) => boolean): Promise<{ readonly leader: string }> {
     const deadline = performance.now() + HEALTHY_MS;
     for (;;) {
@@ -147,12 +152,12 @@ export class ContainerCluster {
         seen.push(status);
       }
       if (performance.now() > deadline)
-        throw new Error(`waited ${HEALTHY_MS / 1000} s in vain for ${what}: ${JSON.stringify(seen, null, 1)}`);
+        throw new Error(`timed out after ${HEALTHY_MS / 1000} s waiting for ${what}: ${JSON.stringify(seen, null, 1)}`);
       await delay(EVERY_MS);
     }
   }
 
-  /** What each node that runs says, if it can say anything yet. */
+  /** Yields the status from each running node that can report one. */
   async *#statuses(): AsyncGenerator<Status> {
     for (const { Id } of await this.#containers("running")) {
       const container = this.client.container.getById(Id);
@@ -161,7 +166,7 @@ export class ContainerCluster {
     }
   }
 
-  /** The last lines of every container, for a failure. */
+  /** The last log lines of every container, for a failure report. */
   async logs(): Promise<string> {
     const read = async ({ Id, Names, Status }: { Id: string; Names: string[]; Status: string }) => {
       const { stdout, stderr } = await run("docker", ["logs", "--tail", LOG_LINES, Id]);
@@ -170,7 +175,7 @@ export class ContainerCluster {
     return (await Promise.all((await this.#containers()).map(read))).join("\n");
   }
 
-  /** Removes containers, volumes and the network, also of a start that failed halfway. */
+  /** Removes the containers, volumes and network, even after a partial start. */
   async remove(): Promise<void> {
     const { dockerode } = this.client.container;
     const filters = { label: [`com.docker.compose.project=${this.#project}`] };
@@ -187,7 +192,7 @@ export class ContainerCluster {
     return this.client.container.getById(found.Id);
   }
 
-  /** Those of the nodes. */
+  /** The containers of the nodes only. */
   async #containers(...status: readonly string[]) {
     const filters = { label: [`com.docker.compose.project=${this.#project}`], status: [...status] };
     const found = await this.client.container.dockerode.listContainers({ all: true, filters });
@@ -202,7 +207,7 @@ export class ContainerCluster {
 const serves = ({ role, reachable, postgres }: Status["nodes"][number]): boolean =>
   reachable && postgres === "running" && (role === "leader" || role === "follower");
 
-/** Compose is a plugin of docker, or a program of its own. */
+/** Compose is either a Docker plugin or a standalone binary. */
 async function hasPlugin(): Promise<boolean> {
   return run("docker", ["compose", "version"]).then(
     () => true,

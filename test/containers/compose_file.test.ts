@@ -9,7 +9,7 @@ interface Service {
   readonly depends_on?: Readonly<Record<string, { readonly condition: string }>> | readonly string[];
 }
 
-test("docker-compose.yml builds the image of the nodes once, before they start, and asks no registry for it", () => {
+test("docker-compose.yml builds the node image once before the nodes start, and never pulls it", () => {
   const { services } = parse(readFileSync("docker-compose.yml", "utf8"), { merge: true }) as {
     services: Record<string, Service>;
   };
@@ -24,7 +24,7 @@ test("docker-compose.yml builds the image of the nodes once, before they start, 
     });
 });
 
-test("docker stop lets the leader hand over, whatever inits stand above its sidecar", () => {
+test("the image passes --stop-postgres, so that docker stop switches over under any init process", () => {
   const image = readFileSync("deploy/docker/Dockerfile", "utf8");
   const commands = [...image.matchAll(/^CMD (.*)$/gm)].map(([, words = ""]) => JSON.parse(words));
   expect(commands).toEqual([["run", "--stop-postgres"]]);

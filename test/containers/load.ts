@@ -10,7 +10,7 @@ import { Writer } from "../../src/local_cluster/writer.js";
 import type { ContainerCluster } from "./cluster.js";
 
 const CLIENTS = 3;
-/** The clients leave the processors to the containers. */
+/** The clients pause between writes, to leave CPU time to the containers. */
 const PAUSE_MS = 5;
 const WRITES_MS = 60_000;
 
@@ -39,7 +39,7 @@ export class ContainerLoad {
     return load;
   }
 
-  /** Waits until a write is acknowledged that began after this call, on a new connection or an old one. */
+  /** Waits until a write that started after this call is acknowledged, on any connection. */
   async goesOn(): Promise<void> {
     const since = wallMs();
     const acked = this.#ledger.get("acked").length;
@@ -49,7 +49,7 @@ export class ContainerLoad {
     }
   }
 
-  /** Compares every node with all answers so far, while the clients go on. */
+  /** Compares the rows of every node with the outcomes so far, while the clients keep writing. */
   async verdict(leader: string): Promise<Verdict & { readonly acked: number }> {
     const said = (outcome: Outcome) => [...this.#ledger.get(outcome)];
     const until = { acked: said("acked"), refused: said("refused"), unknown: said("unknown") };

@@ -15,10 +15,10 @@ const HEALTHY_MS = 120_000;
 const CONNECT_MS = 5_000;
 const CLIENTS_START_MS = 2_000;
 export const PORT = 5432;
-/** The role and its password, the database, and the host of the application. */
+/** The application's role, password and database. */
 const SHOP = "shop";
 
-/** Three hosts, installed by the commands of docs/installation/install.md, and the machine of the operator who types them. */
+/** Three hosts installed with the commands in docs/installation/install.md, and the operator's machine. */
 export class HostCluster {
   readonly nodes = new Map<string, Host>();
   private app: Host | null = null;
@@ -42,7 +42,7 @@ export class HostCluster {
     return cluster;
   }
 
-  /** Copies what the page copies with scp, and runs its lines for a host. */
+  /** Copies the files that the page copies with scp, and runs the page's commands for a host. */
   async add(id: string): Promise<void> {
     const host = await this.engine.boot(id, this.addressOf(id));
     this.nodes.set(id, host);
@@ -53,7 +53,9 @@ export class HostCluster {
     await host.run(script(commands(PAGE, "3. Set up each host")).replaceAll(/\bn1\b/g, id));
   }
 
-  /** Installs PgBouncer and its agent on a host of an application, by the commands of docs/security/roles.md. */
+  /**
+   * Installs PgBouncer and `quorate pooler` on an application host with the commands in docs/connecting/pgbouncer.md.
+   */
   async addApplication(leader: string): Promise<void> {
     const [certificate = "", install = "", secret = "", start = ""] = blocks(CLIENTS_PAGE, "Setup", "sh");
     const app = await this.engine.boot("app", `${this.engine.prefix}.8`);
@@ -76,11 +78,11 @@ export class HostCluster {
   }
 
   get application(): Host {
-    if (this.app === null) throw new Error("this test has no application");
+    if (this.app === null) throw new Error("the application host is not installed");
     return this.app;
   }
 
-  /** Clients of PgBouncer write while `act` runs. @throws if one of them sees an error. */
+  /** Writes through PgBouncer while `act` runs. @throws if a client sees an error. */
   async unnoticed(act: () => Promise<unknown>): Promise<void> {
     const insert = "insert into orders select 1";
     const address = `postgresql://${SHOP}:${SHOP}@127.0.0.1:6432/${SHOP}`;
@@ -90,14 +92,14 @@ export class HostCluster {
     await delay(CLIENTS_START_MS);
     await act();
     const { code, out } = await clients;
-    if (code !== 0) throw new Error(`a client of PgBouncer saw an error: ${out}`);
+    if (code !== 0) throw new Error(`a PgBouncer client saw an error: ${out}`);
   }
 
   async copyConfiguration(id: string): Promise<void> {
     await this.host(id).copyFrom(this.admin, "/root", "quorate.yaml", "/etc/quorate");
   }
 
-  /** Adds a host that the configuration file does not name yet. */
+  /** Adds a host that is not yet in the configuration file. */
   async join(id: string): Promise<void> {
     await this.admin.run(`sed -i 's/^policy:/  ${id}: { host: ${this.addressOf(id)} }\\n&/' /root/quorate.yaml`);
     await this.admin.run(`quorate tls init -c /root/quorate.yaml --node ${id}`);
@@ -107,7 +109,7 @@ export class HostCluster {
 
   host(id: string): Host {
     const host = this.nodes.get(id);
-    if (host === undefined) throw new Error(`${id} is no host of this test`);
+    if (host === undefined) throw new Error(`${id} is not a host of this test`);
     return host;
   }
 
@@ -115,23 +117,26 @@ export class HostCluster {
     return `${this.engine.prefix}.${Number(id.slice(1))}`;
   }
 
-  /** Runs a `quorate` command on the operator's machine. @throws unless its exit code is 0. */
+  /** Runs a `quorate` command on the operator's machine. @throws if the exit code is not 0. */
   async command(line: string): Promise<string> {
     const { code, out } = await this.admin.ask(`quorate ${line} -c /root/quorate.yaml`);
-    if (code !== 0) throw new Error(`quorate ${line} ended with ${code}: ${out}`);
+    if (code !== 0) throw new Error(`quorate ${line} exited with code ${code}: ${out}`);
     return out;
   }
 
   async status(): Promise<Status> {
     const held = "/tmp/status.stderr";
     const text = await this.admin.run(`quorate status -o json -c /root/quorate.yaml 2>${held} || true`);
-    // A host that is off or frozen does not answer a connection attempt. That must not keep the command from ending.
-    const complaint = await this.admin.run(`grep "did not end by itself" ${held} || true`);
+    // A host that is off or frozen does not respond to a connection attempt. The command must still exit.
+    const complaint = await this.admin.run(`grep "did not exit within" ${held} || true`);
     if (complaint !== "") throw new Error(`status: ${complaint}`);
     return JSON.parse(text) as Status;
   }
 
-  /** Waits until all hosts serve and nothing is blocked, and `also` is true. Files may name a removed node for longer. */
+  /**
+   * Waits until all hosts are running, nothing is blocked, and `also` is true. Ignores removed nodes that are still
+   * configured.
+   */
   async healthy(what = "a healthy cluster", also: (status: Status) => boolean = () => true): Promise<Status> {
     return this.until(what, (status) => {
       const hosts = status.nodes.filter(({ id }) => this.nodes.has(id));
@@ -146,13 +151,13 @@ export class HostCluster {
       if (holds(status)) return status;
       if (performance.now() > deadline) {
         const said = await this.admin.ask(`quorate status -c /root/quorate.yaml`);
-        throw new Error(`waited ${HEALTHY_MS / 1000} s in vain for ${what}:\n${said.out}`);
+        throw new Error(`timed out after ${HEALTHY_MS / 1000} s waiting for ${what}:\n${said.out}`);
       }
       await delay(200);
     }
   }
 
-  /** The superuser's password, read as docs/security/roles.md says. */
+  /** Reads the superuser's password as described in docs/security/roles.md. */
   async password(id: string): Promise<string> {
     const text = await this.host(id).run(
       `node -p 'require("/var/lib/quorate/shop/${id}/state/credentials.json").superuserPassword'`,
@@ -160,7 +165,7 @@ export class HostCluster {
     return text.trim();
   }
 
-  /** All rows of one node; null while it takes no connection. */
+  /** Returns all rows of a node, or null if it does not accept connections. */
   async rowsOf(id: string): Promise<readonly number[] | null> {
     const client = await connect({ host: this.addressOf(id), port: PORT }, CONNECT_MS).catch(() => null);
     if (client === null) return null;
@@ -172,7 +177,7 @@ export class HostCluster {
     }
   }
 
-  /** The last lines of every sidecar's journal, for a failure. */
+  /** The last lines of every sidecar's journal, for a failure report. */
   async journals(): Promise<string> {
     const read = async (host: Host) =>
       `--- ${host.id}\n${await host.run("journalctl -u quorate -u quorate-pooler -o cat --no-pager -n 40").catch(String)}`;
@@ -181,14 +186,14 @@ export class HostCluster {
   }
 }
 
-/** As an operator types it: at home, and no further than the first line that fails. */
+/** Runs the lines as an operator would: in the home directory, stopping at the first failure. */
 const script = (lines: readonly string[]): string => ["set -e", "cd /root", ...lines].join("\n");
 
-/** Each section of `more` goes below its heading, as the page says. */
+/** Inserts each section of `more` below its heading, as the page instructs. */
 const belowHeadings = (file: string, more: string): string =>
   more.split(/^(?=\[)/m).reduce((text, section) => {
     const [heading = ""] = section.split("\n", 1);
-    if (!text.includes(`${heading}\n`)) throw new Error(`${BOUNCER_FILE} has no ${heading}`);
+    if (!text.includes(`${heading}\n`)) throw new Error(`${BOUNCER_FILE} has no section ${heading}`);
     return text.replace(`${heading}\n`, () => section);
   }, file);
 

@@ -16,28 +16,28 @@ export async function docker(...args: readonly string[]): Promise<string> {
   }
 }
 
-/** Rights for systemd as the first process of a container, and for iptables. The sidecar needs none of them. */
+/** The options and privileges that systemd as PID 1 and iptables need. The sidecar needs none of them. */
 const BOOTS = ["--cgroupns=private", "--tmpfs=/run", "--tmpfs=/run/lock", "--tmpfs=/tmp", "--env=container=docker"];
 const CAPABILITIES = ["SYS_ADMIN", "NET_ADMIN"].map((name) => `--cap-add=${name}`);
 const UNCONFINED = ["seccomp=unconfined", "apparmor=unconfined"].map((option) => `--security-opt=${option}`);
 
-/** A network with hosts on it. `remove` removes all of it. */
+/** A Docker network and its hosts. */
 export class Engine {
   readonly #hosts = new Set<string>();
 
   constructor(
     readonly name: string,
-    /** The first three numbers of its addresses. */
+    /** The first three octets of the network's addresses. */
     readonly prefix: string,
     private readonly image: string,
   ) {}
 
   async createNetwork(): Promise<void> {
-    // Its first address is that of the first host.
+    // The gateway takes .254, because the first host has .1.
     await docker("network", "create", `--subnet=${this.prefix}.0/24`, `--gateway=${this.prefix}.254`, this.name);
   }
 
-  /** Starts a host, and waits until systemd has booted it. */
+  /** Starts a host, and waits until systemd has finished booting. */
   async boot(id: string, ip: string): Promise<Host> {
     const host = new Host(this, id, ip);
     this.#hosts.add(host.container);
@@ -64,19 +64,19 @@ export class Host {
     this.container = `${engine.name}-${id}`;
   }
 
-  /** Runs a command as root; resolves to its standard output. */
+  /** Runs a command as root, and returns its standard output. */
   run(command: string): Promise<string> {
     return docker("exec", this.container, "bash", "-c", command);
   }
 
-  /** The same with the exit code, for commands whose exit code is an answer. */
+  /** Like `run`, but returns the exit code instead of throwing. */
   async ask(command: string): Promise<{ readonly code: number; readonly out: string }> {
     const said = await this.run(`(${command}) 2>&1; echo "exit $?"`);
     const [, out = "", code = "-1"] = /^([\s\S]*)exit (\d+)\n$/.exec(said) ?? [];
     return { code: Number(code), out };
   }
 
-  /** Copies from another host, through this machine. */
+  /** Copies a file or directory from another host, through this machine. */
   async copyFrom(source: Host, folder: string, name: string, to: string = folder): Promise<void> {
     const script = `docker exec ${source.container} tar -C ${folder} -cf - ${name} | docker exec -i ${this.container} tar -C ${to} -xf -`;
     await execute("bash", ["-o", "pipefail", "-c", script], { timeout: CALL_MS });
@@ -93,12 +93,12 @@ export class Host {
     await this.run(`base64 -d <<<${encoded} >${path}`);
   }
 
-  /** Ends the host without a shutdown. */
+  /** Kills the host without a shutdown. */
   async losePower(): Promise<void> {
     await docker("kill", this.container);
   }
 
-  /** Shuts the host down in order, as `reboot` does. After a minute the rest is killed. */
+  /** Shuts the host down cleanly, as `reboot` does. Kills what remains after a minute. */
   async shutDown(): Promise<void> {
     await docker("stop", "--time=60", this.container);
   }

@@ -2,7 +2,9 @@ import { test } from "vitest";
 import { whyNoDocker } from "../containers/docker.js";
 import { expectScriptPasses } from "../setup/script.js";
 
-test("systemd hosts that were installed by the manual lose no row", { timeout: 60 * 60_000 }, async ({ skip }) => {
+test("systemd hosts installed as the manual describes lose no acknowledged row", { timeout: 60 * 60_000 }, async ({
+  skip,
+}) => {
   const noDocker = await whyNoDocker();
   skip(noDocker !== null, noDocker ?? "");
   skip(process.geteuid?.() !== 0, "needs root");

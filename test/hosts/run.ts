@@ -1,10 +1,11 @@
 /**
- * `npm run -s test:hosts` installs three hosts by the commands of docs/installation/install.md: containers with systemd, each with an
- * address and a Postgres of its own. An application beside them gets its PgBouncer by those of docs/connecting/pgbouncer.md. Then it breaks
- * them in the ways of scenes.ts while clients write. The exit code is 0 only if no host has lost an acknowledged row.
+ * `npm run -s test:hosts` installs three hosts with the commands in docs/installation/install.md. Each is a systemd
+ * container with its own address and PostgreSQL server. An application host gets PgBouncer as in
+ * docs/connecting/pgbouncer.md. The test then runs the fault scenarios while clients write, and exits with 0 only if no
+ * host has lost an acknowledged row.
  *
- * It needs root, and a Docker engine on this machine with the image debian:bookworm-slim. It tests the last commit, not the
- * working tree. The installation alone takes three to five minutes on a busy machine.
+ * Requires root and a local Docker engine with the image debian:bookworm-slim. Tests the last commit, not the working
+ * tree. The installation alone takes three to five minutes on a busy machine.
  */
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from "node:fs";
@@ -33,7 +34,7 @@ const startedAt = performance.now();
 const say = (text: string): void =>
   void process.stdout.write(`${((performance.now() - startedAt) / 1000).toFixed(1).padStart(7)} s  ${text}\n`);
 
-/** Collects the files that the image takes from this machine. */
+/** Collects the files that the image needs from this machine. */
 function buildContext(folder: string): void {
   mkdirSync(join(folder, "node", "bin"), { recursive: true });
   mkdirSync(join(folder, "node", "lib", "node_modules"), { recursive: true });
@@ -70,7 +71,7 @@ async function writesGo(ledger: Ledger): Promise<void> {
   });
 }
 
-/** Compares all nodes with the ledger until they agree. At the deadline the last verdict counts. */
+/** Compares all nodes with the ledger until they agree. At the deadline, returns the last result. */
 async function verdict(cluster: HostCluster, ledger: Ledger): Promise<Verdict> {
   const deadline = performance.now() + CAUGHT_UP_MS;
   for (;;) {
@@ -86,15 +87,15 @@ async function verdict(cluster: HostCluster, ledger: Ledger): Promise<Verdict> {
 }
 
 async function play(engine: Engine, ledger: Ledger): Promise<Verdict> {
-  say("three hosts are installed, by the commands of docs/installation/install.md");
+  say("installing three hosts as in docs/installation/install.md");
   const cluster = await HostCluster.install(engine, IDS);
   const { leader } = await cluster.healthy();
-  say(`founded: ${leader} leads`);
+  say(`bootstrapped: the leader is ${leader}`);
   process.env.PGPASSWORD = await cluster.password("n1");
   const client = await connect({ host: cluster.addressOf(leader ?? "n1"), port: PORT });
   await client.query("create table public.demo_ledger (n bigint primary key)");
   hangUp(client);
-  say("an application is installed, by the commands of docs/connecting/pgbouncer.md");
+  say("installing the application host as in docs/connecting/pgbouncer.md");
   await cluster.addApplication(leader ?? "n1");
   const places = ALL_IDS.map((id) => ({ host: cluster.addressOf(id), port: PORT }));
   const writer = new Writer({ places, ledger, clients: CLIENTS });
@@ -106,7 +107,7 @@ async function play(engine: Engine, ledger: Ledger): Promise<Verdict> {
       await scene.act(cluster);
       const { leader: leads, term } = await cluster.healthy();
       await writesGo(ledger);
-      say(`  healthy by itself: ${leads} leads term ${term}; ${ledger.counts().acked} rows acknowledged so far`);
+      say(`  recovered: ${leads} is the leader of term ${term}; ${ledger.counts().acked} rows acknowledged so far`);
     }
   } catch (error) {
     process.stdout.write(`${await cluster.journals()}\n`);
@@ -118,7 +119,7 @@ async function play(engine: Engine, ledger: Ledger): Promise<Verdict> {
 }
 
 await docker("version");
-say("an image with Debian, systemd, its Postgres, Node and npm is built");
+say("building an image with Debian, systemd, PostgreSQL, Node.js and npm");
 await build();
 const engine = new Engine(`quorate-test-${process.pid}`, PREFIX, IMAGE);
 const folder = mkdtempSync(join(tmpdir(), "quorate-test-hosts-"));
@@ -131,7 +132,8 @@ try {
   const judged = await play(engine, ledger);
   const { acked, refused, unknown } = ledger.counts();
   say(
-    `${acked} rows acknowledged, ${judged.lost} lost, ${judged.duplicated} twice, ${judged.phantom} refused and there; refused ${refused}, unknown ${unknown}`,
+    `${acked} rows acknowledged, ${judged.lost} lost, ${judged.duplicated} duplicated, ${judged.phantom} ` +
+      `phantom; ${refused} refused, ${unknown} unknown`,
   );
   say(`rows found: ${judged.nodes.map(({ id, rows }) => `${id} ${rows}`).join(", ")}`);
   process.exitCode = isClean(judged) ? 0 : 1;
@@ -142,6 +144,6 @@ try {
   await ledger.close();
   await engine.remove();
   if (process.exitCode === 0) rmSync(folder, { recursive: true, force: true });
-  else say(`the ledger is kept: ${folder}`);
+  else say(`the ledger is kept in ${folder}`);
 }
-say(`${process.exitCode === 0 ? "ok" : "FAILED"}; the image ${IMAGE} stays for the next run`);
+say(`${process.exitCode === 0 ? "ok" : "FAILED"}; the image ${IMAGE} is kept for the next run`);

@@ -2,7 +2,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { HostCluster } from "./cluster.js";
 import { commands } from "./page.js";
 
-/** One disturbance of the hosts while clients write. The cluster is healthy before, and must become healthy again by itself. */
+/** A fault or operation under write load. The cluster is healthy beforehand, and must recover without intervention. */
 export interface Scene {
   readonly name: string;
   readonly act: (cluster: HostCluster) => Promise<void>;
@@ -12,11 +12,11 @@ const DEAF_MS = 8_000;
 
 async function leaderOf(cluster: HostCluster): Promise<{ readonly leader: string; readonly term: number }> {
   const { leader, term } = await cluster.healthy();
-  if (leader === null || term === null) throw new Error("a healthy cluster without a leader");
+  if (leader === null || term === null) throw new Error("the cluster is healthy but has no leader");
   return { leader, term };
 }
 
-/** Takes the leader out of service for a while. Another node must lead meanwhile. */
+/** Takes the leader out of service for a while. Another node must become the leader meanwhile. */
 function loses(
   name: string,
   away: (c: HostCluster, id: string) => Promise<void>,
@@ -26,7 +26,7 @@ function loses(
     const { leader, term } = await leaderOf(cluster);
     await away(cluster, leader);
     await cluster.until(
-      `another leader than ${leader}`,
+      `a leader other than ${leader}`,
       (now) => now.established && now.leader !== leader && (now.term ?? 0) > term,
     );
     await delay(DEAF_MS);
@@ -36,7 +36,7 @@ function loses(
 }
 
 const postgresDies: Scene = {
-  name: "the leader's Postgres is killed",
+  name: "the leader's postmaster is killed",
   async act(cluster) {
     const { leader, term } = await leaderOf(cluster);
     await cluster.host(leader).run(`kill -9 $(head -1 /var/lib/quorate/shop/${leader}/pgdata/postmaster.pid)`);
@@ -52,17 +52,16 @@ const others = (cluster: HostCluster, id: string) =>
     .join(",");
 
 const upgrade: Scene = {
-  name: "switchover, and an upgrade host by host, as the page says: the term stays",
+  name: "a switchover, then a rolling upgrade as documented, which keeps the term",
   async act(cluster) {
     const before = await leaderOf(cluster);
     await cluster.command("switchover");
     const { leader, term } = await leaderOf(cluster);
-    if (leader === before.leader) throw new Error("the switchover changed nothing");
+    if (leader === before.leader) throw new Error("the switchover did not change the leader");
     const restart = commands("docs/operations/rolling-upgrade.md", "Upgrade Quorate").find((line) =>
       line.startsWith("systemctl"),
     );
-    if (restart === undefined)
-      throw new Error("docs/installation/install.md no longer says how to restart for an upgrade");
+    if (restart === undefined) throw new Error("docs/operations/rolling-upgrade.md no longer has the restart command");
     for (const host of cluster.nodes.values()) {
       await host.run(restart);
       await cluster.healthy();
@@ -73,7 +72,7 @@ const upgrade: Scene = {
 };
 
 const clientsWait: Scene = {
-  name: "an application reboots, and the agent of its PgBouncer hangs: its clients see no switchover",
+  name: "the application host reboots and its pooler hangs; clients see no errors during switchovers",
   async act(cluster) {
     const app = cluster.application;
     const switchover = () => cluster.unnoticed(() => cluster.command("switchover"));
@@ -81,7 +80,7 @@ const clientsWait: Scene = {
     await app.powerOn();
     await switchover();
     await cluster.healthy();
-    // systemd ends an agent that hangs, and starts another.
+    // systemd kills and restarts a hung pooler.
     await cluster.unnoticed(() =>
       app.run(`kill -STOP $(systemctl show -P MainPID quorate-pooler)
         for i in {1..600}; do
@@ -97,16 +96,16 @@ const clientsWait: Scene = {
 const WORK_MEM = "9MB";
 
 const reloaded: Scene = {
-  name: "a changed setting is reloaded on each host: the term stays, and Postgres runs on",
+  name: "a changed setting is reloaded on each host, without a new term or a PostgreSQL restart",
   async act(cluster) {
     const before = await leaderOf(cluster);
     for (const [id, host] of cluster.nodes) {
       await host.run(`echo 'postgres: { settings: { work_mem: ${WORK_MEM} } }' >>/etc/quorate/quorate.yaml`);
       const { code, out } = await host.ask("quorate reload -o json");
       if (code !== 0 || !/"postgres_restarted": ?false/.test(out))
-        throw new Error(`reload on ${id} ended with ${code}: ${out}`);
+        throw new Error(`reload on ${id} exited with code ${code}: ${out}`);
       const shown = await host.run(`quorate psql --node ${id} -- -XAtc 'show work_mem'`);
-      if (shown.trim() !== WORK_MEM) throw new Error(`work_mem of ${id} is ${shown}`);
+      if (shown.trim() !== WORK_MEM) throw new Error(`work_mem on ${id} is ${shown}`);
       await cluster.healthy();
     }
     const after = await leaderOf(cluster);
@@ -115,7 +114,7 @@ const reloaded: Scene = {
 };
 
 const copiedAnew: Scene = {
-  name: "a follower is copied anew by quorate reinit",
+  name: "quorate reinit clones a follower again",
   async act(cluster) {
     const { leader } = await leaderOf(cluster);
     const [id, host] = [...cluster.nodes].find(([other]) => other !== leader) ?? [];
@@ -123,14 +122,14 @@ const copiedAnew: Scene = {
     const pgdata = `/var/lib/quorate/shop/${id}/pgdata`;
     const before = await host.run(`stat -c %i ${pgdata}`);
     const { code, out } = await host.ask(`quorate reinit ${id} --yes`);
-    if (code !== 0) throw new Error(`reinit of ${id} ended with ${code}: ${out}`);
+    if (code !== 0) throw new Error(`reinit of ${id} exited with code ${code}: ${out}`);
     if ((await host.run(`stat -c %i ${pgdata}`)) === before)
-      throw new Error(`${id} has its old data directory: ${out}`);
+      throw new Error(`${id} still has its old data directory: ${out}`);
   },
 };
 
 const wiped: Scene = {
-  name: "a follower loses its disk, and comes back under its name",
+  name: "a follower loses its disk, and rejoins under the same name",
   async act(cluster) {
     const { leader } = await leaderOf(cluster);
     const follower = [...cluster.nodes.keys()].find((id) => id !== leader);
@@ -140,14 +139,14 @@ const wiped: Scene = {
       .run(
         "systemctl kill --kill-who=main --signal=INT quorate; systemctl stop quorate; rm -r /var/lib/quorate/shop && systemctl start quorate",
       );
-    await cluster.healthy(`${follower} in its old place`, (now) =>
+    await cluster.healthy(`${follower} to be a voter again`, (now) =>
       now.nodes.some(({ id, voter }) => id === follower && voter),
     );
   },
 };
 
 const powerCut: Scene = {
-  name: "all hosts lose their power at once",
+  name: "all hosts lose power at once",
   async act(cluster) {
     const hosts = [...cluster.nodes.values()];
     await Promise.all(hosts.map((host) => host.losePower()));
@@ -174,7 +173,7 @@ export const SCENES: readonly Scene[] = [
   reloaded,
   copiedAnew,
   loses(
-    "the leader's host loses its power",
+    "the leader's host loses power",
     (c, id) => c.host(id).losePower(),
     (c, id) => c.host(id).powerOn(),
   ),
@@ -184,12 +183,12 @@ export const SCENES: readonly Scene[] = [
     (c, id) => c.host(id).powerOn(),
   ),
   loses(
-    "the leader's cable is pulled",
+    "the leader's host is disconnected from the network",
     (c, id) => c.host(id).unplug(),
     (c, id) => c.host(id).plugIn(),
   ),
   loses(
-    "the leader is cut off from the other hosts, but not from its clients",
+    "the leader is partitioned from the other hosts, but not from its clients",
     async (c, id) =>
       void (await c
         .host(id)

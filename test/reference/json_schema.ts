@@ -82,7 +82,7 @@ function ruleSchema(): Json {
   };
 }
 
-/** @param own what zod reports for the type. */
+/** @param own the schema that zod generates for the type. */
 function spellingsOf(form: ValueForm, own: Json): readonly Json[] {
   switch (form.kind) {
     case "integer":

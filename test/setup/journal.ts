@@ -15,7 +15,10 @@ export interface FileResult {
 export class Journal {
   constructor(private readonly path: string) {}
 
-  /** Null unless QUORATE_TEST_RESUME is set. Other code, arguments or test settings have another journal. */
+  /**
+   * Returns null unless QUORATE_TEST_RESUME is set. Each combination of code, arguments and test settings has its own
+   * journal.
+   */
   static ofThisRun(root: string): Journal | null {
     if (process.env.QUORATE_TEST_RESUME === undefined || !existsSync(join(root, ".git"))) return null;
     const git = (...args: string[]) => execFileSync("git", args, { cwd: root, encoding: "utf8", maxBuffer: 2 ** 30 });

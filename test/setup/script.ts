@@ -6,7 +6,7 @@ import { expect, onTestFinished } from "vitest";
 export async function expectScriptPasses(script: string, ...args: string[]): Promise<void> {
   const child = spawn(process.execPath, ["--import", "tsx", script, ...args], { stdio: ["ignore", "pipe", "pipe"] });
   const closed = once(child, "close");
-  // After a timeout. The programs remove their clusters on SIGTERM.
+  // Stops the script after a timeout. The scripts remove their clusters on SIGTERM.
   onTestFinished(async () => {
     child.kill();
     await closed;

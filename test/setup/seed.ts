@@ -1,8 +1,8 @@
 import fc from "fast-check";
 
 /**
- * The same draws on every machine: a change is judged by what it does, not by the luck of its run. Long walks
- * (`WALKS=...`) and `FC_SEED=N` draw others; whatever fails prints its seed.
+ * A fixed seed, so that results depend on the code and not on chance. Long random walks (`WALKS=...`) and `FC_SEED=N`
+ * use other seeds. A failure prints its seed.
  */
 const SEED_OF_EVERY_CHANGE = 20_261_122;
 const asked = process.env.FC_SEED;

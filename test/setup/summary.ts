@@ -1,7 +1,7 @@
 import type { Reporter, SerializedError, TestCase, TestModule, TestRunEndReason, Vitest } from "vitest/node";
 import { type FileResult, Journal } from "./journal.js";
 
-/** Of each failure. CI may keep only the end of a long output, so the failures are repeated there. */
+/** Lines printed per failure. CI may keep only the end of a long output, so the failures are repeated there. */
 const ERROR_LINES = 25;
 
 /** Ends a run with the skipped tests and their reasons, the failures, and the line `N passed, N failed`. */

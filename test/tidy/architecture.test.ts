@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const PAGE = readFileSync(`${ROOT}docs/development/code-layout.md`, "utf8");
 
-/** Names that follow a path, with nothing but a comma or an "and" between them, are defined in that file. */
+/** Names that follow a path, separated only by a comma or "and", must be defined in that file. */
 const BESIDE = /^(,? |, and | and )$/;
 const FILE = /^[\w./-]+\.(ts|cjs|proto|txt)$/;
 const NAME = /^[A-Za-z_]\w*$/;
@@ -16,7 +16,7 @@ interface Named {
   readonly name: string | null;
 }
 
-/** All that a page names in code: its files, and the definitions that follow each. */
+/** Returns the files that a page mentions in code spans, and the definitions that follow each. */
 function namedIn(page: string): readonly Named[] {
   const found: Named[] = [];
   for (const line of page.replaceAll(/^```[\s\S]*?^```/gm, "").split("\n")) {
@@ -35,7 +35,7 @@ function namedIn(page: string): readonly Named[] {
   return found;
 }
 
-/** Whether a file defines a function, a type, a constant or a method of this name; an import does not count. */
+/** Whether the file defines a function, type, constant or method of this name. An import does not count. */
 function defines({ file, name }: Named): boolean {
   if (!existsSync(`${ROOT}${file}`)) return false;
   if (name === null) return true;
@@ -44,11 +44,11 @@ function defines({ file, name }: Named): boolean {
   return new RegExp(`${declared}|${method}`, "m").test(readFileSync(`${ROOT}${file}`, "utf8"));
 }
 
-test("every file and every definition that the page names exists", () => {
+test("every file and definition mentioned in the code layout page exists", () => {
   expect(namedIn(PAGE).filter((one) => !defines(one))).toEqual([]);
 });
 
-test("what does not exist is seen", () => {
+test("reports missing files and definitions", () => {
   const planted = "`core/step.ts` `step`, `nowhere` and `step`; `core/gone.ts` | `core/step.ts` `keep`";
   expect(namedIn(planted).filter((one) => !defines(one))).toEqual([
     { file: "src/core/step.ts", name: "nowhere" },

@@ -1,9 +1,12 @@
 import { citingTexts, deadCitations } from "./citations.js";
 
-/** `npm run check:citations`: exits 1 with every citation of a page, a heading or a document that does not exist. */
+/**
+ * `npm run check:citations`: lists references to missing pages, headings or documents, and exits with 1 if there are
+ * any.
+ */
 const texts = citingTexts();
 const dead = deadCitations(texts);
 if (dead.length > 0) {
-  process.stderr.write(`citations of what does not exist:\n  ${dead.join("\n  ")}\n`);
+  process.stderr.write(`broken references:\n  ${dead.join("\n  ")}\n`);
   process.exitCode = 1;
-} else process.stdout.write(`citations hold in ${texts.length} files\n`);
+} else process.stdout.write(`no broken references in ${texts.length} files\n`);

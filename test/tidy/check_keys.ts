@@ -2,16 +2,18 @@ import { fileURLToPath } from "node:url";
 import ts from "typescript";
 import { readsByName } from "./names_as_keys.js";
 
-/** `npm run check:keys`: exits 1 with every place of src that reads an object by a name without `lookUp`. */
+/**
+ * `npm run check:keys`: lists the reads by dynamic key in src that bypass `lookUp`, and exits with 1 if there are any.
+ */
 const root = fileURLToPath(new URL("../../", import.meta.url));
 const host = { ...ts.sys, onUnRecoverableConfigFileDiagnostic: () => undefined };
 const config = ts.getParsedCommandLineOfConfigFile(`${root}tsconfig.json`, {}, host);
-if (config === undefined) throw new Error("tsconfig.json cannot be read");
+if (config === undefined) throw new Error("could not read tsconfig.json");
 const files = config.fileNames.filter((name) => name.startsWith(`${root}src/`));
 const found = readsByName(ts.createProgram(files, config.options), root);
-if (found.length === 0) process.stdout.write(`no name is looked up in a plain object, in ${files.length} files\n`);
+if (found.length === 0) process.stdout.write(`no unchecked dynamic key lookups in ${files.length} files\n`);
 else {
-  const why = "a name from outside may be `constructor`: read it with lookUp(record, name) of src/core/look_up.ts";
+  const why = "An external key may be `constructor`. Use lookUp(record, name) from src/core/look_up.ts.";
   process.stderr.write(`${found.join("\n")}\n${why}\n`);
   process.exitCode = 1;
 }

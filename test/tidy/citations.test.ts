@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { anchorsOf, deadCitations } from "./citations.js";
 
-test("a citation of a missing page, heading or document is reported with its line", () => {
+test("reports a reference to a missing page, heading or document, with its line", () => {
   const text = [
     `// docs/development/protocol.md#leases exists`,
     `// docs/nowhere.md`,
@@ -11,19 +11,20 @@ test("a citation of a missing page, heading or document is reported with its lin
   expect(deadCitations([{ path: "src/core/planted.ts", text }])).toEqual([
     "src/core/planted.ts:2: docs/nowhere.md does not exist",
     "src/core/planted.ts:3: docs/development/protocol.md has no heading or anchor #no-such-heading",
-    "src/core/planted.ts:4: DESIGN 5: a reader of the repository does not have this document",
+    "src/core/planted.ts:4: DESIGN 5: this document is not in the repository",
   ]);
 });
 
-test("links of a page are relative to it", () => {
-  const text = "[a](development/protocol.md#leases) [b](../README.md) [c](#here) [d](gone.md) [e](https://example.org/x.md)\n# Here";
+test("resolves links relative to their page", () => {
+  const text =
+    "[a](development/protocol.md#leases) [b](../README.md) [c](#here) [d](gone.md) [e](https://example.org/x.md)\n# Here";
   expect(deadCitations([{ path: "docs/planted.md", text }])).toEqual([
     "docs/planted.md:1: docs/planted.md does not exist",
     "docs/planted.md:1: docs/gone.md does not exist",
   ]);
 });
 
-test("headings become anchors as GitHub makes them", () => {
+test("derives anchors from headings as GitHub does", () => {
   expect([...anchorsOf('# `pg_rewind`, and *why*\n```sh\n# no heading\n```\n<a id="trap-8"></a>')]).toEqual([
     "pg_rewind-and-why",
     "trap-8",

@@ -5,22 +5,22 @@ import type { Source } from "./sources.js";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
-/** Folders and files whose texts may cite a page. */
+/** The directories and files that may refer to a page. */
 const CITING = ["src", "test", "bench", "proto", "deploy", "docs", ".ci", "README.md"];
 const CITING_ENDINGS = /\.(ts|md|proto|txt|yml|yaml|service|cjs|sh)$|^\.ci\/run$/;
 
-/** It cites what does not exist, on purpose. */
+/** This test contains broken references on purpose. */
 const OWN_TEST = "test/tidy/citations.test.ts";
 
 /** `docs/protocol.md#leases` in a comment or a text. */
 const CITATION = /\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g;
 /** `[text](../docs/protocol.md#leases)` in a page: relative to it. */
 const LINK = /\]\((?!\w+:)([^)\s#]*)(#[^)\s]+)?\)/g;
-/** Documents that no reader of the repository has. */
+/** Documents that are not in the repository. */
 const OUTSIDE =
   /\b(DESIGN(\.md)? ?\d|DESIGN\.md|POSTGRES\.md|TESTING\.md|STYLE\.md|CONTRACT\.md|PAINS\.md|HOUSE\.md|(TESTING|CONTRACT) \d)/g;
 
-/** Every text of the repository that people wrote and that may cite a page. */
+/** Returns every file that may refer to a page. */
 export function citingTexts(): readonly Source[] {
   return CITING.flatMap((place) => {
     if (place.endsWith(".md")) return [place];
@@ -31,7 +31,7 @@ export function citingTexts(): readonly Source[] {
     .map((path) => ({ path, text: readFileSync(`${ROOT}${path}`, "utf8") }));
 }
 
-/** One line for each citation of a page, a heading or a document that is not in the repository. */
+/** Returns one line for each reference to a page, heading or document that is not in the repository. */
 export function deadCitations(sources: readonly Source[]): readonly string[] {
   const anchors = new Map<string, ReadonlySet<string>>();
   const dead: string[] = [];
@@ -49,7 +49,7 @@ export function deadCitations(sources: readonly Source[]): readonly string[] {
     };
     for (const found of text.matchAll(CITATION)) {
       const [page = "", anchor] = found[0].split("#");
-      // A link of a page is relative to it, and is looked at below.
+      // Markdown links are relative to their page, and are checked below.
       if (path.endsWith(".md") && text[found.index - 1] !== "`") continue;
       check(found.index, page, anchor);
     }
@@ -57,12 +57,12 @@ export function deadCitations(sources: readonly Source[]): readonly string[] {
       for (const { index, 1: target = "", 2: anchor } of text.matchAll(LINK))
         check(index, target === "" ? path : normalize(join(dirname(path), target)), anchor?.slice(1));
     for (const { index, 0: name } of text.matchAll(OUTSIDE))
-      say(index, `${name}: a reader of the repository does not have this document`);
+      say(index, `${name}: this document is not in the repository`);
   }
   return dead;
 }
 
-/** The anchors that a page has: of its headings, as GitHub makes them, and its own. */
+/** Returns a page's explicit anchors, and those that GitHub derives from its headings. */
 export function anchorsOf(page: string): ReadonlySet<string> {
   const prose = page.replaceAll(/^```[\s\S]*?^```/gm, "");
   const headings = [...prose.matchAll(/^#{1,6} +(.+?) *$/gm)].map(({ 1: heading = "" }) =>

@@ -7,46 +7,46 @@ import { sourcesBelow } from "./sources.js";
 const LINES_MAX = 400;
 const CORE = fileURLToPath(new URL("../../src/core/", import.meta.url));
 
-describe("habits of the house", () => {
+describe("coding conventions", () => {
   const sources = sourcesBelow("src");
 
-  test("there is something to check", () => {
+  test("finds the source files", () => {
     expect(sources.length).toBeGreaterThan(10);
   });
 
-  test("no file of src is longer than 400 lines", () => {
+  test("no file in src is longer than 400 lines", () => {
     const long = sources.map(({ path, text }) => ({ path, lines: text.split("\n").length - 1 }));
     expect(long.filter(({ lines }) => lines > LINES_MAX)).toEqual([]);
   });
 
-  // It saves lines, and the compiler misses a misspelt field in it.
-  test("no object is written into another one by a spread", () => {
+  // The compiler does not report a misspelled field in a spread object literal.
+  test("no object literal is spread into another object", () => {
     const files = [...sources, ...sourcesBelow("test"), ...sourcesBelow("bench")];
     expect(files.filter(({ text }) => /\.\.\.\{/.test(text)).map(({ path }) => path)).toEqual([]);
   });
 
-  test("nothing is exported as default", () => {
+  test("there are no default exports", () => {
     expect(
       sources.filter(({ text }) => /^export default\b|\bas default\b/m.test(text)).map(({ path }) => path),
     ).toEqual([]);
   });
 
-  // Not a global of its own, so the linter's list of denied globals cannot name it.
-  test("the core draws no random numbers", () => {
+  // `Math.random` is not a global itself, so the linter's list of denied globals cannot cover it.
+  test("the core uses no randomness", () => {
     const core = sources.filter(({ path }) => path.startsWith("src/core/"));
     expect(core.filter(({ text }) => /\bMath\s*\.\s*random\b|\bcrypto\b/.test(text)).map(({ path }) => path)).toEqual(
       [],
     );
   });
 
-  test("no file is named after nothing", () => {
+  test("no file has a generic name such as utils or helpers", () => {
     const vague = /(^|\/)(utils?|helpers?|common)(\.|\/)/;
     const paths = [...sources, ...sourcesBelow("test"), ...sourcesBelow("bench")].map(({ path }) => path);
     expect(paths.filter((path) => vague.test(path))).toEqual([]);
   });
 });
 
-/** What the compiler says about a file that would lie in src/core, under the core's own settings. */
+/** Returns the compiler's diagnostics for a file placed in src/core, with the core's tsconfig. */
 function compileInCore(text: string): readonly string[] {
   const file = `${CORE}planted_by_a_test.ts`;
   const settings = ts.getParsedCommandLineOfConfigFile(`${CORE}tsconfig.json`, undefined, {
@@ -55,7 +55,7 @@ function compileInCore(text: string): readonly string[] {
       throw new Error(ts.flattenDiagnosticMessageText(diagnostic.messageText, "\n"));
     },
   });
-  if (settings === undefined) throw new Error("src/core/tsconfig.json cannot be read");
+  if (settings === undefined) throw new Error("could not read src/core/tsconfig.json");
   const host = ts.createCompilerHost(settings.options);
   const readFromDisk = host.getSourceFile.bind(host);
   host.getSourceFile = (name, options, onError) =>
@@ -68,7 +68,7 @@ function compileInCore(text: string): readonly string[] {
 }
 
 describe("the core is pure", () => {
-  test("ordinary code compiles, so that the refusals below mean something", () => {
+  test("ordinary code compiles (control for the tests below)", () => {
     expect(compileInCore("export const lsn: bigint = 1n;")).toEqual([]);
   });
 
@@ -79,14 +79,14 @@ describe("the core is pure", () => {
     ["Buffer", "export const bytes = Buffer.alloc(1);"],
     ["performance", "export const now = performance.now();"],
   ] as const) {
-    test(`${name} does not compile there`, () => {
+    test(`${name} does not compile in the core`, () => {
       expect(compileInCore(text).join("\n")).toMatch(new RegExp(`Cannot find name '${name}'`));
     });
   }
 });
 
-describe("who may import whom", () => {
-  test("the checker sees a planted violation, more than no modules, and nothing broken", async () => {
+describe("import rules", () => {
+  test("the checker detects planted violations, reads the sources, and finds no real violation", async () => {
     expect(await assertImportRules()).toBeGreaterThan(10);
   }, 60_000);
 });

@@ -3,7 +3,7 @@ import { worthTelling } from "./import_rules.js";
 
 const CYCLES = ["no-cycles: src/core/step.ts -> src/core/log/lsn.ts", "no-cycles: src/http/a.ts -> src/http/b.ts"];
 
-test("a forbidden import is told without the cycles that it closes; cycles alone are told", () => {
+test("reports cycles only when no forbidden import explains them", () => {
   const upward = "core-log: src/core/log/lsn.ts -> src/core/step.ts";
   expect(worthTelling([...CYCLES, upward])).toEqual([upward]);
   expect(worthTelling(CYCLES)).toEqual(CYCLES);

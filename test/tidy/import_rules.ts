@@ -12,21 +12,24 @@ interface RuleFile {
 
 export interface ImportReport {
   readonly modules: number;
-  /** One line for each broken rule: `rule: from -> to`. */
+  /** One line per violation: `rule: from -> to`. */
   readonly violations: readonly string[];
 }
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const PLANTED = fileURLToPath(new URL("./planted/", import.meta.url));
-/** What the planted files break. */
+/** The rules that the planted files violate. */
 const PLANTED_RULES = ["core-imports", "core-is-pure", "core-log", "no-cycles"];
 
-/** A folder that is empty or absent makes the checker throw, so it is left out; that all are is found by the count. */
+/**
+ * The checker throws on an empty or missing directory, so those are skipped. The module count detects if all are
+ * skipped.
+ */
 function hasSources(folder: string): boolean {
   return sourcesBelow(folder).length > 0;
 }
 
-/** Holds the folders below `baseDir` against the rules of .dependency-cruiser.cjs. */
+/** Checks the directories under `baseDir` against the rules in .dependency-cruiser.cjs. */
 export async function checkImports(baseDir: string, folders: readonly string[]): Promise<ImportReport> {
   const rules = createRequire(import.meta.url)("../../.dependency-cruiser.cjs") as RuleFile;
   const { enhancedResolveOptions, tsConfig, ...options } = rules.options;
@@ -37,7 +40,7 @@ export async function checkImports(baseDir: string, folders: readonly string[]):
     { tsConfig: extractTSConfig(`${ROOT}${tsConfig?.fileName ?? "tsconfig.json"}`) },
   );
   const { modules, summary } = result.output as ICruiseResult;
-  // Modules that are only imported (packages, Node's own) do not prove that our files were read.
+  // Packages and Node.js modules do not prove that our own files were read.
   const ours = modules.filter((module) => folders.some((folder) => module.source.startsWith(`${folder}/`)));
   return {
     modules: ours.length,
@@ -45,26 +48,26 @@ export async function checkImports(baseDir: string, folders: readonly string[]):
   };
 }
 
-/** An import that another rule forbids often closes cycles through hundreds of modules: only that import is told. */
+/** A forbidden import often creates cycles through hundreds of modules. In that case, reports only the import. */
 export function worthTelling(violations: readonly string[]): readonly string[] {
   const causes = violations.filter((line) => !line.startsWith("no-cycles:"));
   return causes.length > 0 ? causes : violations;
 }
 
 /**
- * The checker itself is checked first: one release of it read nothing and reported success.
- * @throws Error when it is blind, or when a rule is broken.
+ * Tests the checker first, because one release of it read nothing and reported success.
+ * @throws Error if the checker misses a planted violation, or a rule is violated.
  */
 export async function assertImportRules(): Promise<number> {
   const planted = await checkImports(PLANTED, ["src"]);
   for (const rule of PLANTED_RULES) {
     if (!planted.violations.some((line) => line.startsWith(`${rule}:`))) {
-      throw new Error(`the import checker did not see the planted violation of ${rule}: ${JSON.stringify(planted)}`);
+      throw new Error(`the import checker did not detect the planted violation of ${rule}: ${JSON.stringify(planted)}`);
     }
   }
   const real = await checkImports(ROOT, ["src", "test", "bench"].filter(hasSources));
-  if (real.modules === 0) throw new Error("the import checker read no module at all; check its TypeScript support");
+  if (real.modules === 0) throw new Error("the import checker read no modules; check its TypeScript support");
   const broken = real.violations.filter((line) => !line.includes("test/tidy/planted/"));
-  if (broken.length > 0) throw new Error(`import rules broken:\n  ${worthTelling(broken).join("\n  ")}`);
+  if (broken.length > 0) throw new Error(`import rule violations:\n  ${worthTelling(broken).join("\n  ")}`);
   return real.modules;
 }

@@ -12,7 +12,7 @@ export const good = [list[0], list[index], some[known], peers.a];
 peers[name] = 1;
 `;
 
-test("finds each place that reads an object by a name, and no other", async () => {
+test("finds exactly the reads by dynamic key", async () => {
   const root = await tempDir();
   await mkdir(join(root, "src"));
   const file = join(root, "src/planted.ts");

@@ -1,12 +1,12 @@
 import { relative } from "node:path";
 import ts from "typescript";
 
-/** Rows of a feed are made without a prototype: they inherit nothing. */
+/** The rows of a CDC stream are created without a prototype, so they inherit no properties. */
 const INHERIT_NOTHING = "src/feed/";
 
 /**
- * Where a program reads an object under a name that only a run knows, without `lookUp`: it would find what every object
- * inherits. Lists, and keys that the compiler knows, are no such places.
+ * Finds reads of an object by a dynamic string key that bypass `lookUp`, and could therefore return an inherited
+ * property. Arrays and statically known keys are exempt.
  */
 export function readsByName(program: ts.Program, root: string): readonly string[] {
   const checker = program.getTypeChecker();

@@ -12,7 +12,7 @@ fchownSync(3, 1, 1);
 export const advice = "run sudo chown nobody /a";
 `;
 
-test("finds each way to change an owner by a path, and no other", () => {
+test("finds exactly the calls that change an owner by path", () => {
   expect(ownersByPath([{ path: "src/planted.ts", text: PLANTED }])).toEqual([
     "src/planted.ts:2: chown",
     "src/planted.ts:2: lchownSync as give",

@@ -1,12 +1,12 @@
 import ts from "typescript";
 import type { Source } from "./sources.js";
 
-/** Functions of Node, and the program, that follow a path to what they give away. */
+/** The Node.js functions and the command that change an owner by path. */
 const BY_PATH: ReadonlySet<string> = new Set(["chown", "chownSync", "lchown", "lchownSync"]);
-/** An open file takes the new owner and the new group, without a path. */
+/** `FileHandle.chown` takes only a user and a group. */
 const OF_AN_OPEN_FILE = 2;
 
-/** Each place that changes the owner of what lies at a path: another user may have put a link there meanwhile. */
+/** Finds the calls that change an owner by path. Another user could have replaced the path with a symlink. */
 export function ownersByPath(sources: readonly Source[]): readonly string[] {
   return sources.flatMap(({ path, text }) => {
     const file = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);

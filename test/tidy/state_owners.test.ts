@@ -3,8 +3,8 @@ import { sourcesBelow } from "./sources.js";
 import { stateWrites } from "./state_writes.js";
 
 /**
- * Each part of the state has one owner, the room that writes it. A new field needs an owner here. A second writer needs a
- * reason: the owner can mostly be asked to do it, or the field belongs to the other room.
+ * Each state field has one owner: the module that writes it. A new field needs an owner here. A second writer needs a
+ * reason, because usually it can call the owner instead, or the field belongs to the other module.
  */
 const OWNERS: Readonly<Record<string, string>> = {
   acceptor: `durable.givenUp durable.moved durable.place durable.promise durable.promises durable.promotionStarted volatile.catchUp volatile.following
@@ -30,24 +30,28 @@ const OWNERS: Readonly<Record<string, string>> = {
   state: "postgres.op volatile.postgres",
   status: "volatile.publishSoon volatile.published volatile.publishedMs",
   observe_pace: "postgres.observing",
-  // What an event brings, noted before any machine runs.
+  // Event data that is recorded before any state machine runs.
   step: `volatile.heardMs volatile.jitter volatile.nowMs volatile.poolers postgres.flushLsn postgres.position postgres.replayLsn
     postgres.rulesets postgres.streaming postgres.receiverBusy postgres.walFrom`,
   term: "durable.leaseMs volatile.leading volatile.lease volatile.leftWhy",
 };
 
-/** Rooms that write what another room owns, as it is today. None may come to it; one that has ended is taken out. */
+/**
+ * Existing exceptions: modules that write another module's field. Add no entries, and remove those that no longer
+ * apply.
+ */
 const ALSO_WRITTEN_BY: Readonly<Record<string, string>> = {
-  // The founder of a cluster has data as soon as its first record is written, which only the leader knows.
+  // The bootstrap node has data once its first record is written, which only the leader module knows.
   "durable.founding": "acceptor leader",
-  // The recruitment that takes an adopted Postgres over makes its data this node's own.
+  // The recruitment that takes over an adopted server makes its data this node's own.
   "durable.hadData": "acceptor leader",
   "durable.systemIdentifier": "acceptor leader",
   "postgres.unadopted": "acceptor",
-  // An adoption ends with the first ruleset, which each node sees in another way.
+  // Adoption ends with the first ruleset, which each node observes in a different way.
   "durable.adopting": "acceptor keeper leader step",
   "durable.nonVoter": "acceptor",
-  // A promotion, and a Postgres that a restarted sidecar goes on with, change what runs without a report of the keeper.
+  // Promotion, and reattaching after a sidecar restart, change the server's state without a report from the standby
+  // manager.
   "postgres.data": "acceptor leader",
   "postgres.door": "leader sidecar_restart",
   "postgres.process": "leader sidecar_restart",
@@ -59,7 +63,7 @@ const ALSO_WRITTEN_BY: Readonly<Record<string, string>> = {
   "postgres.walFrom": "keeper",
   "postgres.rulesets": "keeper leader sidecar_restart",
   "postgres.streaming": "keeper sidecar_restart",
-  // A standstill ends with the office, the catch-up or the restart that needed it.
+  // Stopped replication ends with the leadership, catch-up or restart that required it.
   "postgres.NOT_STREAMING": "orders term",
   "postgres.finalPosition": "acceptor term",
   "postgres.primaryGone": "term",
@@ -80,7 +84,7 @@ const ALSO_WRITTEN_BY: Readonly<Record<string, string>> = {
   "volatile.stopping": "step",
 };
 
-test("each part of the state is written by its owner, and by no new room", () => {
+test("each state field is written only by its owner and the listed exceptions", () => {
   const listed: Record<string, readonly string[]> = {};
   for (const [room, fields] of Object.entries(OWNERS))
     for (const field of fields.split(/\s+/))
@@ -91,7 +95,7 @@ test("each part of the state is written by its owner, and by no new room", () =>
   expect(found).toEqual(listed);
 });
 
-test("a write by another room is seen", () => {
+test("detects a write by another module", () => {
   const planted = {
     path: "src/core/view/planted.ts",
     text: "ctx.set({ lease: null }); updateLeading(ctx, { mark });",

@@ -1,7 +1,7 @@
 import ts from "typescript";
 import type { Source } from "./sources.js";
 
-/** Which call changes which part of the state, and the argument that names the fields. */
+/** The calls that change each part of the state, and the index of the argument that names the fields. */
 const WRITERS: readonly { readonly call: RegExp; readonly part: string; readonly argument: number }[] = [
   { call: /^(ctx|this)\.set$/, part: "volatile", argument: 0 },
   { call: /^(ctx|this)\.setPostgres$/, part: "postgres", argument: 0 },
@@ -9,12 +9,12 @@ const WRITERS: readonly { readonly call: RegExp; readonly part: string; readonly
   { call: /^updateLeading$/, part: "leading", argument: 1 },
 ];
 
-/** The room of the core that a file belongs to: its folder, or the file itself beside them. */
+/** The core module that a file belongs to: its directory, or the file itself at the top level. */
 function roomOf(path: string): string {
   return path.replace("src/core/", "").replace(/[/.].*$/, "");
 }
 
-/** `part.field` of the state, and the rooms of the core that write it. A spread variable counts as `part.?`. */
+/** Maps each `part.field` of the state to the core modules that write it. A spread variable counts as `part.?`. */
 export function stateWrites(sources: readonly Source[]): ReadonlyMap<string, ReadonlySet<string>> {
   const writes = new Map<string, Set<string>>();
   for (const { path, text } of sources) {

@@ -72,7 +72,7 @@ function textOf({ text }: ts.LiteralLikeNode): string {
   return text;
 }
 
-/** A part of a template is judged by the whole template. */
+/** A part of a template is classified by the whole template. */
 function isProse(literal: ts.LiteralLikeNode): boolean {
   const whole = ts.isTemplateSpan(literal.parent) ? literal.parent.parent : literal.parent;
   const text = ts.isTemplateExpression(whole) ? whole.getText().slice(1, -1) : literal.text;

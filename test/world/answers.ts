@@ -5,10 +5,10 @@ import type { Part } from "./part.js";
 
 const CONNECT_MS = 20_000;
 
-/** What the application hears from its Postgres: by setting, or by question. */
+/** The server behavior that the application observes: values by setting name or probe query. */
 export type Answers = ReadonlyMap<string, string>;
 
-/** Their answers depend on how the database was made. */
+/** The results of these queries depend on how the database was created. */
 const QUESTIONS = [
   "select lower('MÜLLER')",
   "select 'MÜLLER' ilike 'müller'",
@@ -37,18 +37,18 @@ export async function answersOf(place: Place): Promise<Answers> {
 }
 
 /**
- * Where the application hears something else than from a Postgres without Quorate: to a question, or of a setting that somebody
- * has chosen. Settings that Quorate manages are left out, since its configuration refuses them with a reason.
- * @param told what `quorate status` says.
+ * Lists the probe queries and explicitly chosen settings that differ from standalone PostgreSQL. Settings that Quorate
+ * manages are excluded, because its configuration rejects them with a reason.
+ * @param told the output of `quorate status`.
  */
 export function differences(plain: Answers, now: Answers, parts: readonly Part[], told: string): readonly string[] {
   const chosen = parts.flatMap((part) => [...Object.keys(part.server ?? {}), ...(part.setting ?? [])]);
   return [...QUESTIONS, ...new Set(chosen)].flatMap((name) => {
     const [before, after] = [plain.get(name), now.get(name)];
     if (before === undefined || before === after || told.includes(name)) return [];
-    // As a Postgres without an archive shows any command.
+    // PostgreSQL shows this for any archive_command while archiving is off.
     if (before === "(disabled)") return [];
     if (refuseSetting(name.toLowerCase(), before, 0) !== undefined || isRaised(name, before)) return [];
-    return [`${name} is ${after ?? "unknown"}, and ${before} without Quorate`];
+    return [`${name} is ${after ?? "unknown"}, but ${before} without Quorate`];
   });
 }

@@ -8,28 +8,28 @@ const CLIENTS = 2;
 const PAUSE_MS = 15;
 const RETRY_MS = 100;
 
-/** An ordinary client: it writes rows on whichever node takes them, and notes each answer. */
+/** A typical application: writes rows on whichever node accepts them, and records each outcome. */
 export class Application {
   readonly acked = new Set<number>();
   readonly refused = new Set<number>();
-  /** What the last refusal said. */
-  complaint = "no node takes writes";
+  /** The message of the last failed write. */
+  complaint = "no node accepts writes";
   readonly #finder: LeaderFinder;
   readonly #table: string;
   readonly #loops: readonly Promise<void>[];
   #next = 1;
   #stopping = false;
-  /** The highest number that is acknowledged. */
+  /** The highest acknowledged row number. */
   #latest = 0;
 
-  /** @param table as SQL writes it. */
+  /** @param table the quoted, qualified table name. */
   constructor(places: readonly Place[], table: string) {
     this.#finder = new LeaderFinder({ places, retryMs: RETRY_MS });
     this.#table = table;
     this.#loops = Array.from({ length: CLIENTS }, () => this.#write());
   }
 
-  /** Waits for the acknowledgement of a row that is written after this call. */
+  /** Waits until a row written after this call is acknowledged. */
   async goesOn(deadlineMs: number): Promise<void> {
     const from = this.#next;
     const what = () => `the application's writes to be acknowledged: ${this.complaint}`;
@@ -42,14 +42,14 @@ export class Application {
     await Promise.all(this.#loops);
   }
 
-  /** @returns what the rows of a node contradict. */
+  /** @returns the discrepancies between a node's rows and the recorded outcomes. */
   faults(rows: readonly number[]): readonly string[] {
     const there = new Set(rows);
     const lost = [...this.acked].filter((n) => !there.has(n));
     const phantoms = rows.filter((n) => this.refused.has(n));
     return [
       ...(lost.length === 0 ? [] : [`${lost.length} of ${this.acked.size} acknowledged rows are lost: ${some(lost)}`]),
-      ...(phantoms.length === 0 ? [] : [`${phantoms.length} refused rows are there: ${some(phantoms)}`]),
+      ...(phantoms.length === 0 ? [] : [`${phantoms.length} refused rows are present: ${some(phantoms)}`]),
     ];
   }
 
@@ -82,7 +82,7 @@ export class Application {
     if (client !== null) hangUp(client);
   }
 
-  /** @returns why it was not acknowledged; null if it was. */
+  /** @returns the error message, or null if the insert was acknowledged. */
   async #insert(client: pg.Client, n: number): Promise<string | null> {
     try {
       await client.query(`insert into ${this.#table} (n) values ($1)`, [n]);

@@ -24,11 +24,11 @@ export interface Setting {
   readonly boot_val: string | null;
 }
 
-/** What the Postgres of this machine offers to a person. */
+/** The settings, extensions, libraries and locales of the local PostgreSQL installation. */
 export interface Catalog {
   readonly settings: readonly Setting[];
   readonly extensions: readonly string[];
-  /** Those that do something when they are loaded. */
+  /** Only libraries that run code when loaded. */
   readonly libraries: readonly string[];
   readonly locales: readonly string[];
 }
@@ -39,7 +39,7 @@ const EXTENSIONS = `select array(select name::text from pg_available_extensions 
 const LOCALES = `select array(select distinct collcollate::text from pg_collation
   where collcollate ~ '^[a-z]{2,3}_' and collencoding = 6 order by 1) as names`;
 
-/** Asks a Postgres that is made for this question. */
+/** Reads the catalog from a temporary server. */
 export async function readCatalog(binDir: string): Promise<Catalog> {
   const root = await mkdtemp(join(tmpdir(), "quorate-plain-"));
   await giveTo(testUser, root);
@@ -71,7 +71,7 @@ export async function readCatalog(binDir: string): Promise<Catalog> {
   }
 }
 
-/** Those with a function that runs at their loading. */
+/** Lists the libraries that have a `_PG_init` function. */
 async function librariesIn(folder: string): Promise<readonly string[]> {
   const found: string[] = [];
   for (const file of (await readdir(folder)).filter((name) => name.endsWith(".so")).sort())

@@ -17,7 +17,7 @@ import { Application } from "./application.js";
 import { type Statement, tableOf, type World } from "./part.js";
 import { runAll } from "./plain.js";
 
-/** Far longer than any step takes on a busy machine: the deadline catches a hang, and measures nothing. */
+/** Far longer than any step takes on a busy machine. The deadline detects hangs and is not a performance limit. */
 export const SETTLED_MS = 120_000;
 const COMMAND_MS = 150_000;
 const LOOK_EVERY_MS = 200;
@@ -25,22 +25,22 @@ const DOOR_SHUT = "28000";
 const DOOR_MS = 40_000;
 const ROWS_MS = 30_000;
 
-/** The cluster of a world, as its people handle it: by commands and by SQL. */
+/** The cluster of a world, operated through commands and SQL. */
 export class WorldCluster {
   #application: Application | null = null;
 
   private constructor(
     readonly tested: TestCluster,
     readonly world: World,
-    /** Has letters of any kind, unlike the path of a socket. */
+    /** The root directory. Unlike a socket path, paths below it may contain any characters. */
     readonly root: string,
-    /** Of the Postgres that is adopted. */
+    /** The socket directory of the server to adopt. */
     readonly socketDir: string,
-    /** Takes the WAL of all nodes, if the world restores it. */
+    /** The WAL archive of all nodes, used if the world includes a restore. */
     readonly archive: string,
   ) {}
 
-  /** Writes the configuration, and starts nothing. */
+  /** Writes the configuration without starting any node. */
   static async create(world: World): Promise<WorldCluster> {
     const root = await mkdtemp(join(tmpdir(), "quorate-world-"));
     await chmod(root, 0o711);
@@ -69,7 +69,7 @@ export class WorldCluster {
     return made;
   }
 
-  /** What the configuration needs beyond the settings of the world. */
+  /** The archive settings that the world's operations require. */
   async archiving(): Promise<Readonly<Record<string, string>>> {
     return this.world.deeds.includes("restore") ? { archive_command: await recommendedCommand(this.archive) } : {};
   }
@@ -79,21 +79,25 @@ export class WorldCluster {
     await writeFile(tested.home.config, configText({ ...tested.plan, settings: { ...SMALL, ...settings } }));
   }
 
-  /** Runs the built command, as a person types it. */
+  /** Runs the built `quorate` command. */
   command(...args: readonly string[]): Promise<CommandResult> {
     return quorate([...args, "-c", this.tested.home.config], COMMAND_MS);
   }
 
-  /** The same, for a command that must succeed. */
+  /** Like `command`, but throws if the command fails. */
   async done(...args: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.command(...args);
-    if (code !== 0) throw new Error(`quorate ${args.join(" ")} ended with ${code}: ${stderr}${stdout}`.slice(0, 2000));
+    if (code !== 0)
+      throw new Error(`quorate ${args.join(" ")} exited with code ${code}: ${stderr}${stdout}`.slice(0, 2000));
     return stdout;
   }
 
-  /** Waits until all nodes serve, and `quorate status` finds nothing that the world does not justify. @returns the leader. */
+  /**
+   * Waits until all nodes are running and `quorate status` reports only problems that the world explains. @returns the
+   * leader.
+   */
   async settled(what: string): Promise<string> {
-    let last = "it says nothing";
+    let last = "no output";
     return waitForValue(
       () => `${what}; quorate status: ${last}`,
       SETTLED_MS,
@@ -114,7 +118,7 @@ export class WorldCluster {
     );
   }
 
-  /** What the world does not justify; "" if there is nothing. */
+  /** Describes the problems that the world does not explain. Empty if there are none. */
   #lacking(status: StatusJson, code: number): string {
     const { leader, established, blocked, nodes, warnings = [] } = status;
     if (blocked !== null) return `blocked: ${blocked.reason}; next: ${blocked.next_step}`;
@@ -126,17 +130,17 @@ export class WorldCluster {
     const excuses = this.world.parts.flatMap((part) => part.excuses ?? []);
     const unexplained = troubles.filter(({ text }) => !excuses.some((word) => text.includes(word)));
     if (unexplained.length > 0) return unexplained.map(({ text, next }) => `${text}; next: ${next}`).join("; ");
-    return code === 0 || troubles.length > 0 ? "" : `it ends with ${code}, and names no trouble`;
+    return code === 0 || troubles.length > 0 ? "" : `exit code ${code}, but no problem is reported`;
   }
 
-  /** Runs statements of the superuser on one node, each once its door is open. */
+  /** Runs statements as the superuser on one node, waiting until it accepts client connections. */
   async sql(id: string, statements: readonly Statement[]): Promise<string | null> {
     const place = { host: HOST, port: this.tested.node(id).pgPort, database: this.world.names.database };
     let value: string | null = null;
     for (const statement of statements) {
       let last = "";
       value = await waitForValue(
-        () => `${id} to let the superuser in: ${last}`,
+        () => `${id} to accept the superuser: ${last}`,
         DOOR_MS,
         async () => {
           try {
@@ -152,7 +156,7 @@ export class WorldCluster {
     return value;
   }
 
-  /** Begins to write. It ends with the cluster, if not before. */
+  /** Starts the application. It stops when the cluster is destroyed, at the latest. */
   application(): Application {
     const places = this.tested.plan.nodes.map((node) => this.#placeOf(node));
     this.#application = new Application(places, tableOf(this.world.names));
@@ -164,18 +168,18 @@ export class WorldCluster {
     return { host: HOST, port: pgPort, user: role, database };
   }
 
-  /** Of the application, on this node. */
+  /** Probes the behavior that the application observes on this node. */
   answers(id: string): Promise<Answers> {
     return answersOf(this.#placeOf(this.tested.node(id)));
   }
 
-  /** Compares the rows of these nodes with what the application was told. */
+  /** Compares the rows of these nodes with the outcomes that the application recorded. */
   async expectRows(application: Application, ids: readonly string[]): Promise<void> {
     const question = [{ sql: `select coalesce(string_agg(n::text, ','), '') from ${tableOf(this.world.names)}` }];
     for (const id of ids) {
-      let last = "it did not answer";
+      let last = "no response";
       await waitForValue(
-        () => `the rows of ${id} to be right: ${last}`,
+        () => `the rows of ${id} to match: ${last}`,
         ROWS_MS,
         async () => {
           const text = await runAll(this.#placeOf(this.tested.node(id)), question).catch((error: Error) => {

@@ -15,7 +15,7 @@ export interface Scene {
   readonly leader: string;
 }
 
-/** What happens while the application writes. Its writes must go on afterwards. */
+/** The operations that run while the application writes. Writes must resume after each. */
 export const PLAYED: Readonly<Record<Deed, (scene: Scene) => Promise<unknown>>> = {
   "postgres killed": ({ cluster, leader }) => cluster.tested.killPostmaster(leader),
   "node killed": async ({ cluster, application, leader }) => {
@@ -31,7 +31,7 @@ export const PLAYED: Readonly<Record<Deed, (scene: Scene) => Promise<unknown>>> 
   restart: async ({ cluster, leader }) => {
     for (const id of [...cluster.tested.others(leader), leader]) {
       await cluster.done("restart", id);
-      await cluster.settled(`all nodes to be back after the restart of ${id}`);
+      await cluster.settled(`all nodes to recover after the restart of ${id}`);
     }
   },
   feed: follow,
@@ -39,14 +39,14 @@ export const PLAYED: Readonly<Record<Deed, (scene: Scene) => Promise<unknown>>> 
   leave,
 };
 
-/** The leader goes on as a plain Postgres, started by the command that the administrator reads. */
+/** Runs the leader as standalone PostgreSQL, started with the command that `quorate leave` prints. */
 async function leave({ cluster, leader }: Scene): Promise<void> {
   const { tested } = cluster;
   await cluster.done("pause");
   const ended = await tested.stopSidecar(leader, "SIGTERM");
-  if (!/\b0$/.test(ended)) throw new Error(`the sidecar of ${leader} ended with ${ended}`);
+  if (!/\b0$/.test(ended)) throw new Error(`the sidecar of ${leader} exited with ${ended}`);
   const { next_steps } = leaveShape.parse(JSON.parse(await cluster.done("leave", leader, "--yes", "-o", "json")));
   const [, command] = /sudo -u \S+ (.+ start)$/m.exec(next_steps.join("\n")) ?? [];
-  if (command === undefined) throw new Error(`quorate leave names no command: ${next_steps.join("; ")}`);
+  if (command === undefined) throw new Error(`quorate leave printed no start command: ${next_steps.join("; ")}`);
   await promisify(exec)(command, { ...spawnIdentity(testUser), cwd: "/" });
 }

@@ -33,16 +33,16 @@ const catalog: Catalog = {
   locales: [],
 };
 
-describe("a drawn world", () => {
+describe("a generated world", () => {
   const told = (seed: number) => drawWorld(seed, catalog).map(({ what }) => what);
 
-  test("is the same for the same seed alone", () => {
+  test("is equal for equal seeds and differs for different seeds", () => {
     expect(told(1)).toEqual(told(1));
     const worlds = Array.from({ length: 50 }, (_, seed) => told(seed).join());
     expect(new Set(worlds).size).toBe(50);
   });
 
-  test("is put together from its parts, and only a feed needs logical WAL", () => {
+  test("is composed of its parts, and has no settings by default", () => {
     const world = compose([
       { what: "a", preload: "auto_explain", server: { jit: "off" } },
       { what: "b", preload: "pgaudit", names: { database: 'say "hi"' } },
@@ -58,7 +58,7 @@ describe("a drawn world", () => {
   });
 });
 
-test("the smallest failing list is found, whatever stands around it", async () => {
+test("shrinking finds the smallest failing list among unrelated items", async () => {
   const parts: Part[] = Array.from({ length: 13 }, (_, n) => ({ what: String(n) }));
   let asked = 0;
   const fails = async (rest: readonly Part[]) => {
@@ -71,7 +71,7 @@ test("the smallest failing list is found, whatever stands around it", async () =
   expect(await smallest(parts, async () => true)).toEqual([]);
 });
 
-test("a chosen seed is played once, and each change has the same world", () => {
+test("an explicit seed runs once, and --change always selects the same world", () => {
   expect(readOptions(["--seed", "7", "--keep", "2,5"])).toMatchObject({ seed: 7, minutes: 0, keep: [2, 5] });
   expect(readOptions(["--change"])).toEqual(readOptions(["--change"]));
   expect(readOptions(["--change"])).toMatchObject({ minutes: 0, of: expect.arrayContaining(["then: leave"]) });

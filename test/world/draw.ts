@@ -7,12 +7,12 @@ import { drawNames } from "./parts/names.js";
 import { drawOrigin } from "./parts/origins.js";
 import { drawSettings } from "./parts/settings.js";
 
-/** How much of each kind a world has, at most. */
+/** The maximum number of parts of each kind. */
 const SETTINGS_MAX = 14;
 const OTHERS_MAX = 3;
 const DEEDS_MAX = 3;
 
-/** Each kind has a generator of its own: a new habit changes no setting. */
+/** Each kind has its own generator, so that adding a customization does not change the settings of a seed. */
 export function drawWorld(seed: number, catalog: Catalog): readonly Part[] {
   const rng = (kind: string) => new Rng(seed, kind);
   const count = (kind: string, most = OTHERS_MAX) => rng(`number of ${kind}`).between(0, most);
@@ -27,7 +27,7 @@ export function drawWorld(seed: number, catalog: Catalog): readonly Part[] {
   ];
 }
 
-/** A cluster that has left Quorate plays no more. */
+/** "leave" comes last, because no operation can follow it. */
 function drawDeeds(rng: Rng): readonly Part[] {
   const drawn = Array.from({ length: rng.between(1, DEEDS_MAX) }, () => rng.pick(DEEDS));
   const deeds = [...drawn.filter((deed) => deed !== "leave"), ...drawn.filter((deed) => deed === "leave").slice(0, 1)];
@@ -40,7 +40,7 @@ function drawDeeds(rng: Rng): readonly Part[] {
 
 const SEARCHED = 20_000;
 
-/** The first drawn part of which each text is a part. @throws if no seed draws one. */
+/** For each text, returns the first generated part whose description contains it. @throws if no seed generates one. */
 export function partsLike(texts: readonly string[], catalog: Catalog): readonly Part[] {
   const found = new Map<string, Part>();
   for (let seed = 0; seed < SEARCHED && found.size < texts.length; seed++)
@@ -48,7 +48,7 @@ export function partsLike(texts: readonly string[], catalog: Catalog): readonly 
       for (const text of texts) if (part.what.includes(text) && !found.has(text)) found.set(text, part);
   return texts.map((text) => {
     const part = found.get(text);
-    if (part === undefined) throw new Error(`no world has a part like "${text}"`);
+    if (part === undefined) throw new Error(`no world has a part that matches "${text}"`);
     return part;
   });
 }

@@ -14,11 +14,11 @@ interface Line {
   readonly row?: Readonly<Record<string, string | null>>;
 }
 
-/** A consumer copies the application's table, and then sees what is written. */
+/** Checks that a CDC consumer receives a snapshot of the application's table, and then its changes. */
 export async function follow({ cluster, application, leader }: Scene): Promise<void> {
   const { names } = cluster.world;
   const create = `drop publication if exists ${PUBLICATION}; create publication ${PUBLICATION} for table ${tableOf(names)}`;
-  // Where an event trigger refuses DDL, this is a migration (parts/habits.ts).
+  // Marks the DDL as a migration, in case an event trigger rejects other DDL (parts/habits.ts).
   const migration = `do $do$ begin perform set_config('app.migration', 'on', true); ${create}; end $do$`;
   await cluster.sql(leader, [{ sql: migration }]);
   const args = [
@@ -52,16 +52,17 @@ export async function follow({ cluster, application, leader }: Scene): Promise<v
   });
   try {
     await waitFor(
-      () => `the feed to begin: ${said}`,
+      () => `the feed to start: ${said}`,
       SETTLED_MS,
       () => requireRunning(child.exitCode, said) && seen.size > 0,
     );
     await application.goesOn(SETTLED_MS);
     const wanted = [...application.acked];
     const missing = () => wanted.filter((n) => !seen.has(n));
-    const what = () => `the feed to show ${missing().length} acknowledged rows: ${said}`;
+    const what = () => `the feed to deliver ${missing().length} acknowledged rows: ${said}`;
     await waitFor(what, SETTLED_MS, () => requireRunning(child.exitCode, said) && missing().length === 0);
-    if (columns.size > 1) throw new Error(`the copy and the changes have other columns: ${[...columns].join(" | ")}`);
+    if (columns.size > 1)
+      throw new Error(`the snapshot and the changes have different columns: ${[...columns].join(" | ")}`);
   } finally {
     child.kill("SIGTERM");
     await ended;
@@ -69,6 +70,6 @@ export async function follow({ cluster, application, leader }: Scene): Promise<v
 }
 
 function requireRunning(code: number | null, said: string): true {
-  if (code !== null) throw new Error(`quorate feed ended with ${code}: ${said}`);
+  if (code !== null) throw new Error(`quorate feed exited with code ${code}: ${said}`);
   return true;
 }

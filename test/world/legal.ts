@@ -3,13 +3,13 @@ import { compose, type Part } from "./part.js";
 import { smallest } from "./shrink.js";
 import { type Illegal, tryPlain } from "./trial.js";
 
-/** What no plain Postgres bears, and why. */
+/** A part that standalone PostgreSQL rejects, with the reason. */
 export interface Dropped {
   readonly part: Part;
   readonly why: string;
 }
 
-/** Leaves out parts until a Postgres without Quorate serves the application with the rest. */
+/** Drops parts until standalone PostgreSQL can serve the application with the rest. */
 export async function legalParts(
   drawn: readonly Part[],
   binDir: string,
@@ -21,13 +21,13 @@ export async function legalParts(
     if (illegal.length === 0) return { parts, answers, dropped };
     for (const one of illegal) {
       const part = one.part ?? (await culpritOf(parts, one, binDir));
-      if (part === undefined) throw new Error(`not even the plainest Postgres works here: ${one.why}`);
+      if (part === undefined) throw new Error(`PostgreSQL fails even with the default configuration: ${one.why}`);
       dropped.push({ part, why: one.why });
     }
   }
 }
 
-/** Postgres often names what it does not bear. Else parts are left out until it works. */
+/** Finds the part that caused a rejection. The error often names it; otherwise, shrinks the list of parts. */
 async function culpritOf(parts: readonly Part[], { why }: Illegal, binDir: string): Promise<Part | undefined> {
   const named = parts.filter(({ excuses }) => excuses?.some((word) => why.includes(word)));
   if (named.length === 1) return named[0];

@@ -12,33 +12,33 @@ const ORIGIN_MS = 300_000;
 
 export type Outcome =
   | { readonly kind: "well" }
-  /** With a sentence that names a part of the world. */
+  /** Quorate refused the world with a message that names one of its parts. */
   | { readonly kind: "refused"; readonly why: string }
   | { readonly kind: "failed"; readonly why: string; readonly story: string };
 
-/** Lives through a world whose parts are legal. @param plain what its application hears without Quorate. */
+/** Runs a world whose parts are valid. @param plain the behavior of the same world without Quorate. */
 export async function live(parts: readonly Part[], plain: Answers): Promise<Outcome> {
   const world = compose(parts);
   const cluster = await WorldCluster.create(world);
   const destroy = standing(() => cluster.destroy());
   let outcome: Outcome = { kind: "well" };
   let leader = "";
-  let doing = world.initdb === null ? "the founding" : "the adoption";
+  let doing = world.initdb === null ? "bootstrap" : "adoption";
   try {
     const begun = world.initdb === null ? found(cluster) : adopt(cluster);
-    const application = await within(ORIGIN_MS, `${doing} to end`, begun);
+    const application = await within(ORIGIN_MS, `${doing} to finish`, begun);
     for (const deed of world.deeds) {
       await application.goesOn(SETTLED_MS);
       doing = deed;
-      leader = await cluster.settled(`all to be well before: ${deed}`);
-      await within(DEED_MS, `${deed} to end`, PLAYED[deed]({ cluster, application, leader }));
+      leader = await cluster.settled(`a healthy cluster before: ${deed}`);
+      await within(DEED_MS, `${deed} to finish`, PLAYED[deed]({ cluster, application, leader }));
       await application.goesOn(SETTLED_MS);
     }
-    doing = "the last look";
+    doing = "final check";
     const left = world.deeds.includes("leave");
-    if (!left) leader = await cluster.settled("all to be well at the end");
+    if (!left) leader = await cluster.settled("a healthy cluster at the end");
     const other = differences(plain, await cluster.answers(leader), parts, (await cluster.command("status")).stdout);
-    if (other.length > 0) throw new Error(`the application hears other things: ${other.join("; ")}`);
+    if (other.length > 0) throw new Error(`behavior differs from standalone PostgreSQL: ${other.join("; ")}`);
     await application.stop();
     await cluster.expectRows(application, left ? [leader] : cluster.tested.ids);
     await expectReplayed(cluster.tested);
@@ -57,6 +57,6 @@ async function end(destroy: () => Promise<void>, outcome: Outcome): Promise<Outc
     return outcome;
   } catch (error) {
     if (outcome.kind === "failed") return outcome;
-    return { kind: "failed", why: `what is left behind: ${messageOf(error)}`, story: "" };
+    return { kind: "failed", why: `cleanup: ${messageOf(error)}`, story: "" };
   }
 }

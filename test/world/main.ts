@@ -1,6 +1,7 @@
 /**
- * `npm run test:world`: draws Postgres as other people have it, checks that it works without Quorate, and lives through a
- * founding or an adoption and some failovers with it. docs/development/testing.md has the options. The last line is `N passed, N failed`.
+ * `npm run test:world` generates random PostgreSQL installations (worlds) and checks that each works without Quorate.
+ * It then bootstraps or adopts a cluster and runs failovers and other operations. docs/development/testing.md lists the
+ * options. The last line of output is `N passed, N failed`.
  */
 import { existsSync } from "node:fs";
 import { clusterBinaries } from "../pg/cluster/binaries.js";
@@ -37,18 +38,18 @@ interface Failure {
 const options = readOptions(process.argv.slice(2));
 const catalogs = new Map<string, Catalog>();
 
-/** Clusters of this process are made of the Postgres that this variable names. */
+/** Sets the variable that selects the PostgreSQL installation for this process's clusters. */
 async function choosePostgres(seed: number): Promise<{ readonly binDir: string; readonly catalog: Catalog }> {
   const source = CHOSEN || new Rng(seed, "postgres").pick(SOURCES);
   process.env.QUORATE_TEST_POSTGRES = source;
   const { binDir, version } = await clusterBinaries();
   const catalog = catalogs.get(source) ?? (await readCatalog(binDir));
   catalogs.set(source, catalog);
-  say(`world ${seed}, Postgres ${version}`);
+  say(`world ${seed}, PostgreSQL ${version}`);
   return { binDir, catalog };
 }
 
-/** @returns null if all is well. */
+/** @returns null if the world passes. */
 async function play(seed: number): Promise<Failure | null> {
   const { binDir, catalog } = await choosePostgres(seed);
   const drawn = options.of === null ? drawWorld(seed, catalog) : partsLike(options.of, catalog);
@@ -58,7 +59,8 @@ async function play(seed: number): Promise<Failure | null> {
     return null;
   }
   const { parts, answers, dropped } = await legalParts(kept, binDir);
-  for (const { part, why } of dropped) say(`  left out, since plain Postgres refuses it: ${part.what} (${short(why)})`);
+  for (const { part, why } of dropped)
+    say(`  omitted because standalone PostgreSQL rejects it: ${part.what} (${short(why)})`);
   sayAll(parts, drawn);
   const outcome = await live(parts, answers);
   say(`  ${told(outcome)}`);
@@ -78,7 +80,7 @@ async function play(seed: number): Promise<Failure | null> {
 }
 
 function told(outcome: Outcome): string {
-  if (outcome.kind === "well") return "well";
+  if (outcome.kind === "well") return "passed";
   return outcome.kind === "refused" ? `refused with a reason: ${short(outcome.why)}` : `FAILED: ${outcome.why}`;
 }
 
@@ -95,7 +97,7 @@ async function playAll(): Promise<void> {
     if (failure !== null) failures.push(failure);
   } while (performance.now() - startedAt < options.minutes * MINUTE_MS);
   for (const { seed, numbers, parts, why } of failures) {
-    process.stdout.write(`\nFAILED: ${why}\nThe smallest world that fails:\n`);
+    process.stdout.write(`\nFAILED: ${why}\nSmallest failing world:\n`);
     for (const { what } of parts) process.stdout.write(`  ${what}\n`);
     const of = options.of === null ? "" : `--of '${options.of.join("|")}' `;
     process.stdout.write(`npm run -s test:world -- ${of}--seed ${seed} --keep ${numbers.join(",") || "0"}\n`);
@@ -110,7 +112,7 @@ for (const signal of ["SIGINT", "SIGTERM"] as const)
   process.on(signal, () => {
     ending ??= endStanding().finally(() => process.exit(INTERRUPTED));
   });
-say(`from seed ${options.seed} on`);
+say(`starting at seed ${options.seed}`);
 await playAll().catch(async (error: unknown) => {
   if (ending === null) throw error;
   await ending;

@@ -2,30 +2,35 @@ import { parseArgs } from "node:util";
 
 export interface WorldOptions {
   readonly seed: number;
-  /** No world begins after this time. */
+  /** No new world starts after this time. */
   readonly minutes: number;
-  /** The parts of the first world to keep, from 1 on; null: all. */
+  /** The 1-based indexes of the parts to keep, or null for all. */
   readonly keep: readonly number[] | null;
-  /** Texts of parts, of which the only world is made; null: the seed draws it. */
+  /** Substrings that select the parts of a single world, or null to generate it from the seed. */
   readonly of: readonly string[] | null;
-  /** How many smaller worlds a failure may cost. */
+  /** The maximum number of runs for shrinking a failure. */
   readonly tries: number;
-  /** Prints the worlds, and plays none. */
+  /** Prints the worlds without running them. */
   readonly list: boolean;
 }
 
 const SEEDS = 1_000_000;
 const MINUTES = "10";
 const TRIES = "25";
-/** For each change always the same world: a fault that was there before must not stop a change that has nothing to do with it. */
+/** `--change` always runs the same world, so that an existing bug does not block an unrelated change. */
 const WORLD_OF_CHANGE = [
-  ...["an old Postgres is adopted", "the cluster is called", "alter role all set", "geqo = 'off' in the configuration"],
+  ...[
+    "an existing server is adopted",
+    "the cluster is called",
+    "alter role all set",
+    "geqo = 'off' in the configuration",
+  ],
   ...["then: postgres killed", "then: switchover", "then: leave"],
 ];
 const SEED_OF_CHANGE = "1";
 const TRIES_OF_CHANGE = "8";
 
-/** @throws an error that names the wrong option. */
+/** @throws an error that names the invalid option. */
 export function readOptions(args: readonly string[]): WorldOptions {
   const { values } = parseArgs({
     args: [...args],
@@ -42,17 +47,18 @@ export function readOptions(args: readonly string[]): WorldOptions {
   const { change, list } = values;
   const number = (name: "seed" | "minutes" | "tries", usual: string) => {
     const text = values[name] ?? usual;
-    if (!(Number(text) >= 0) || text === "") throw new Error(`--${name} ${text} is no number`);
+    if (!(Number(text) >= 0) || text === "") throw new Error(`--${name} ${text} is not a number`);
     return Number(text);
   };
   const keep = values.keep?.split(",").filter(Boolean).map(Number) ?? null;
-  if (keep?.some((index) => !Number.isInteger(index))) throw new Error(`--keep ${values.keep} is no list of numbers`);
+  if (keep?.some((index) => !Number.isInteger(index)))
+    throw new Error(`--keep ${values.keep} is not a list of numbers`);
   const of = values.of?.split("|").filter(Boolean) ?? (change ? WORLD_OF_CHANGE : null);
   const one = keep !== null || of !== null || values.seed !== undefined;
   return {
     of,
     seed: number("seed", change ? SEED_OF_CHANGE : String(Date.now() % SEEDS)),
-    // A chosen world is played once.
+    // An explicitly selected world runs once.
     minutes: number("minutes", one ? "0" : MINUTES),
     tries: number("tries", change ? TRIES_OF_CHANGE : TRIES),
     keep,

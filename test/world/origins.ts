@@ -9,25 +9,25 @@ import { SETTLED_MS, type WorldCluster } from "./cluster.js";
 import { founding } from "./part.js";
 import { PlainPostgres } from "./plain.js";
 
-/** By then the sidecars have looked at everything: what they refuse, they go on to refuse. */
+/** After this time the sidecars have completed their checks, so a refusal is final. */
 const LOOKED_MS = 12_000;
 
-/** From Postgres 17 on: docs/operations/parameters.md names what to do instead. */
+/** Since PostgreSQL 17. docs/operations/parameters.md describes the alternative. */
 const NO_ALTER_SYSTEM = "ALTER SYSTEM is not allowed in this environment";
 
-/** Quorate refuses the world, and says why in a sentence that names a part of it: that is a right answer. */
+/** Quorate refused the world with a message that names one of its parts. This counts as a pass. */
 export class Refused extends Error {
   override readonly name = "Refused";
 }
 
-/** Founds the cluster, and gives the application its place. */
+/** Bootstraps the cluster, and creates the application's role, database and table. */
 export async function found(cluster: WorldCluster): Promise<Application> {
   const { tested, world } = cluster;
   await cluster.configure({ ...world.server, ...(await cluster.archiving()) });
   const { code, stderr, stdout } = await cluster.command("config", "check");
   if (code !== 0) throw refusal(cluster, `${stderr}${stdout}`);
   tested.startAll();
-  const leader = await cluster.settled("the cluster to be founded");
+  const leader = await cluster.settled("the cluster to bootstrap");
   for (const statement of founding(world))
     await cluster.sql(leader, [statement]).catch((error: Error) => {
       if (!error.message.endsWith(NO_ALTER_SYSTEM)) throw error;
@@ -35,7 +35,7 @@ export async function found(cluster: WorldCluster): Promise<Application> {
   return cluster.application();
 }
 
-/** Adopts a Postgres that has a standby, while its application writes. The third node is empty. */
+/** Adopts a primary and one standby while the application writes. The third node is empty. */
 export async function adopt(cluster: WorldCluster): Promise<Application> {
   const { tested, world } = cluster;
   const { binDir } = await clusterBinaries();
@@ -51,7 +51,7 @@ export async function adopt(cluster: WorldCluster): Promise<Application> {
   await primary.make(world.initdb ?? [], server);
   await primary.start();
   await primary.sql(founding(world), { database: world.names.database });
-  // What was altered comes into force, and a copy may have no less than its primary had.
+  // Restart to apply altered settings before copying: a standby's limits must not be lower than its primary's.
   await primary.stop();
   await primary.start();
   await primary.stop();
@@ -81,7 +81,7 @@ async function takeOver(cluster: WorldCluster): Promise<void> {
   const began = performance.now();
   let last = "";
   await waitForValue(
-    () => `a plan for the adoption: ${last}`,
+    () => `an adoption plan: ${last}`,
     SETTLED_MS,
     async () => {
       const { stdout, stderr } = await cluster.command("adopt", "--dry-run", "--wait-for-clones", "-o", "json");
@@ -93,7 +93,7 @@ async function takeOver(cluster: WorldCluster): Promise<void> {
     },
   );
   const { code, stdout, stderr } = await cluster.command("adopt", "--yes", "--wait-for-clones");
-  if (code !== 0) throw new Error(`quorate adopt ended with ${code}: ${stderr}${stdout}`);
+  if (code !== 0) throw new Error(`quorate adopt exited with code ${code}: ${stderr}${stdout}`);
 }
 
 function refusal(cluster: WorldCluster, text: string): Error {

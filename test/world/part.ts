@@ -1,4 +1,4 @@
-/** How a world calls its things. */
+/** The object names in a world. */
 export interface Names {
   readonly database: string;
   readonly role: string;
@@ -6,7 +6,7 @@ export interface Names {
   readonly table: string;
   readonly cluster: string;
   readonly nodes: readonly [string, string, string];
-  /** The folder in which everything lies; null: one with plain letters. */
+  /** The directory that holds the cluster, or null for a simple ASCII name. */
   readonly directory: string | null;
 }
 
@@ -20,11 +20,11 @@ export const PLAIN_NAMES: Names = {
   directory: null,
 };
 
-/** Runs as the superuser, in the application's database unless it names another one. */
+/** Runs as the superuser, in the application's database unless `database` is set. */
 export interface Statement {
   readonly sql: string;
   readonly database?: string;
-  /** Needs it; absent: every world does. */
+  /** The part that needs this statement. Absent for statements that every world runs. */
   readonly of?: Part;
 }
 
@@ -38,45 +38,45 @@ export const DEEDS = [
   "leave",
   "all nodes killed",
 ] as const;
-/** What happens to a cluster while its application writes. */
+/** An operation on the cluster while the application writes. */
 export type Deed = (typeof DEEDS)[number];
 
-/** One thing in which a world differs from the plainest one. A world goes on without any of them. */
+/** One way in which a world differs from the default. Any part can be omitted independently. */
 export interface Part {
-  /** For people, and for the search for the smallest world. */
+  /** The description, used in output and to select parts. */
   readonly what: string;
-  /** Lines of `postgres.settings`, or of the postgresql.conf of a Postgres that is adopted. */
+  /** Entries for `postgres.settings`, or for postgresql.conf of an adopted server. */
   readonly server?: Readonly<Record<string, string>>;
-  /** A library of `shared_preload_libraries`. */
+  /** A library for `shared_preload_libraries`. */
   readonly preload?: string;
   readonly names?: Partial<Names>;
-  /** The world is an old Postgres that is adopted. It was made with these options of initdb. */
+  /** If set, the world is an existing server to adopt, created with these initdb options. */
   readonly adopted?: readonly string[];
   /** Options of `create database`. */
   readonly database?: string;
-  /** Before the application's role, database and table are there. */
+  /** Runs before the application's role, database and table are created. */
   readonly before?: (names: Names) => readonly Statement[];
-  /** Once they are there. */
+  /** Runs after they are created. */
   readonly after?: (names: Names) => readonly Statement[];
-  /** On the primary that is adopted, while its standby streams. */
+  /** Runs on the primary to adopt, while its standby is streaming. */
   readonly streaming?: readonly string[];
-  /** Where the files of the Postgres that is adopted lie. */
+  /** The configuration of the server to adopt is outside its data directory. */
   readonly etc?: true;
-  /** What its statements set for the application's sessions. */
+  /** The parameter that this part's statements set for the application's sessions. */
   readonly setting?: string;
   readonly deed?: Deed;
-  /** `quorate status` may name these words, since the world is the reason. */
+  /** A problem or refusal that contains one of these strings is explained by this part. */
   readonly excuses?: readonly string[];
 }
 
-/** A world: the parts, put together. */
+/** A PostgreSQL installation and its operations, composed of parts. */
 export interface World {
   readonly parts: readonly Part[];
   readonly names: Names;
   readonly server: Readonly<Record<string, string>>;
-  /** Null: Quorate founds the cluster. */
+  /** Null if Quorate bootstraps the cluster. */
   readonly initdb: readonly string[] | null;
-  /** As Debian has it: the configuration lies outside of the data directory. */
+  /** Whether the configuration is outside the data directory, as on Debian. */
   readonly etc: boolean;
   readonly databaseOptions: string;
   readonly deeds: readonly Deed[];
@@ -103,7 +103,7 @@ export function quoted(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }
 
-/** A text as SQL and postgresql.conf read it, whatever `standard_conforming_strings` says. */
+/** Quotes a string literal independently of `standard_conforming_strings`. */
 export function literal(text: string): string {
   const escaped = text.replaceAll("'", "''");
   return text.includes("\\") ? `E'${escaped.replaceAll("\\", "\\\\")}'` : `'${escaped}'`;
@@ -113,7 +113,7 @@ export function tableOf({ schema, table }: Names): string {
   return `${quoted(schema)}.${quoted(table)}`;
 }
 
-/** What a person types to give the application its place. */
+/** The statements that create the application's role, database and table, and apply the parts. */
 export function founding(world: World): readonly Statement[] {
   const { names, parts, databaseOptions } = world;
   const { database, role, schema } = names;

@@ -13,22 +13,22 @@ import type { Statement } from "./part.js";
 const run = promisify(execFile);
 const CONNECT_MS = 20_000;
 const PROGRAM_MS = 90_000;
-/** Saves memory. Its shared memory is in files. */
+/** Small settings to save memory. Dynamic shared memory is backed by files. */
 const SMALL = { shared_buffers: "16MB", dynamic_shared_memory_type: "mmap", wal_keep_size: "64MB" };
 const HBA = ["local all all trust", `host all all ${HOST}/32 trust`, "local replication all trust"];
 
 export interface PlainPlace {
   readonly binDir: string;
-  /** It does not exist yet. */
+  /** Must not exist yet. */
   readonly dataDir: string;
   readonly port: number;
-  /** A short path, since the name of a socket has 107 bytes at most. */
+  /** A short path, because a socket path is limited to 107 bytes. */
   readonly socketDir: string;
-  /** A folder for the configuration, as Debian has it; absent: the data directory has it. */
+  /** A separate configuration directory, as on Debian. By default, the configuration is in the data directory. */
   readonly etc?: string;
 }
 
-/** Postgres as people have it without Quorate: made by initdb, started by pg_ctl, with files of its own. */
+/** A PostgreSQL server without Quorate: created by initdb, started by pg_ctl, with its own configuration files. */
 export class PlainPostgres {
   constructor(readonly place: PlainPlace) {}
 
@@ -42,7 +42,7 @@ export class PlainPostgres {
     await writeFile(join(dataDir, "pg_hba.conf"), [...HBA, `host replication all ${HOST}/32 trust`, ""].join("\n"));
   }
 
-  /** Copies a stopped primary, and will stream from it. */
+  /** Copies a stopped primary, and configures the copy as its standby. */
   async follow(primary: PlainPostgres, server: Readonly<Record<string, string>>): Promise<void> {
     const { dataDir } = this.place;
     await mkdir(dirname(dataDir), { recursive: true });
@@ -62,7 +62,7 @@ export class PlainPostgres {
     const elsewhere = etc === undefined ? [] : ["-o", `-c config_file=${join(etc, "postgresql.conf")}`];
     await this.#control("-w", "-t", "60", "-l", log, ...elsewhere, "start").catch(async (error: unknown) => {
       const said = await readFile(log, "utf8").catch(() => String(error));
-      throw new Error(`Postgres does not start: ${reasonIn(said)}`, { cause: error });
+      throw new Error(`could not start PostgreSQL: ${reasonIn(said)}`, { cause: error });
     });
   }
 
@@ -74,7 +74,7 @@ export class PlainPostgres {
     return runAll({ host: HOST, port: this.place.port, ...login }, statements);
   }
 
-  /** Removes the directory and the shared memory of a Postgres that may still run. */
+  /** Stops the server if it is running, and removes its directory and shared memory. */
   async destroy(): Promise<void> {
     const { dataDir } = this.place;
     await this.stop("immediate").catch(() => undefined);
@@ -101,26 +101,26 @@ export class PlainPostgres {
 
   async #program(name: string, args: readonly string[]): Promise<void> {
     const options = { ...spawnIdentity(testUser), cwd: dirname(this.place.dataDir), timeout: PROGRAM_MS };
-    // Its end is awaited, and not that of a postmaster which keeps the output open.
+    // Waits for the program itself, not for a postmaster that keeps its output open.
     await run(join(this.place.binDir, name), args, options);
   }
 }
 
-/** The lines that tell of an error; else the last ones. */
+/** Returns the last error lines of a log, or its last lines if there are none. */
 function reasonIn(log: string): string {
   const lines = log.trim().split("\n");
   const errors = lines.filter((line) => /FATAL|ERROR|PANIC|DETAIL/.test(line));
   return (errors.length > 0 ? errors : lines).slice(-3).join(" | ");
 }
 
-/** A value as postgresql.conf reads it. */
+/** Quotes a value for postgresql.conf. */
 function inFile(value: string): string {
   return `'${value.replaceAll("\\", "\\\\").replaceAll("'", "''")}'`;
 }
 
 export class StatementRefused extends Error {}
 
-/** Each statement in a session of its own, as different people type them at different times. */
+/** Runs each statement in a new session, as if different users had run them at different times. */
 export async function runAll(
   place: Login & { readonly host: string; readonly port: number },
   statements: readonly Statement[],
@@ -129,7 +129,7 @@ export async function runAll(
   for (const { sql, database } of statements) {
     const client = await connect({ ...place, ...(database === undefined ? {} : { database }) }, CONNECT_MS);
     try {
-      // A superuser may have been told to work as another role (parts/habits.ts). An administrator undoes that first.
+      // The superuser's sessions may default to another role (parts/habits.ts), so reset it first.
       value = await runStatements(client, ["set role none", sql]);
     } catch (error) {
       throw new StatementRefused(`${sql}: ${(error as Error).message}`, { cause: error });

@@ -7,15 +7,15 @@ import { waitFor } from "../pg/cluster/waiting.js";
 import type { Scene } from "./deeds.js";
 import { tableOf } from "./part.js";
 
-/** Postgres recovers only with at least these of its primary. */
+/** Recovery requires these settings to be at least as high as on the primary. */
 const AS_LARGE = `select json_object_agg(name, setting)::text from pg_settings where name in ('max_connections',
   'max_worker_processes', 'max_wal_senders', 'max_prepared_transactions', 'max_locks_per_transaction')`;
 const ARCHIVED_MS = 90_000;
 
-/** Restores a copy of the leader with all that its archive has, beside the cluster: it has every acknowledged row. */
+/** Restores a base backup of the leader with all archived WAL, and checks that it has every acknowledged row. */
 export async function restore({ cluster, application, leader }: Scene): Promise<void> {
   const { tested, archive, root, world } = cluster;
-  // This world has another archive than the one of this test: `alter system` goes before the configuration.
+  // This world overrides the test's archive_command, because `alter system` takes precedence over the configuration.
   if (world.parts.some(({ setting }) => setting === "archive_command")) return;
   const { pgPort, dataDir } = tested.node(leader);
   const backup = join(root, `backup of ${performance.now()}`.replaceAll(/\W/g, "_"));
@@ -24,7 +24,7 @@ export async function restore({ cluster, application, leader }: Scene): Promise<
   const acked = [...application.acked];
   const last = await cluster.sql(leader, [{ sql: "select pg_walfile_name(pg_switch_wal())" }]);
   const isThere = async () => (await readdir(archive)).includes(last ?? "");
-  await waitFor(`${last} to be in the archive`, ARCHIVED_MS, isThere);
+  await waitFor(`${last} to be archived`, ARCHIVED_MS, isThere);
   const { binDir } = await clusterBinaries();
   const rows = `select string_agg(n::text, ',') from ${tableOf(world.names)}`;
   const login = { user: world.names.role, database: world.names.database };
@@ -32,5 +32,5 @@ export async function restore({ cluster, application, leader }: Scene): Promise<
   const text = await askRestored(binDir, backup, archive, rows, { login, more });
   const there = new Set(text.split(",").map(Number));
   const lost = acked.filter((n) => !there.has(n));
-  if (lost.length > 0) throw new Error(`the restored Postgres lacks ${lost.length} of ${acked.length} rows`);
+  if (lost.length > 0) throw new Error(`the restored server is missing ${lost.length} of ${acked.length} rows`);
 }

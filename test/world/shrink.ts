@@ -1,7 +1,7 @@
 /**
- * Leaves out items as long as the rest still fails: halves first, then smaller pieces, until no single one can go.
- * @param fails is asked of at most `tries` lists.
- * @returns the smallest list that was seen to fail.
+ * Removes items while the rest still fails: halves first, then smaller chunks, until no single item can be removed.
+ * @param fails is called at most `tries` times.
+ * @returns the smallest list that was observed to fail.
  */
 export async function smallest<T>(
   items: readonly T[],

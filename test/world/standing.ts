@@ -1,10 +1,10 @@
-/** What would outlive this process. */
+/** Cleanup functions for resources that would outlive this process. */
 const all = new Set<() => Promise<void>>();
 let over = false;
 
 /**
- * Notes something that is about to run. @returns a function that ends it, once.
- * @throws {Error} after an interrupt: nothing new begins.
+ * Registers the cleanup of a resource that is about to start. @returns a function that runs the cleanup once.
+ * @throws {Error} after an interrupt, so that nothing new starts.
  */
 export function standing(end: () => Promise<void>): () => Promise<void> {
   if (over) throw new Error("interrupted");
@@ -16,7 +16,7 @@ export function standing(end: () => Promise<void>): () => Promise<void> {
   };
 }
 
-/** For an interrupted run. What is under way may go on making files meanwhile, so it ends everything twice. */
+/** Cleans up after an interrupt. Runs everything twice, because work in progress may still create files. */
 export async function endStanding(): Promise<void> {
   over = true;
   const ends = [...all];

@@ -10,21 +10,21 @@ import { founding, type Part, tableOf, type World } from "./part.js";
 import { PlainPostgres, StatementRefused } from "./plain.js";
 import { standing } from "./standing.js";
 
-/** What a Postgres without Quorate makes of a world. */
+/** The result of running a world on standalone PostgreSQL. */
 export interface Trial {
-  /** Nothing: the world is legal. */
+  /** Empty if the world is valid. */
   readonly illegal: readonly Illegal[];
   readonly answers: Answers;
 }
 
-/** What a plain Postgres does not bear. */
+/** Something that standalone PostgreSQL rejects. */
 export interface Illegal {
   readonly why: string;
-  /** Null: the reason alone may tell. */
+  /** Null if the responsible part is unknown. */
   readonly part: Part | null;
 }
 
-/** Whether a Postgres without Quorate starts with this world, starts again, and serves its application. */
+/** Checks that standalone PostgreSQL starts with this world, restarts, and serves the application. */
 export async function tryPlain(world: World, binDir: string): Promise<Trial> {
   const root = await mkdtemp(join(tmpdir(), "quorate-plain-"));
   await giveTo(testUser, root);
@@ -47,7 +47,7 @@ export async function tryPlain(world: World, binDir: string): Promise<Trial> {
     await plain.start();
     await plain.sql(work(-2), application);
     const count = await plain.sql([{ sql: `select count(*) from ${tableOf(names)}` }], application);
-    if (count !== "2") return illegal([{ why: `the application finds ${count} of its 2 rows`, part: null }]);
+    if (count !== "2") return illegal([{ why: `the application found ${count} of its 2 rows`, part: null }]);
     return { illegal: [], answers: await answersOf({ host: HOST, port, ...application }) };
   } catch (error) {
     return illegal([{ why: (error as Error).message, part: null }]);
@@ -56,7 +56,7 @@ export async function tryPlain(world: World, binDir: string): Promise<Trial> {
   }
 }
 
-/** Types all statements, also those behind a refused one: so each part is judged at once. */
+/** Runs all statements, continuing after a rejected one, so that one run validates every part. */
 async function refusedBy(plain: PlainPostgres, world: World): Promise<readonly Illegal[]> {
   const refused: Illegal[] = [];
   let last: Part | null = null;
@@ -68,7 +68,7 @@ async function refusedBy(plain: PlainPostgres, world: World): Promise<readonly I
       last = part;
     } catch (error) {
       const why = (error as Error).message;
-      // A login that does not work any more is the work of the statement before.
+      // If the login fails, the previous statement broke it.
       if (!(error instanceof StatementRefused)) return [...refused, { why, part: last }];
       refused.push({ why, part });
       if (part === null) break;

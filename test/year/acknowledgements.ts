@@ -1,6 +1,6 @@
 import { Ledger, type Outcome } from "../../src/local_cluster/ledger.js";
 
-/** A ledger that also knows for how long no client got an acknowledgement. */
+/** A ledger that also tracks the longest time without an acknowledgement. */
 export class Acknowledgements extends Ledger {
   #lastMs: number | null = null;
   #longestMs = 0;
@@ -12,12 +12,12 @@ export class Acknowledgements extends Ledger {
     this.#lastMs = atMs;
   }
 
-  /** Forgets the gaps so far. The one that is open counts on, from its beginning. */
+  /** Resets the longest gap. A gap in progress still counts from its start. */
   beginMeasuring(): void {
     this.#longestMs = 0;
   }
 
-  /** The longest time without an acknowledgement since `beginMeasuring`, with the time since the last one. */
+  /** The longest time without an acknowledgement since `beginMeasuring`, including the gap in progress. */
   longestGapMs(nowMs: number): number {
     return Math.round(Math.max(this.#longestMs, this.#lastMs === null ? 0 : nowMs - this.#lastMs));
   }

@@ -2,42 +2,47 @@ import type { Rng } from "../sim/world/prng.js";
 import type { YearCluster } from "./cluster.js";
 import type { YearLoad } from "./load.js";
 
-/** What the act is about: docs/development/testing.md#routine-administration-tests has the list. */
+/** The category of a scenario, as listed in docs/development/testing.md#routine-administration-tests. */
 export type Kind = 1 | 2 | 3 | 4 | 5 | 6 | 7;
 
-/** What an act may use. */
+/** The environment of a running scenario. */
 export interface Scene {
   readonly cluster: YearCluster;
   readonly load: YearLoad;
-  /** The act's own draws: they stay the same if other acts are left out. */
+  /** A generator for this scenario alone, so that its values do not depend on which other scenarios run. */
   readonly rng: Rng;
-  /** Registers what an ordinary year would end as well, such as a report or a typing error. The last one is done first. */
+  /**
+   * Registers a step that undoes the scenario, such as ending a report or fixing a typo. Steps run in reverse order.
+   */
   readonly later: (undo: () => Promise<unknown>) => void;
 }
 
 export type Moment = "before the failover" | "after the failover";
 
-/** What must be so after an act. */
+/** The expected state after a scenario. */
 export interface Aftermath {
-  /** Must hold before the failover that follows the act, and again after it. Throws an error that says what does not. */
+  /** Checked before and after the failover that follows the scenario. Throws if the expectation is not met. */
   readonly holds?: (moment: Moment) => Promise<unknown>;
-  /** `quorate status` must not be green, and must say this: the act has broken what the next failover or start needs. */
+  /**
+   * `quorate status` must report a problem that matches, because the scenario broke something that a failover or
+   * restart needs.
+   */
   readonly named?: RegExp | undefined;
   /**
-   * The product may also have put it right by itself: `status` is green then, and all holds. If it is named instead, the
-   * administrator undoes it before the failover.
+   * Quorate may instead repair the problem itself, so that `status` is healthy and all checks pass. If `status` reports
+   * the problem, the scenario is undone before the failover.
    */
   readonly orGreen?: boolean;
 }
 
-/** One thing that an administrator does in an ordinary year. */
+/** One routine administration task. */
 export interface Act {
-  /** For `--only` and for the table. */
+  /** Used by `--only` and in the result table. */
   readonly name: string;
   readonly kind: Kind;
   /** Completes "the administrator ...". */
   readonly does: string;
-  /** Why this cluster cannot play it, such as a program that is not installed; null if it can. */
+  /** Returns why this cluster cannot run the scenario, such as a missing binary, or null if it can. */
   readonly lacks?: (cluster: YearCluster) => string | null | Promise<string | null>;
   readonly play: (scene: Scene) => Promise<Aftermath>;
 }

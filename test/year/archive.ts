@@ -7,7 +7,7 @@ import { segmentsBetween } from "./segments.js";
 
 const ARCHIVED_MS = 40_000;
 
-/** A folder that takes the WAL of all nodes by a plain copy, as docs/operations/backup.md has it, and that can be out of reach. */
+/** A WAL archive directory shared by all nodes, as in docs/operations/backup.md, that can be made unavailable. */
 export class Archive {
   constructor(private readonly folder: string) {}
 
@@ -42,16 +42,16 @@ export class Archive {
     await rm(this.#shut, { force: true });
   }
 
-  /** Waits until a restore would find every segment from this one on, up to now. */
+  /** Waits until the archive has every segment that a restore needs, from `since` to the current one. */
   async complete(cluster: YearCluster, since: string): Promise<void> {
     const last = await cluster.administer("select pg_walfile_name(pg_switch_wal())");
-    if (last === null) throw new Error("unreachable: a segment has a name");
+    if (last === null) throw new Error("unreachable: pg_walfile_name returned null");
     const file = `pg_wal/${last.slice(0, 8)}.history`;
     const history = (await cluster.administer(`select pg_read_file('${file}', 0, 1000000, true)`)) ?? "";
     const wanted = segmentsBetween(since, last, history);
     let missing: readonly string[] = [];
     await waitForValue(
-      () => `the archive to be complete; it lacks ${missing.slice(0, 5).join(", ")} (${missing.length} segments)`,
+      () => `the archive to be complete; missing: ${missing.slice(0, 5).join(", ")} (${missing.length} segments)`,
       ARCHIVED_MS,
       async () => {
         const there = new Set(await readdir(this.folder));

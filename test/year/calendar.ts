@@ -11,7 +11,7 @@ import { SETTINGS } from "./acts/settings.js";
 import { SLOTS_OF_OTHERS } from "./acts/slots.js";
 import { WORDS } from "./acts/words.js";
 
-/** All that happens in a year. */
+/** All scenarios. */
 export const CALENDAR: readonly Act[] = [
   SETTINGS,
   MISTAKES,
@@ -26,7 +26,7 @@ export const CALENDAR: readonly Act[] = [
   WORDS,
 ].flat();
 
-/** For each change: acts of most kinds, in two or three minutes. */
+/** The scenarios of `--quick`, which cover most categories in two or three minutes. */
 export const QUICK: ReadonlySet<string> = new Set([
   "work-mem",
   "superuser-password",

@@ -17,49 +17,49 @@ import { Archive } from "./archive.js";
 import { type ConfigFile, editConfig } from "./config_file.js";
 import { runStatements } from "./statements.js";
 
-/** The application's own. The database `postgres` belongs to the administrators. */
+/** The application's database. The database `postgres` is for administration. */
 export const DATABASE = "shop";
-/** A superuser of the administrator's own, so that acts may do to `postgres` what they like. */
+/** A separate superuser, so that scenarios can change the role `postgres` freely. */
 export const ADMINISTRATOR: Required<Login> = { user: "dba", password: "of the administrator", database: DATABASE };
 
-/** Far longer than any step takes on a busy machine: the deadline catches a hang, and measures nothing. */
+/** Far longer than any step takes on a busy machine. The deadline detects hangs and is not a performance limit. */
 const SETTLED_MS = 90_000;
 const COMMAND_MS = 120_000;
 const LOOK_EVERY_MS = 200;
-/** After a failover the door of a node opens only when it streams. */
+/** After a failover, a follower accepts clients only once it is streaming. */
 const DOOR_MS = 30_000;
 const DOOR_SHUT = "28000";
 const LOG_LINES = 3;
 
-/** What `quorate status` said. */
+/** The result of `quorate status`. */
 export interface Said {
-  /** 0: healthy. */
+  /** The exit code, 0 if healthy. */
   readonly code: number;
-  /** All that the status reports as wrong, one line for each. */
+  /** All reported problems, one per line. */
   readonly text: string;
-  /** The problems of nodes that leave the cluster healthy. */
+  /** The problems that leave the cluster healthy. */
   readonly warnings: string;
   readonly leader: string | null;
 }
 
 export interface Settling {
-  /** What `quorate status` must name. Absent: it must end with 0. */
+  /** The problem that `quorate status` must report. If absent, it must exit with 0. */
   readonly named?: RegExp | undefined;
-  /** It may end with 0 as well. */
+  /** Exit code 0 is also acceptable. */
   readonly orGreen?: boolean | undefined;
   readonly deadlineMs?: number;
 }
 
-/** A cluster as its administrator handles it: by commands, by its file and by SQL. */
+/** A cluster as an administrator operates it: through commands, the configuration file and SQL. */
 export class YearCluster {
   readonly archive: Archive;
   readonly application = { user: "shop", password: "of the shop", database: DATABASE };
 
   constructor(
     readonly tested: TestCluster,
-    /** The folder of the programs of its Postgres. */
+    /** The directory of the PostgreSQL binaries. */
     readonly binDir: string,
-    /** The major version of its Postgres. */
+    /** The PostgreSQL major version. */
     readonly major: number,
   ) {
     this.archive = new Archive(this.place("archive"));
@@ -69,24 +69,24 @@ export class YearCluster {
     return this.tested.home.config;
   }
 
-  /** Changes the configuration file of all hosts. @returns its text from before. */
+  /** Edits the configuration file of all hosts. @returns its previous text. */
   edit(change: (file: ConfigFile) => void): Promise<string> {
     return editConfig(this.config, change);
   }
 
-  /** Runs the built command, as an administrator types it. */
+  /** Runs the built `quorate` command. */
   command(...args: readonly string[]): Promise<CommandResult> {
     return quorate([...args, "-c", this.config], COMMAND_MS);
   }
 
-  /** The same, for a command that must succeed. */
+  /** Like `command`, but throws if the command fails. */
   async done(...args: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.command(...args);
-    if (code !== 0) throw new Error(`quorate ${args.join(" ")} ended with ${code}: ${stderr}${stdout}`);
+    if (code !== 0) throw new Error(`quorate ${args.join(" ")} exited with code ${code}: ${stderr}${stdout}`);
     return stdout;
   }
 
-  /** `quorate status`, in this process: it is asked several times a second. */
+  /** Runs `quorate status` in this process, because it is polled several times per second. */
   async status(): Promise<Said> {
     const { code, stdout, stderr } = await cli(["status", "-o", "json", "-c", this.config], [registerStatus]);
     if (stdout === "") return { code, text: stderr, warnings: "", leader: null };
@@ -97,16 +97,16 @@ export class YearCluster {
 
   async statusJson(): Promise<StatusJson> {
     const { stdout, stderr } = await cli(["status", "-o", "json", "-c", this.config], [registerStatus]);
-    if (stdout === "") throw new Error(`quorate status says nothing: ${stderr}`);
+    if (stdout === "") throw new Error(`quorate status printed no result: ${stderr}`);
     return JSON.parse(stdout) as StatusJson;
   }
 
-  /** Waits until all nodes serve, and `quorate status` says what it should. @returns the leader. */
+  /** Waits until all nodes are running and `quorate status` reports what is expected. @returns the leader. */
   settled(what: string, { named, orGreen, deadlineMs = SETTLED_MS }: Settling = {}): Promise<string> {
     let last: Said | null = null;
     const why = () => {
-      const should = named === undefined ? "" : `, and should name ${named}`;
-      return `${what}; quorate status ends with ${last?.code}${should}: ${troubleIn(last?.text ?? "")}`;
+      const should = named === undefined ? "" : `, and should report ${named}`;
+      return `${what}; quorate status exits with ${last?.code}${should}: ${troubleIn(last?.text ?? "")}`;
     };
     const look = async () => {
       last = await this.status();
@@ -117,27 +117,31 @@ export class YearCluster {
     return waitForValue(why, deadlineMs, look, LOOK_EVERY_MS);
   }
 
-  /** Whether all nodes take part, each by the sidecar that was started last. */
+  /** Whether all nodes are running in the current term, each with its most recently started sidecar. */
   async allServe(): Promise<boolean> {
     const { nodes, term, established } = await this.statusJson();
     const { tested } = this;
     const serves = (node: StatusJson["nodes"][number]) =>
       tested.sidecarRuns(node.id) && node.sidecar_pid === tested.sidecarOf(node.id).pid && node.postgres === "running";
-    // A node that was removed may be named for a while.
+    // A removed node can remain in the status for a while.
     const members = nodes.filter(({ id }) => tested.ids.includes(id));
     return established && members.every((node) => node.reachable && node.term === term && serves(node));
   }
 
-  /** Restarts the sidecars one by one, followers first, as docs/operations/maintenance.md#restart-a-sidecar says. Postgres runs on. */
+  /**
+   * Restarts the sidecars one by one, followers first, as in docs/operations/maintenance.md#restart-a-sidecar.
+   * PostgreSQL keeps running.
+   */
   async restartSidecars(): Promise<void> {
     const { leader } = await this.status();
     const last = leader ?? this.tested.ids[0] ?? "";
     for (const id of [...this.tested.others(last), last]) await this.restartSidecar(id);
-    // The followers granted a lease of six times `detect` for the leader's restart. A failover would wait for it, and no status shows it.
+    // For the leader's restart, the followers granted a lease of six times `detect`. A failover would wait for it, and
+    // the status does not show it.
     await delay(6 * DETECT_DEFAULT_MS);
   }
 
-  /** Waits until all nodes serve, whatever `quorate status` thinks of the rest. */
+  /** Restarts a sidecar and waits until all nodes are running, ignoring any other problem. */
   async restartSidecar(id: string): Promise<void> {
     const { tested } = this;
     if (tested.sidecarRuns(id)) await tested.stopSidecar(id);
@@ -145,22 +149,19 @@ export class YearCluster {
     const what = async () => troubleIn((await this.status()).text);
     const look = async () => {
       if (!tested.sidecarRuns(id))
-        throw new Error(`the sidecar of ${id} does not start again: ${await logTail(tested.home, id, LOG_LINES)}`);
+        throw new Error(`could not restart the sidecar of ${id}: ${await logTail(tested.home, id, LOG_LINES)}`);
       return (await this.allServe()) ? true : null;
     };
-    await waitForValue(
-      `all nodes to serve after the sidecar of ${id} was restarted`,
-      SETTLED_MS,
-      look,
-      LOOK_EVERY_MS,
-    ).catch(async (error: Error) => {
-      throw new Error(`${error.message}; quorate status: ${await what()}`, { cause: error });
-    });
+    await waitForValue(`all nodes to run after restarting the sidecar of ${id}`, SETTLED_MS, look, LOOK_EVERY_MS).catch(
+      async (error: Error) => {
+        throw new Error(`${error.message}; quorate status: ${await what()}`, { cause: error });
+      },
+    );
   }
 
   async sql<T>(id: string, login: Login, work: (client: pg.Client) => Promise<T>): Promise<T> {
     const place = { ...login, host: HOST, port: this.tested.node(id).pgPort };
-    const client = await waitForValue(`${id} to let ${login.user} in`, DOOR_MS, () =>
+    const client = await waitForValue(`${id} to accept user ${login.user}`, DOOR_MS, () =>
       connect(place, CONNECT_PATIENTLY_MS).catch((error: { code?: string }) => {
         if (error.code === DOOR_SHUT) return null;
         throw error;
@@ -173,15 +174,15 @@ export class YearCluster {
     }
   }
 
-  /** Runs statements of the administrator on one node. @returns the first value of the last one. */
+  /** Runs statements as the administrator on one node. @returns the first value of the last result. */
   ask(id: string, ...statements: readonly string[]): Promise<string | null> {
     return this.sql(id, ADMINISTRATOR, (client) => runStatements(client, statements));
   }
 
-  /** The same, on the leader. */
+  /** Like `ask`, on the leader. */
   async administer(...statements: readonly string[]): Promise<string | null> {
     const { leader, text } = await this.status();
-    if (leader === null) throw new Error(`nobody leads, so no statement can be run there: ${troubleIn(text)}`);
+    if (leader === null) throw new Error(`could not run statements because there is no leader: ${troubleIn(text)}`);
     return this.ask(leader, ...statements);
   }
 
@@ -189,7 +190,7 @@ export class YearCluster {
     await writeFile(this.config, configuration);
   }
 
-  /** A folder below the cluster's own, which is removed with it. */
+  /** A path inside the cluster's directory, which is removed with the cluster. */
   place(name: string): string {
     return join(this.tested.home.dir, name);
   }
@@ -207,7 +208,7 @@ function problemsOf(status: StatusJson): readonly string[] {
   ];
 }
 
-/** The text of a status in one line. */
+/** Formats the text of a status as one line. */
 export function troubleIn(text: string): string {
   return text.replaceAll("\n", " | ").slice(0, 900);
 }

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { parse, stringify } from "yaml";
 
-/** The parts of quorate.yaml that acts change. */
+/** The parts of quorate.yaml that scenarios change. */
 export interface ConfigFile {
   founded?: boolean;
   policy: unknown;
@@ -16,7 +16,7 @@ export interface ConfigFile {
   };
 }
 
-/** Edits the file as an administrator does, and returns its text from before. */
+/** Edits the file, and returns its previous text. */
 export async function editConfig(path: string, edit: (file: ConfigFile) => void): Promise<string> {
   const before = await readFile(path, "utf8");
   const file = parse(before) as ConfigFile;
@@ -25,7 +25,7 @@ export async function editConfig(path: string, edit: (file: ConfigFile) => void)
   return before;
 }
 
-/** Where `quorate tls init` puts the files of this node. */
+/** The paths at which `quorate tls init` writes this node's files. */
 export function certificatesOf(id: string): Readonly<Record<string, string>> {
   const folder = `quorate-tls/nodes/${id}`;
   return { ca: `${folder}/ca.crt`, cert: `${folder}/tls.crt`, key: `${folder}/tls.key` };

@@ -1,8 +1,11 @@
-/** Nothing may get stuck: at the deadline this rejects, and says for what it waited. */
+/** Rejects at the deadline with an error that names what was awaited. */
 export async function within<T>(deadlineMs: number, what: string, work: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`waited ${deadlineMs / 1000} s in vain for ${what}`)), deadlineMs);
+    timer = setTimeout(
+      () => reject(new Error(`timed out after ${deadlineMs / 1000} s waiting for ${what}`)),
+      deadlineMs,
+    );
   });
   try {
     return await Promise.race([work, late]);

@@ -1,20 +1,20 @@
 import type { Act } from "./act.js";
 import type { Blow } from "./failovers.js";
 
-/** What is known about one act when it is over. */
+/** The result of one scenario. */
 export interface Entry {
   readonly act: Pick<Act, "name" | "kind">;
   readonly blow: Blow;
-  /** Why it was not played; null if it was. */
+  /** The reason for skipping it, or null if it ran. */
   readonly skipped: string | null;
-  /** The longest time without an acknowledged write, while the administrator was at work. Null: not reached, as below. */
+  /** The longest write downtime during the scenario. Here and below, null means that the step was not reached. */
   actMs: number | null;
-  /** What `quorate status` said before the failover. */
+  /** The state that `quorate status` reported before the failover. */
   said: "healthy" | "warned" | "degraded" | null;
-  /** The same time during the failover after it. */
+  /** The write downtime during the failover that followed. */
   failoverMs: number | null;
-  /** Until all nodes were back. */
+  /** The time until all nodes had recovered. */
   backMs: number | null;
-  /** Sentences that say what is wrong; none if the act has passed. */
+  /** The failures. Empty if the scenario passed. */
   readonly faults: string[];
 }

@@ -3,7 +3,7 @@ import type { Rng } from "../sim/world/prng.js";
 import type { YearCluster } from "./cluster.js";
 import type { YearLoad } from "./load.js";
 
-/** How the leader goes away after each act. */
+/** The ways in which the leader is replaced after a scenario. */
 export const BLOWS = ["postgres killed", "node killed", "switchover"] as const;
 export type Blow = (typeof BLOWS)[number];
 
@@ -14,7 +14,7 @@ export function drawBlow(rng: Rng): Blow {
 export interface Failover {
   readonly blow: Blow;
   readonly outageMs: number;
-  /** From the blow until `quorate status` ended with 0, with all nodes. */
+  /** From the fault until `quorate status` exited with 0 and all nodes were running. */
   readonly backMs: number;
 }
 
@@ -25,11 +25,11 @@ export interface FailoverPlan {
   readonly load: YearLoad;
   readonly blow: Blow;
   readonly leader: string;
-  /** What `quorate status` goes on to name; absent if it is to be green again. */
+  /** The problem that `quorate status` keeps reporting. Absent if the cluster must be healthy again. */
   readonly named?: RegExp | undefined;
 }
 
-/** Takes the leader away, and waits until writes go on and all nodes are back. */
+/** Injects the fault, and waits until writes resume and all nodes have recovered. */
 export async function failOver({ cluster, load, blow, leader, named }: FailoverPlan): Promise<Failover> {
   const began = performance.now();
   const { outageMs } = await load.outageDuring(async () => {
@@ -37,9 +37,9 @@ export async function failOver({ cluster, load, blow, leader, named }: FailoverP
     await strike(cluster, blow, leader);
     await load.goesOnAnew(struckAt, OUTAGE_MAX_MS);
   });
-  // A machine that lost its power boots while another node leads already.
+  // A machine that lost power boots only after another node has become the leader.
   if (blow === "node killed") cluster.tested.start(leader);
-  await cluster.settled(`all nodes to be back after the failover (${blow})`, { named });
+  await cluster.settled(`all nodes to recover after the failover (${blow})`, { named });
   return { blow, outageMs, backMs: Math.round(performance.now() - began) };
 }
 

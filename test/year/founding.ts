@@ -5,28 +5,28 @@ import { TestCluster } from "../pg/cluster/cluster.js";
 import { ADMINISTRATOR, DATABASE, YearCluster } from "./cluster.js";
 import { certificatesOf } from "./config_file.js";
 
-/** Of `postgres`, when the cluster is founded. */
+/** The password of `postgres` at bootstrap. */
 const PASSWORD = "chosen in january";
 const FOUNDED_MS = 120_000;
 const SETTINGS = {
   ...SMALL,
   wal_level: "logical",
-  // Nodes of one machine cannot have a tablespace each under the same path.
+  // Nodes on one machine cannot each have a tablespace at the same path.
   allow_in_place_tablespaces: "on",
 };
 
-/** A cluster as a person sets it up: with passwords, certificates and an archive. No sidecar runs yet. */
+/** Creates a production-like cluster with passwords, certificates and an archive. No sidecar is started yet. */
 export async function createYearCluster(): Promise<YearCluster> {
   const { binDir, major } = await clusterBinaries();
   const tested = await TestCluster.create(3, { cluster: "year", password: PASSWORD, settings: SETTINGS });
   return new YearCluster(tested, binDir, major);
 }
 
-/** Starts it, and gives the application a role and a database of its own. */
+/** Bootstraps the cluster, and creates the application's role and database. */
 export async function found(cluster: YearCluster): Promise<void> {
   await configure(cluster);
   cluster.tested.startAll();
-  await populate(cluster, await cluster.settled("the cluster to be founded", { deadlineMs: FOUNDED_MS }));
+  await populate(cluster, await cluster.settled("the cluster to bootstrap", { deadlineMs: FOUNDED_MS }));
   await cluster.edit((file) => {
     file.founded = true;
   });

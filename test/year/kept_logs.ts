@@ -2,7 +2,7 @@ import { copyFile, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { TestCluster } from "../pg/cluster/cluster.js";
 
-/** Puts Postgres' logs beside those of the sidecars, which `QUORATE_TEST_LOGS` keeps. */
+/** Copies the PostgreSQL logs next to the sidecar logs, which `QUORATE_TEST_LOGS` preserves. */
 export async function keepPostgresLogs({ home, plan }: TestCluster): Promise<void> {
   if (!process.env.QUORATE_TEST_LOGS) return;
   for (const { id, dataDir } of plan.nodes) {

@@ -9,11 +9,11 @@ import { Acknowledgements } from "./acknowledgements.js";
 import { ADMINISTRATOR, troubleIn, type YearCluster } from "./cluster.js";
 
 const CLIENTS = 4;
-/** An ordinary application leaves most of the processors to others. */
+/** The clients pause between writes, to leave CPU time to the nodes. */
 const PAUSE_MS = 8;
 const READ_MS = 40_000;
 
-/** The application: clients with a role and a password of their own, which write all year and note each answer. */
+/** The application: clients with their own role and password that write throughout the run and record each outcome. */
 export class YearLoad {
   readonly acknowledgements: Acknowledgements;
   readonly #cluster: YearCluster;
@@ -33,7 +33,7 @@ export class YearLoad {
     });
   }
 
-  /** Adds a node to the addresses that the application knows. */
+  /** Adds a node to the application's host list. */
   learn({ pgPort }: NodePlan): void {
     const { application } = this.#cluster;
     this.#places.push({
@@ -41,7 +41,7 @@ export class YearLoad {
       port: pgPort,
       user: application.user,
       database: application.database,
-      // Read at each connection: it may have been changed meanwhile.
+      // Read for each connection, because a scenario may change the password.
       get password() {
         return application.password;
       },
@@ -53,20 +53,20 @@ export class YearLoad {
     await this.goesOn();
   }
 
-  /** Waits until writes that begin after this call are acknowledged. */
+  /** Waits until writes that start after this call are acknowledged. */
   async goesOn(deadlineMs = READ_MS): Promise<void> {
     const { acknowledgements } = this;
     const before = acknowledgements.get("acked").length;
     const deadline = performance.now() + deadlineMs;
-    // One write of each client may have begun before.
+    // Each client may have one write that started earlier.
     while (acknowledgements.get("acked").length <= before + CLIENTS) {
       if (performance.now() > deadline)
-        throw new Error(`waited ${deadlineMs / 1000} s in vain for writes to be acknowledged`);
+        throw new Error(`timed out after ${deadlineMs / 1000} s waiting for writes to be acknowledged`);
       await new Promise((resolve) => setTimeout(resolve, 10));
     }
   }
 
-  /** Waits for the acknowledgement of a write that began after `sinceMs`, on a connection that was opened after it. */
+  /** Waits until a write is acknowledged on a connection that was opened after `sinceMs`. */
   async goesOnAnew(sinceMs: number, deadlineMs: number): Promise<void> {
     try {
       await this.#writer.firstAckSince(sinceMs, AbortSignal.timeout(deadlineMs));
@@ -78,14 +78,14 @@ export class YearLoad {
     }
   }
 
-  /** Does `work`, and measures the longest time without an acknowledged write meanwhile. */
+  /** Runs `work`, and measures the longest write downtime meanwhile. */
   async outageDuring<T>(work: () => Promise<T>): Promise<{ readonly outageMs: number; readonly result: T }> {
     this.acknowledgements.beginMeasuring();
     const result = await work();
     return { outageMs: this.acknowledgements.longestGapMs(wallMs()), result };
   }
 
-  /** Compares what the clients were told with the rows of every node. @returns what is wrong, nothing if all is well. */
+  /** Compares the recorded outcomes with the rows of every node. @returns the discrepancies. */
   async faults(leader: string): Promise<readonly string[]> {
     const outcomes: readonly Outcome[] = ["acked", "refused", "unknown"];
     const told = new Map(outcomes.map((outcome) => [outcome, [...this.acknowledgements.get(outcome)]]));
@@ -94,8 +94,8 @@ export class YearLoad {
     const { lost, duplicated, phantom } = judge({ get: (outcome) => told.get(outcome) ?? [] }, read);
     const counted = [
       [lost, "acknowledged rows are lost"],
-      [duplicated, "rows are there twice"],
-      [phantom, "refused rows are there"],
+      [duplicated, "rows are duplicated"],
+      [phantom, "refused rows are present"],
     ] as const;
     return counted.flatMap(([number, what]) => (number === 0 ? [] : [`${number} ${what}`]));
   }

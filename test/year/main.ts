@@ -1,6 +1,7 @@
 /**
- * `npm run test:year`: a cluster under load lives through what its administrators do in a year, in the order of a seed, and
- * loses its leader after each act. docs/development/testing.md has the options. The last line is `N passed, N failed`.
+ * `npm run test:year` runs a year's routine administration on a cluster under load, in an order determined by a seed,
+ * with a failover after each scenario. docs/development/testing.md lists the options. The last line of output is `N
+ * passed, N failed`.
  */
 import { CALENDAR, QUICK } from "./calendar.js";
 import { messageOf } from "./deadline.js";
@@ -33,7 +34,7 @@ async function live({ acts, seed, years }: YearOptions): Promise<readonly string
       for (const fault of entry.faults) say(`  FAILED: ${fault}`);
     }
   } catch (error) {
-    faults.push(`the year ended early: ${messageOf(error)}`);
+    faults.push(`the run ended early: ${messageOf(error)}`);
   } finally {
     faults.push(...(await year.end()));
   }
@@ -52,6 +53,6 @@ const options = readOptions(process.argv.slice(2), CALENDAR, QUICK);
 if (options.list)
   for (const { name, kind, does } of CALENDAR) process.stdout.write(`${name} (kind ${kind}): ${does}\n`);
 else {
-  say(`seed ${options.seed}, ${options.acts.length} acts; --seed ${options.seed} repeats them`);
+  say(`seed ${options.seed}, ${options.acts.length} scenarios; repeat with --seed ${options.seed}`);
   process.exitCode = (await live(options)).length === 0 ? 0 : 1;
 }

@@ -9,7 +9,7 @@ import { segmentsBetween } from "./segments.js";
 import { renderYear } from "./table.js";
 
 describe("the longest time without an acknowledged write", () => {
-  test("counts gaps that were open at its beginning and at its end, and no refused write", async () => {
+  test("includes gaps in progress at the start and end, and ignores refused writes", async () => {
     const ledger = new Acknowledgements(join(await tempDir(), "ledger"));
     ledger.record(1, "acked", 1_000);
     ledger.record(2, "acked", 1_900);
@@ -24,7 +24,7 @@ describe("the longest time without an acknowledged write", () => {
 });
 
 describe("the segments that a restore needs", () => {
-  test("are those of the newest timeline that has them, over the end of a log file too", () => {
+  test("come from the newest timeline that has them, also across a 4 GB boundary", () => {
     const history = "1\t0/FD000100\tno recovery target specified\n\n3\t0/FF000000\tno recovery target specified\n";
     expect(segmentsBetween("0000000100000000000000FC", "000000040000000100000000", history)).toEqual([
       "0000000100000000000000FC",
@@ -36,9 +36,9 @@ describe("the segments that a restore needs", () => {
   });
 });
 
-test("a wait that is over says for what it waited", async () => {
+test("a timeout names what was awaited", async () => {
   await expect(within(10, "a thing that never happens", new Promise(() => undefined))).rejects.toThrow(
-    "waited 0.01 s in vain for a thing that never happens",
+    "timed out after 0.01 s waiting for a thing that never happens",
   );
 });
 
@@ -53,7 +53,7 @@ const entry: Entry = {
   faults: [],
 };
 
-test("a failover is slow if it takes much longer than a plain one, whose time a busy machine raises, and not for ever", () => {
+test("a failover is slow relative to the baseline, which machine load raises only up to a limit", () => {
   const plain = new PlainFailovers();
   const slow = { ...entry, actMs: 3_000, failoverMs: 2_500 };
   plain.note("switchover", 300);
@@ -66,11 +66,11 @@ test("a failover is slow if it takes much longer than a plain one, whose time a 
   expect(plain.slowIn(slow)).toEqual([]);
 });
 
-test("the table has the outage of a plain failover beside each", () => {
+test("the table shows the baseline downtime next to each failover", () => {
   const failed: Entry = { ...entry, actMs: null, said: null, failoverMs: null, backMs: null, faults: ["stuck"] };
   expect(renderYear([entry, failed], { of: () => 301 }).split("\n")).toEqual([
-    "act      kind  out, act  status   failover after it  out     plain   all back",
-    "upgrade  3     12 ms     healthy  switchover         345 ms  301 ms  678 ms    ok",
-    "upgrade  3     -         -        switchover         -       301 ms  -         FAILED",
+    "scenario  kind  downtime  status   fault       failover  baseline  recovery",
+    "upgrade   3     12 ms     healthy  switchover  345 ms    301 ms    678 ms    ok",
+    "upgrade   3     -         -        switchover  -         301 ms    -         FAILED",
   ]);
 });

@@ -3,7 +3,7 @@ import type { Act } from "./act.js";
 
 export interface YearOptions {
   readonly seed: number;
-  /** Each with the next seed. */
+  /** Each year uses the next seed. */
   readonly years: number;
   readonly acts: readonly Act[];
   readonly list: boolean;
@@ -11,7 +11,7 @@ export interface YearOptions {
 
 const SEEDS = 1_000_000;
 
-/** @throws an error that names the wrong option. */
+/** @throws an error that names the invalid option. */
 export function readOptions(args: readonly string[], all: readonly Act[], quick: ReadonlySet<string>): YearOptions {
   const { values } = parseArgs({
     args: [...args],
@@ -24,12 +24,12 @@ export function readOptions(args: readonly string[], all: readonly Act[], quick:
     },
   });
   const seed = values.seed === undefined ? Date.now() % SEEDS : Number(values.seed);
-  if (!Number.isSafeInteger(seed) || seed < 0) throw new Error(`--seed ${values.seed} is no whole number`);
+  if (!Number.isSafeInteger(seed) || seed < 0) throw new Error(`--seed ${values.seed} is not a non-negative integer`);
   const years = Number(values.years);
-  if (!Number.isSafeInteger(years) || years < 1) throw new Error(`--years ${values.years} is no number of years`);
+  if (!Number.isSafeInteger(years) || years < 1) throw new Error(`--years ${values.years} is not a positive integer`);
   const wanted = values.only?.split(",").filter(Boolean) ?? (values.quick ? [...quick] : null);
   const unknown = wanted?.filter((name) => all.every((act) => act.name !== name)) ?? [];
-  if (unknown.length > 0) throw new Error(`there is no act ${unknown.join(", ")}; --list names all`);
+  if (unknown.length > 0) throw new Error(`unknown scenario ${unknown.join(", ")}; --list prints all scenarios`);
   return {
     seed,
     years,

@@ -7,7 +7,7 @@ const told = (seed: number, acts = CALENDAR) =>
   planYear(acts, seed).map(({ act, blow, rng }) => `${act.name}, ${blow}, ${rng.next()}`);
 
 describe("the plan of a year", () => {
-  test("has every act once, and is the same for the same seed alone", () => {
+  test("contains every scenario once, in an order determined by the seed", () => {
     expect(planYear(CALENDAR, 1).map(({ act }) => act.name)).toHaveLength(
       new Set(CALENDAR.map(({ name }) => name)).size,
     );
@@ -15,7 +15,7 @@ describe("the plan of a year", () => {
     expect(told(1)).not.toEqual(told(2));
   });
 
-  test("without some acts the others keep their order, their failovers and their draws", () => {
+  test("keeps the order, faults and random values of the remaining scenarios when some are omitted", () => {
     const some = CALENDAR.filter((_, index) => index % 2 === 0);
     const names = new Set(some.map(({ name }) => name));
     expect(told(7, some)).toEqual(told(7).filter((line) => names.has(line.split(",")[0] ?? "")));
@@ -23,12 +23,12 @@ describe("the plan of a year", () => {
 });
 
 describe("the options of a year", () => {
-  test("choose acts by name, and refuse what does not exist", () => {
+  test("select scenarios by name, and reject invalid values", () => {
     const chosen = (...args: string[]) => readOptions(args, CALENDAR, QUICK).acts.map(({ name }) => name);
     expect(chosen()).toHaveLength(CALENDAR.length);
     expect(new Set(chosen("--quick"))).toEqual(QUICK);
     expect(chosen("--only", "upgrade")).toEqual(["upgrade"]);
-    expect(() => chosen("--only", "upgrade,nothing")).toThrow("there is no act nothing; --list names all");
-    expect(() => chosen("--seed", "x")).toThrow("--seed x is no whole number");
+    expect(() => chosen("--only", "upgrade,nothing")).toThrow("unknown scenario nothing; --list prints all scenarios");
+    expect(() => chosen("--seed", "x")).toThrow("--seed x is not a non-negative integer");
   });
 });

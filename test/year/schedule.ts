@@ -9,8 +9,8 @@ export interface Planned {
 }
 
 /**
- * The acts in the order of this seed, each with the failover that follows it. Every act draws from a generator of its own:
- * a run of some acts keeps their order, their failovers and all that they draw.
+ * Orders the scenarios by the seed, and assigns each a fault. Every scenario has its own generator, so a subset keeps
+ * its order, faults and random values.
  */
 export function planYear(acts: readonly Act[], seed: number): readonly Planned[] {
   const drawn = acts.map((act) => ({ act, day: new Rng(seed, `day of ${act.name}`).next() }));

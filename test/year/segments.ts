@@ -1,4 +1,4 @@
-/** Of 16 MB each, as initdb makes them. */
+/** For initdb's default segment size of 16 MB. */
 const SEGMENTS_PER_LOG = 256n;
 
 interface Timeline {
@@ -7,8 +7,9 @@ interface Timeline {
 }
 
 /**
- * The files that a restore takes for each segment from `first` to `last`: those of the newest timeline that has it.
- * @param history the history file of the timeline of `last`; "" if it is the first.
+ * Returns the file that a restore uses for each segment from `first` to `last`: that of the newest timeline that has
+ * it.
+ * @param history the history file of the timeline of `last`, or "" for the first timeline.
  */
 export function segmentsBetween(first: string, last: string, history: string): readonly string[] {
   const timelines = timelinesOf(history, Number.parseInt(last.slice(0, 8), 16));
@@ -20,7 +21,7 @@ export function segmentsBetween(first: string, last: string, history: string): r
   return names;
 }
 
-/** A line of a history names a timeline, and where the next one left it. */
+/** Each line of a history file names a timeline and the LSN at which the next one branched off. */
 function timelinesOf(history: string, id: number): readonly Timeline[] {
   const timelines: Timeline[] = [];
   let firstSegment = 0n;

@@ -2,7 +2,7 @@ import type pg from "pg";
 
 const DEADLINE_MS = 60_000;
 
-/** Runs statements in one session. @returns the first value of the last one. */
+/** Runs statements in one session. @returns the first value of the last result. */
 export async function runStatements(client: pg.Client, statements: readonly string[]): Promise<string | null> {
   let value: unknown = null;
   for (const text of statements) {

@@ -1,9 +1,9 @@
 import type { Entry } from "./entry.js";
 import type { PlainFailovers } from "./plain.js";
 
-const HEAD = ["act", "kind", "out, act", "status", "failover after it", "out", "plain", "all back", ""] as const;
+const HEAD = ["scenario", "kind", "downtime", "status", "fault", "failover", "baseline", "recovery", ""] as const;
 
-/** The year as a table: beside the outage of each failover stands that of a plain one. */
+/** Formats the results as a table, with the baseline downtime next to each failover. */
 export function renderYear(entries: readonly Entry[], plain: Pick<PlainFailovers, "of">): string {
   const rows = entries.map(({ act, blow, skipped, actMs, said, failoverMs, backMs, faults }) => [
     act.name,

@@ -2,7 +2,7 @@ import { within } from "./deadline.js";
 
 const DEADLINE_MS = 240_000;
 
-/** What an act has begun and somebody has to end. */
+/** The steps that undo a scenario. */
 export class Undos {
   readonly #left: (() => Promise<unknown>)[] = [];
 
@@ -10,9 +10,9 @@ export class Undos {
     this.#left.push(undo);
   }
 
-  /** The last one first, and each once. */
+  /** Runs each step once, in reverse order. */
   async run(): Promise<void> {
     for (let undo = this.#left.pop(); undo !== undefined; undo = this.#left.pop())
-      await within(DEADLINE_MS, "the act to be undone", undo());
+      await within(DEADLINE_MS, "the scenario to be undone", undo());
   }
 }

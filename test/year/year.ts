@@ -13,9 +13,9 @@ import type { Planned } from "./schedule.js";
 import { Undos } from "./undos.js";
 
 const ACT_MAX_MS = 240_000;
-/** Within this time `status` must tell of what an act has broken. */
+/** `status` must report a problem caused by a scenario within this time. */
 const NAMED_MS = 20_000;
-/** A leader looks now and then at what the next failover needs. */
+/** The leader checks the prerequisites of the next failover only periodically. */
 const NOTICED_MS = 6_000;
 
 interface Stage {
@@ -23,13 +23,13 @@ interface Stage {
   readonly load: YearLoad;
 }
 
-/** A cluster under load that lives through one act after the other. One that does not recover is replaced by a new one. */
+/** Runs scenarios one after another on a cluster under load. A cluster that does not recover is replaced. */
 export class Year {
   readonly plain = new PlainFailovers();
   #stage: Stage | null = null;
   #interrupted = false;
 
-  /** Founds a cluster, and measures what a failover takes when nothing has happened before it. */
+  /** Bootstraps a cluster, and measures the baseline failovers. */
   async begin(): Promise<void> {
     const { cluster, load } = await this.#stageOfNow();
     await this.plain.measure(cluster, load);
@@ -65,7 +65,7 @@ export class Year {
     return entry;
   }
 
-  /** Ends the cluster. @returns what is wrong with the records of its sidecars. */
+  /** Destroys the cluster. @returns the failures from replaying its sidecars' recordings. */
   async end(): Promise<readonly string[]> {
     const stage = this.#stage;
     if (stage === null) return [];
@@ -82,7 +82,7 @@ export class Year {
     }
   }
 
-  /** Ends everything, also a cluster that is being founded. Nothing begins after that. */
+  /** Stops everything, including a cluster that is bootstrapping. Nothing starts afterwards. */
   async interrupt(): Promise<void> {
     this.#interrupted = true;
     await this.end();
@@ -106,7 +106,7 @@ export class Year {
 
   async #play({ load }: Stage, playing: Promise<Aftermath>, entry: Entry): Promise<Aftermath> {
     const { outageMs, result } = await load.outageDuring(async () => {
-      const aftermath = await within(ACT_MAX_MS, "the administrator to get this done", playing);
+      const aftermath = await within(ACT_MAX_MS, "the scenario to finish", playing);
       await load.goesOn();
       return aftermath;
     });
@@ -114,16 +114,16 @@ export class Year {
     return result;
   }
 
-  /** Compares `quorate status` with what the act has left. @returns what must hold from now on. */
+  /** Checks `quorate status` against the scenario's expectation. @returns the expectation that applies from now on. */
   async #look({ cluster }: Stage, aftermath: Aftermath, undos: Undos, entry: Entry): Promise<Aftermath> {
     const { named, orGreen } = aftermath;
     entry.said = "healthy";
     if (named === undefined) return aftermath;
     if (orGreen === true) await delay(NOTICED_MS);
     try {
-      await cluster.settled("status to tell of the act", { named, orGreen, deadlineMs: NAMED_MS });
+      await cluster.settled("status to report the problem", { named, orGreen, deadlineMs: NAMED_MS });
     } catch (error) {
-      // Whether the next failover proves a green status wrong is worth knowing as well.
+      // Continue, to learn whether the failover contradicts the healthy status.
       entry.faults.push(messageOf(error));
       return {};
     }
@@ -137,8 +137,8 @@ export class Year {
   }
 
   async #failOverAfter({ cluster, load }: Stage, { holds, named }: Aftermath, entry: Entry): Promise<void> {
-    const leader = await cluster.settled("the cluster to settle after the act", { named });
-    // What does not hold is no reason to leave out the failover: it may prove more wrong.
+    const leader = await cluster.settled("the cluster to settle after the scenario", { named });
+    // Run the failover even if the check fails, because it may reveal more.
     await holds?.("before the failover").catch((error) => entry.faults.push(messageOf(error)));
     const { blow } = entry;
     const { outageMs, backMs } = await failOver({ cluster, load, blow, leader, named });
@@ -147,11 +147,11 @@ export class Year {
     if (entry.faults.length === 0) await holds?.("after the failover");
   }
 
-  /** Ends what the act left, and compares the rows. False: this cluster cannot go on. */
+  /** Undoes the scenario and verifies the rows. Returns false if the cluster is no longer usable. */
   async #settles({ cluster, load }: Stage, undos: Undos, entry: Entry): Promise<boolean> {
     try {
       await undos.run();
-      const leader = await cluster.settled("a healthy cluster when all is over");
+      const leader = await cluster.settled("a healthy cluster after the scenario");
       entry.faults.push(...(await load.faults(leader)));
       return true;
     } catch (error) {
@@ -160,7 +160,7 @@ export class Year {
     }
   }
 
-  /** On a machine that has become busy, everything is slow: what was slow is compared with a plain failover of now. */
+  /** Measures the baseline again after a slow result, in case the machine has become busier. */
   async #comparesAnew({ cluster, load }: Stage, entry: Entry): Promise<boolean> {
     if (this.plain.slowIn(entry).length === 0) return true;
     try {

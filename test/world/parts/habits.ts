@@ -20,48 +20,48 @@ const REFUSES = TRIGGER(
 const NOTES = "create table public.ddl_log (at timestamptz default now(), who text default current_user, tag text)";
 const WRITES = TRIGGER("insert into public.ddl_log (tag) values (tg_tag)");
 
-/** What administrators and migrations do to databases and roles, each legal and each seen somewhere. */
+/** Valid customizations of databases and roles that administrators and migrations make in practice. */
 const HABITS: Readonly<Record<string, After>> = {
-  "an event trigger refuses DDL in postgres": inPostgres(
+  "an event trigger rejects DDL in postgres": inPostgres(
     REFUSES,
     "create event trigger guard on ddl_command_start execute function public.on_ddl()",
   ),
-  "an event trigger that is always enabled refuses DDL in postgres": inPostgres(
+  "an event trigger that is always enabled rejects DDL in postgres": inPostgres(
     REFUSES,
     "create event trigger guard on ddl_command_start execute function public.on_ddl()",
     "alter event trigger guard enable always",
   ),
-  "an event trigger notes all DDL in postgres": inPostgres(
+  "an event trigger logs all DDL in postgres": inPostgres(
     NOTES,
     WRITES,
     "create event trigger noted on ddl_command_end execute function public.on_ddl()",
   ),
-  "an event trigger refuses DDL in the application's database": inShop(
+  "an event trigger rejects DDL in the application's database": inShop(
     REFUSES,
     "create event trigger guard on ddl_command_start execute function public.on_ddl()",
   ),
-  "everything in postgres is published": inPostgres("create publication everything for all tables"),
-  "everything of the application is published": inShop("create publication everything for all tables"),
-  "nobody but superusers may connect to postgres": inPostgres("revoke connect on database postgres from public"),
-  "postgres takes no connection of ordinary users": inPostgres("alter database postgres connection limit 0"),
-  "schema public of postgres is gone": inPostgres("drop schema public cascade"),
+  "all tables in postgres are published": inPostgres("create publication everything for all tables"),
+  "all tables of the application are published": inShop("create publication everything for all tables"),
+  "only superusers may connect to postgres": inPostgres("revoke connect on database postgres from public"),
+  "postgres has a connection limit of 0": inPostgres("alter database postgres connection limit 0"),
+  "schema public is dropped in postgres": inPostgres("drop schema public cascade"),
   "the application's database has no schema public": ({ schema }) =>
     schema === "public" ? [] : [{ sql: "drop schema public cascade" }],
-  "functions are for those who were granted them": inPostgres(
+  "functions require an explicit grant": inPostgres(
     "revoke execute on function pg_read_file(text) from public",
     "alter default privileges revoke execute on functions from public",
   ),
-  "new tables belong to nobody else": inPostgres("alter default privileges revoke all on tables from public"),
-  "template1 is gone": inPostgres("alter database template1 is_template false", "drop database template1"),
-  "the superuser has an end of validity": inPostgres("alter role postgres valid until '2020-01-01'"),
-  "the superuser may not replicate": inPostgres("alter role postgres noreplication"),
-  "the superuser has few connections": inPostgres("alter role postgres connection limit 1"),
-  "the superuser works as another role": inPostgres(
+  "new tables grant nothing to public": inPostgres("alter default privileges revoke all on tables from public"),
+  "template1 is dropped": inPostgres("alter database template1 is_template false", "drop database template1"),
+  "the superuser's password has expired": inPostgres("alter role postgres valid until '2020-01-01'"),
+  "the superuser has NOREPLICATION": inPostgres("alter role postgres noreplication"),
+  "the superuser has a connection limit of 1": inPostgres("alter role postgres connection limit 1"),
+  "the superuser's sessions switch to another role": inPostgres(
     "create role dba nologin",
     "grant dba to postgres",
     "alter role postgres set role dba",
   ),
-  "a transaction is prepared and forgotten": ({ role }) => [
+  "prepared transactions are enabled": ({ role }) => [
     { sql: "alter system set max_prepared_transactions = 10" },
     { sql: `comment on role ${quoted(role)} is 'prepares its transactions'` },
   ],
@@ -77,17 +77,17 @@ const HABITS: Readonly<Record<string, After>> = {
   "the application's table has a generated column": (names) => [
     { sql: `alter table ${tableOf(names)} add total bigint generated always as (n * 2) stored` },
   ],
-  "the application's table has lost and gained columns": (names) => [
+  "the application's table has dropped and added columns": (names) => [
     { sql: `alter table ${tableOf(names)} add gone text default 'x'` },
     { sql: `alter table ${tableOf(names)} drop gone, add "Größe, in cm" numeric(5, 2) default 1.50` },
   ],
-  "the application's table has no key any more": (names) => [
+  "the application's table has no primary key": (names) => [
     {
       sql: `do $$ begin execute (select format('alter table %s drop constraint %I', conrelid::regclass, conname)
       from pg_constraint where conrelid = ${literal(tableOf(names))}::regclass and contype = 'p'); end $$`,
     },
   ],
-  "the application's table is split up": (names) => [
+  "the application's table is partitioned": (names) => [
     { sql: `drop table ${tableOf(names)}` },
     { sql: `create table ${tableOf(names)} (n bigint primary key) partition by hash (n)` },
     ...[0, 1].map((rest) => ({
@@ -96,24 +96,24 @@ const HABITS: Readonly<Record<string, After>> = {
     })),
     { sql: `grant select, insert on ${tableOf(names)} to ${quoted(names.role)}` },
   ],
-  "the database postgres is gone": inShop("drop database postgres"),
-  "the database postgres has another name": inShop('alter database postgres rename to "Old & gone"'),
-  "the database postgres takes no connections": inShop("alter database postgres allow_connections false"),
+  "the database postgres is dropped": inShop("drop database postgres"),
+  "the database postgres is renamed": inShop('alter database postgres rename to "Old & gone"'),
+  "the database postgres allows no connections": inShop("alter database postgres allow_connections false"),
   "there are many databases": inPostgres(...Array.from({ length: 12 }, (_, i) => `create database "customer ${i}"`)),
-  "a database takes no connections": inPostgres(
+  "a database allows no connections": inPostgres(
     "create database closed",
     "alter database closed allow_connections false",
   ),
   "a role is called quorate": inPostgres("create role quorate login", "create role quorate_app login"),
-  "a view in postgres looks into all sessions": inPostgres(
+  "objects in schema public shadow catalog names": inPostgres(
     "create view public.pg_stat_activity as select 1 as pid",
     "create function public.now() returns text language sql as $$ select 'never' $$",
   ),
-  "postgres lets sessions idle for five seconds": inPostgres(
+  "postgres terminates idle sessions after five seconds": inPostgres(
     "alter database postgres set idle_session_timeout = '5s'",
     "alter database postgres set idle_in_transaction_session_timeout = '5s'",
   ),
-  "a password is md5": inPostgres("alter role postgres password 'md53175bce1d3201d16594cebf9d7eb3f9d'"),
+  "the superuser has an MD5 password": inPostgres("alter role postgres password 'md53175bce1d3201d16594cebf9d7eb3f9d'"),
 };
 
 export function drawHabits(rng: Rng, count: number): readonly Part[] {
@@ -121,7 +121,7 @@ export function drawHabits(rng: Rng, count: number): readonly Part[] {
   return [...drawn].map((what) => ({ what, after: HABITS[what] ?? (() => []), excuses: excusesOf(what) }));
 }
 
-/** An event trigger may be named in the place of the habit. */
+/** The strings by which a reported problem may refer to the customization. */
 function excusesOf(what: string): readonly string[] {
   if (what.startsWith("the database postgres")) return ["database postgres"];
   return what.startsWith("an event trigger") ? ["event trigger", "no DDL outside"] : [];

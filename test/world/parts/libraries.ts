@@ -2,7 +2,7 @@ import type { Rng } from "../../sim/world/prng.js";
 import type { Catalog } from "../catalog.js";
 import { type Part, quoted } from "../part.js";
 
-/** Settings with which people use a library, beyond its defaults. */
+/** Non-default settings that are commonly used with each library. */
 const USED_WITH: Readonly<Record<string, readonly Readonly<Record<string, string>>[]>> = {
   pgaudit: [{ "pgaudit.log": "all" }, { "pgaudit.log": "ddl,role", "pgaudit.log_client": "on" }],
   auto_explain: [{ "auto_explain.log_min_duration": "0", "auto_explain.log_analyze": "on" }],
@@ -12,7 +12,7 @@ const USED_WITH: Readonly<Record<string, readonly Readonly<Record<string, string
   pg_stat_statements: [{ "pg_stat_statements.track_utility": "on", "pg_stat_statements.max": "100" }],
   pgextwlist: [{ "extwlist.extensions": "hstore,pg_trgm" }],
 };
-/** They open a port of their own, or end what is not theirs. */
+/** These open their own port, or terminate processes that they do not own. */
 const LEFT_OUT = new Set(["bgw_replstatus", "sepgsql", "libpqwalreceiver", "test_decoding", "wal2json"]);
 
 export function drawLibraries(rng: Rng, { libraries }: Catalog, count: number): readonly Part[] {
@@ -25,7 +25,7 @@ export function drawLibraries(rng: Rng, { libraries }: Catalog, count: number): 
   });
 }
 
-/** Null: the application's database. */
+/** Null stands for the application's database. */
 const PLACES = [{ database: null }, { database: "postgres" }, { database: "template1" }] as const;
 
 export function drawExtensions(rng: Rng, { extensions }: Catalog, count: number): readonly Part[] {
@@ -35,7 +35,7 @@ export function drawExtensions(rng: Rng, { extensions }: Catalog, count: number)
     const sql = `create extension if not exists ${quoted(name)} cascade`;
     const create = () => [database === null ? { sql } : { sql, database }];
     const what = `create extension ${name} in ${database ?? "the application's database"}`;
-    // What template1 has, the application's database gets when it is made.
+    // The application's database inherits from template1 when it is created.
     return { what, excuses: [name], ...(database === "template1" ? { before: create } : { after: create }) };
   });
 }

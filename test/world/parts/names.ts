@@ -1,7 +1,7 @@
 import type { Rng } from "../../sim/world/prng.js";
 import type { Names, Part } from "../part.js";
 
-/** Legal in Postgres wherever a name may stand in quotes. */
+/** Valid in PostgreSQL as quoted identifiers. */
 const ODD = [
   "Käse & Brot",
   "shop 2",
@@ -34,7 +34,9 @@ const ODD = [
   "replication",
   "sameuser",
 ];
-/** What a file system takes, and pg_ctl, which hands paths to a shell between double quotes: no quote and no dollar sign. */
+/**
+ * Valid directory names without double quotes or dollar signs, because pg_ctl passes paths to a shell in double quotes.
+ */
 const FOLDERS = ["Program Files (x86)", "Größe", "o'brien", "a,b", "100%", "a=b", "-d", "日本語", "#1", "a;b&c", "*"];
 const CLUSTERS = ["Shop.EU-1", "shop_2", "2nd", "a".repeat(63), "postgres", "shop-", "all", "SHOP"];
 const NODES: readonly Names["nodes"][] = [

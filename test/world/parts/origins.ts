@@ -1,7 +1,7 @@
 import type { Rng } from "../../sim/world/prng.js";
 import type { Part } from "../part.js";
 
-/** How people made the Postgres that is adopted. */
+/** The initdb options of the server to adopt. */
 const INITDB: readonly (readonly string[])[] = [
   ["-E", "LATIN1", "--locale=C"],
   ["-E", "SQL_ASCII", "--locale=C"],
@@ -25,15 +25,15 @@ const DATABASES = [
 export function drawOrigin(rng: Rng, adopted: boolean): readonly Part[] {
   const parts: Part[] = [];
   if (adopted) {
-    parts.push({ what: "an old Postgres is adopted", adopted: [] });
+    parts.push({ what: "an existing server is adopted", adopted: [] });
     if (rng.below(2) === 0) {
       const options = rng.pick(INITDB);
-      parts.push({ what: `an old Postgres is adopted that was made by initdb ${options.join(" ")}`, adopted: options });
+      parts.push({ what: `an existing server is adopted, created by initdb ${options.join(" ")}`, adopted: options });
     }
-    if (rng.below(3) === 0) parts.push({ what: "the old configuration lies in a folder like /etc", etc: true });
+    if (rng.below(3) === 0) parts.push({ what: "the existing configuration is outside the data directory", etc: true });
     if (rng.below(3) === 0)
       parts.push({
-        what: "the old primary has filled a segment and made a checkpoint",
+        what: "the existing primary has switched WAL segments and run a checkpoint",
         streaming: ["select pg_switch_wal()", "select pg_logical_emit_message(true, '', 'quiet')", "checkpoint"],
       });
   }

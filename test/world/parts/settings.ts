@@ -2,18 +2,18 @@ import type { Rng } from "../../sim/world/prng.js";
 import type { Catalog, Setting } from "../catalog.js";
 import { literal, type Names, type Part, quoted } from "../part.js";
 
-/** A person changes these to lose data, to test Postgres itself, or because of what this test lays down. */
+/** Excluded: settings that risk data loss, that exist to test PostgreSQL itself, or that this test controls. */
 const LEFT_OUT = new Set([
   ...["synchronous_commit", "fsync", "synchronous_standby_names", "zero_damaged_pages", "ignore_checksum_failure"],
   ...["port", "listen_addresses", "unix_socket_directories", "dynamic_shared_memory_type", "wal_keep_size"],
   ...["data_sync_retry", "restart_after_crash", "allow_in_place_tablespaces", "max_wal_size", "min_wal_size"],
   ...["recovery_target_action", "recovery_prefetch", "transaction_read_only", "in_hot_standby", "hot_standby"],
-  // Loading the machine is no ingredient, and neither is a Postgres that waits for somebody.
+  // Settings that only load the machine or make PostgreSQL wait are not useful inputs either.
   ...["pre_auth_delay", "post_auth_delay", "huge_page_size", "archive_mode", "wal_level", "logging_collector"],
 ]);
 const CATEGORIES_LEFT_OUT = /^(Developer Options|Preset Options|File Locations)/;
 
-/** What people write into settings that take a text. */
+/** Realistic values for string settings. */
 const TEXTS: Readonly<Record<string, readonly string[]>> = {
   DateStyle: ["German, DMY", "SQL, MDY", "Postgres, YMD"],
   TimeZone: ["Australia/Eucla", "America/St_Johns", "Asia/Kathmandu"],
@@ -36,19 +36,19 @@ const TEXTS: Readonly<Record<string, readonly string[]>> = {
   unix_socket_permissions: ["0700"],
 };
 
-/** Times below these would end ordinary work on a busy machine. */
+/** Shorter timeouts would cancel normal work on a busy machine. */
 const SECONDS_MIN = 4;
 const PER_SECOND: Readonly<Record<string, number>> = { ms: 1000, s: 1, min: 1 / 60 };
-/** Of values without a usual one, in their own unit. */
+/** The upper bound for random values, in the setting's own unit. */
 const LARGEST = 2_000;
 
-/** Where people write a setting. Each place reaches other sessions. */
+/** The levels at which a setting can be set. Each affects different sessions. */
 const PLACES = ["server", "system", "database", "postgres", "role", "superuser", "everybody"] as const;
 type Place = (typeof PLACES)[number];
 
 export function drawSettings(rng: Rng, { settings, locales }: Catalog, count: number): readonly Part[] {
   const usable = settings.filter(({ name, category }) => !LEFT_OUT.has(name) && !CATEGORIES_LEFT_OUT.test(category));
-  // Most settings are about the planner. Each category has the same chance.
+  // Most settings concern the planner, so choose the category first.
   const categories = [...new Set(usable.map(({ category }) => category))];
   const parts: Part[] = [];
   for (let tries = 0; parts.length < count && tries < 20 * count; tries++) {
@@ -67,7 +67,7 @@ function drawValue(rng: Rng, setting: Setting, locales: readonly string[]): stri
   if (name.startsWith("lc_")) return locales.length === 0 ? null : rng.pick(locales);
   if (vartype === "bool") return usual === "on" ? "off" : "on";
   if (vartype === "enum") {
-    // Where Postgres was built without a library, the setting has one value alone.
+    // A build without an optional library can leave an enum with a single value.
     const others = (enumvals ?? []).filter((one) => one !== usual);
     return others.length === 0 ? null : rng.pick(others);
   }
@@ -91,7 +91,7 @@ function drawNumber(rng: Rng, { vartype, unit, min_val, max_val, boot_val }: Set
   return vartype === "real" ? String(bounded) : String(Math.round(bounded));
 }
 
-/** Names with a comma or a list in them are written as the server writes them itself. */
+/** List-valued settings must not be quoted as a single string. */
 const LISTS = new Set(["search_path", "session_preload_libraries", "local_preload_libraries", "temp_tablespaces"]);
 
 function written(name: string, value: string, place: Place): Part {

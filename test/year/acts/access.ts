@@ -3,7 +3,7 @@ import { HOST } from "../../../src/local_cluster/plan.js";
 import type { Act } from "../act.js";
 import { ADMINISTRATOR } from "../cluster.js";
 
-/** A statement, and the one that takes it back. */
+/** A statement, and the statement that undoes it. */
 type Change = readonly [statement: string, undo: string];
 
 const SHUT: readonly Change[] = [
@@ -22,7 +22,7 @@ const SETTINGS_OF: readonly Change[] = [
   ["alter role all set idle_session_timeout = '1s'", "alter role all reset idle_session_timeout"],
 ];
 
-/** What sidecars stand on inside the database, and administrators think of as their own. */
+/** A scenario that changes a role or database which the sidecars depend on, but administrators consider their own. */
 function changing(name: string, does: string, changes: readonly Change[]): Act {
   return {
     name,
@@ -39,12 +39,12 @@ function changing(name: string, does: string, changes: readonly Change[]): Act {
 }
 
 export const ACCESS: readonly Act[] = [
-  changing("access-shut", "shuts a door of the database postgres that no application uses", SHUT),
-  changing("role-settings", "gives a role or the database postgres settings of its own", SETTINGS_OF),
+  changing("access-shut", "restricts access to the database postgres, which no application uses", SHUT),
+  changing("role-settings", "sets parameters on a role or on the database postgres", SETTINGS_OF),
   {
     name: "everybody-out",
     kind: 2,
-    does: "ends all sessions of the leader but the own one",
+    does: "terminates all other sessions on the leader",
     async play({ cluster }) {
       await cluster.administer(
         "select count(pg_terminate_backend(pid)) from pg_stat_activity where pid <> pg_backend_pid()",
@@ -55,9 +55,9 @@ export const ACCESS: readonly Act[] = [
   {
     name: "connections-taken",
     kind: 2,
-    does: "has an application that takes all connections as a superuser, and restarts the sidecars",
+    does: "lets a superuser application use up all connections, and restarts the sidecars",
     async play({ cluster, later }) {
-      const leader = await cluster.settled("a leader whose connections are taken");
+      const leader = await cluster.settled("a leader whose connections to use up");
       const place = { ...ADMINISTRATOR, host: HOST, port: cluster.tested.node(leader).pgPort };
       const taken: Awaited<ReturnType<typeof connect>>[] = [];
       const release = async () => taken.splice(0).forEach(hangUp);

@@ -9,7 +9,7 @@ import { waitFor } from "../../pg/cluster/waiting.js";
 import type { Act } from "../act.js";
 import type { YearCluster } from "../cluster.js";
 
-/** What some `/etc/default` or a login shell may hand to a sidecar. */
+/** Variables that a sidecar might inherit from `/etc/default` or a login shell. */
 const ENVIRONMENTS: readonly Readonly<Record<string, string>>[] = [
   { PGSSLMODE: "require" },
   { PGOPTIONS: "-c default_transaction_read_only=on", PGUSER: "shop" },
@@ -22,7 +22,7 @@ const LOG_MAX_MB = 80;
 const BOUNDED_MS = 20_000;
 
 async function sizeMbOf(folder: string): Promise<number> {
-  // A file may be gone before its size is asked for.
+  // A file may be removed before it is inspected.
   const sizes = (await readdir(folder)).map((name) =>
     stat(join(folder, name)).then(
       ({ size }) => size,
@@ -35,20 +35,20 @@ async function sizeMbOf(folder: string): Promise<number> {
 /** Restarts the sidecars one by one, followers first, with these variables. */
 async function restartWith(cluster: YearCluster, variables: Readonly<Record<string, string>>): Promise<void> {
   const { tested } = cluster;
-  const leader = await cluster.settled("a leader that gets another environment");
+  const leader = await cluster.settled("a leader before changing the environment");
   for (const id of [...tested.others(leader), leader]) {
     await tested.stopSidecar(id);
-    // The clients of this process must not see them: nothing else runs between these lines.
+    // This process's clients must not see the variables, so these lines must not yield.
     const before = { ...process.env };
     Object.assign(process.env, variables);
     tested.start(id);
     for (const name of Object.keys(variables)) delete process.env[name];
     Object.assign(process.env, before);
-    await cluster.settled(`a healthy cluster after the sidecar of ${id} got ${Object.keys(variables)}`);
+    await cluster.settled(`a healthy cluster after restarting the sidecar of ${id} with ${Object.keys(variables)}`);
   }
 }
 
-/** The programs of a Postgres of another major version than this; null if there is none. */
+/** Returns the binary directory of a different PostgreSQL major version, or null if none is installed. */
 async function otherVersion(major: number): Promise<string | null> {
   const user = await chooseOsUser({});
   for (const source of ["distribution", "npm"] as const) {
@@ -58,12 +58,12 @@ async function otherVersion(major: number): Promise<string | null> {
   return null;
 }
 
-/** What happens to a host beside its database. */
+/** Scenarios that affect a host rather than its database. */
 export const HOSTS: readonly Act[] = [
   {
     name: "reboots",
     kind: 3,
-    does: "reboots one host after the other, the leader last",
+    does: "reboots the hosts one at a time, the leader last",
     async play({ cluster }) {
       const { tested } = cluster;
       const leader = await cluster.settled("a healthy cluster before the reboots");
@@ -78,14 +78,14 @@ export const HOSTS: readonly Act[] = [
   {
     name: "backend-killed",
     kind: 3,
-    does: "ends a stuck query of the leader by kill -9",
+    does: "terminates a stuck query on the leader with kill -9",
     async play({ cluster }) {
       const leader = await cluster.settled("a leader with a stuck query");
       const pid = await cluster.administer(
         "select pid from pg_stat_activity where backend_type = 'client backend' and pid <> pg_backend_pid() limit 1",
       );
       const entry = readEntry(Number(pid));
-      if (entry?.program !== "postgres") throw new Error(`process ${pid} is no backend of ${leader}`);
+      if (entry?.program !== "postgres") throw new Error(`process ${pid} is not a backend of ${leader}`);
       sendSignal(entry, "SIGKILL");
       return {};
     },
@@ -93,7 +93,7 @@ export const HOSTS: readonly Act[] = [
   {
     name: "snapshots",
     kind: 3,
-    does: "has the machines of all nodes paused for a moment, for their snapshots",
+    does: "briefly pauses each node's machine for a snapshot",
     async play({ cluster, rng }) {
       for (const id of cluster.tested.ids) {
         const paused = cluster.tested.processesOf(id);
@@ -108,7 +108,7 @@ export const HOSTS: readonly Act[] = [
   {
     name: "environment",
     kind: 3,
-    does: "starts the sidecars with variables that clients of Postgres read",
+    does: "starts the sidecars with libpq and locale environment variables",
     async play({ cluster, later, rng }) {
       later(() => cluster.restartSidecars());
       await restartWith(cluster, rng.pick(ENVIRONMENTS));
@@ -118,9 +118,9 @@ export const HOSTS: readonly Act[] = [
   {
     name: "second-version",
     kind: 3,
-    does: "installs another major version of Postgres beside, and restarts the sidecars",
+    does: "installs a second major version of PostgreSQL, and restarts the sidecars",
     async lacks({ major }) {
-      return (await otherVersion(major)) === null ? "there is no second version of Postgres" : null;
+      return (await otherVersion(major)) === null ? "no second version of PostgreSQL is installed" : null;
     },
     async play({ cluster, later }) {
       const before = await cluster.edit(({ postgres }) => {
@@ -137,11 +137,11 @@ export const HOSTS: readonly Act[] = [
   {
     name: "sockets-removed",
     kind: 3,
-    does: "has a cleaner that removes old files, such as Postgres' sockets",
+    does: "runs a temporary file cleaner that removes PostgreSQL's sockets",
     async play({ cluster }) {
       for (const id of cluster.tested.ids) {
         const folder = await cluster.ask(id, "select split_part(current_setting('unix_socket_directories'), ',', 1)");
-        if (folder === null) throw new Error(`${id} has no directory for sockets`);
+        if (folder === null) throw new Error(`${id} has no socket directory`);
         for (const name of await readdir(folder)) if (name.startsWith(".s.PGSQL.")) await rm(join(folder, name));
       }
       return {};
@@ -162,13 +162,13 @@ export const HOSTS: readonly Act[] = [
       });
       await set("all");
       await cluster.restartSidecars();
-      const leader = await cluster.settled("a leader that logs");
+      const leader = await cluster.settled("a leader that logs statements");
       const statement = `select length('${"x".repeat(STATEMENT_KB * 1000)}')`;
       await cluster.ask(leader, ...Array<string>(STATEMENTS).fill(statement));
       const folder = join(cluster.tested.node(leader).dataDir, "state", "postgres");
       let size = 0;
       await waitFor(
-        () => `the log of ${leader} to shrink below ${LOG_MAX_MB} MB; it has ${Math.round(size)}`,
+        () => `the log of ${leader} to shrink below ${LOG_MAX_MB} MB (now ${Math.round(size)} MB)`,
         BOUNDED_MS,
         async () => {
           size = await sizeMbOf(folder);

@@ -4,7 +4,7 @@ import type { ConfigFile } from "../config_file.js";
 
 interface Mistake {
   readonly edit: (file: ConfigFile) => void;
-  /** What `quorate status` must name. */
+  /** The problem that `quorate status` must report. */
   readonly named: RegExp;
 }
 
@@ -37,7 +37,7 @@ const LIBRARIES: readonly Mistake[] = ["timescaledb", "pg_stat_statments", "auto
   named: new RegExp(names.split(",").at(-1) ?? ""),
 }));
 
-/** A file with a mistake is rolled out, and nobody notices before the next failover. */
+/** Deploys a configuration with a mistake that goes unnoticed until the next failover. */
 async function rollOut({ cluster, later }: Scene, { edit, named }: Mistake) {
   const before = await readFile(cluster.config, "utf8");
   later(async () => {
@@ -49,7 +49,7 @@ async function rollOut({ cluster, later }: Scene, { edit, named }: Mistake) {
   return { named };
 }
 
-/** Mistakes in the configuration: what worked before stays in force, and `status` names the rest. */
+/** Configuration mistakes. The last working configuration stays in effect, and `status` reports the mistake. */
 export const MISTAKES: readonly Act[] = [
   {
     name: "setting-mistyped",
@@ -66,13 +66,13 @@ export const MISTAKES: readonly Act[] = [
   {
     name: "library-missing",
     kind: 1,
-    does: "preloads a library that is not installed, and restarts what status says",
+    does: "preloads a library that is not installed, and requests the pending restart",
     async play(scene) {
       const { cluster, rng } = scene;
       const aftermath = await rollOut(scene, rng.pick(LIBRARIES));
       const { leader } = await cluster.status();
       const [follower = ""] = cluster.tested.others(leader ?? "");
-      // It may refuse, and must not leave a Postgres behind that does not start.
+      // The restart may be refused, but must not leave a server that cannot start.
       await cluster.command("restart", follower, "--pending", "--deadline", "10s");
       return aftermath;
     },
@@ -80,8 +80,8 @@ export const MISTAKES: readonly Act[] = [
   {
     name: "alter-system-library",
     kind: 1,
-    does: "preloads a library that is not installed by ALTER SYSTEM, for the next restart",
-    lacks: ({ major }) => (major >= 17 ? "ALTER SYSTEM is off from Postgres 17 on" : null),
+    does: "uses ALTER SYSTEM to preload a library that is not installed",
+    lacks: ({ major }) => (major >= 17 ? "ALTER SYSTEM is disabled since PostgreSQL 17" : null),
     async play({ cluster, later }) {
       later(async () => {
         for (const id of cluster.tested.ids)

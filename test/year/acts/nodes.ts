@@ -4,17 +4,17 @@ import { waitFor } from "../../pg/cluster/waiting.js";
 import type { Act, Aftermath, Scene } from "../act.js";
 import { certificatesOf } from "../config_file.js";
 
-/** Sidecars look at their certificates every ten seconds. */
+/** Sidecars check their certificate files every ten seconds. */
 const READ_MS = 30_000;
 const SEEN_MS = 30_000;
-/** What every object has. */
+/** Property names that every JavaScript object inherits. */
 const ODD_NAMES = ["constructor", "toString", "valueOf"];
 
 async function aFollower({ cluster, rng }: Scene): Promise<string> {
   return rng.pick(cluster.tested.others(await cluster.settled("a healthy cluster with followers")));
 }
 
-/** Starts one more node, which announces itself, and lets it in. */
+/** Starts an additional node and adds it to the cluster. Removes it again when the scenario is undone. */
 async function addForAWhile({ cluster, load, later }: Scene, name?: string): Promise<Aftermath> {
   const { tested } = cluster;
   const before = tested.plan;
@@ -38,13 +38,13 @@ async function addForAWhile({ cluster, load, later }: Scene, name?: string): Pro
   await copyFile(cluster.config, tested.configOf(id));
   await cluster.done("tls", "init", "--node", id);
   tested.start(id);
-  await waitFor(`${id} to know that nobody has let it in`, SEEN_MS, () => tested.marks(id, "outside").length > 0);
+  await waitFor(`${id} to report that it is not a member`, SEEN_MS, () => tested.marks(id, "outside").length > 0);
   await cluster.done("join", id, "--wait", "90s");
   load.learn(node);
   return {};
 }
 
-/** Nodes as a whole: their programs, their certificates, their disks, and whether they belong to the cluster. */
+/** Scenarios that affect whole nodes: their software, certificates, disks and membership. */
 export const NODES: readonly Act[] = [
   {
     name: "upgrade",
@@ -58,14 +58,14 @@ export const NODES: readonly Act[] = [
   {
     name: "certificates",
     kind: 3,
-    does: "renews the certificates of all nodes, shortly before they end",
+    does: "renews the certificates of all nodes shortly before they expire",
     async play({ cluster }) {
       const { tested } = cluster;
       const readBefore = new Map(tested.ids.map((id) => [id, tested.marks(id, "tls_reloaded").length]));
       await cluster.done("tls", "init", "--renew");
       for (const id of tested.ids)
         await waitFor(
-          `${id} to read its renewed certificate`,
+          `${id} to load its renewed certificate`,
           READ_MS,
           () => tested.marks(id, "tls_reloaded").length > (readBefore.get(id) ?? 0),
         );
@@ -75,14 +75,14 @@ export const NODES: readonly Act[] = [
   {
     name: "disk-lost",
     kind: 4,
-    does: "gives a follower a new, empty disk",
+    does: "replaces a follower's disk with an empty one",
     async play(scene) {
       const { tested } = scene.cluster;
       const id = await aFollower(scene);
       await tested.killNode(id);
       await rm(tested.node(id).dataDir, { recursive: true });
       tested.start(id);
-      await scene.cluster.settled(`${id} to come back with an empty disk`);
+      await scene.cluster.settled(`${id} to rejoin with an empty disk`);
       return {};
     },
   },
@@ -100,22 +100,22 @@ export const NODES: readonly Act[] = [
   {
     name: "node-added",
     kind: 6,
-    does: "adds a fourth node, and takes it out again later",
+    does: "adds a fourth node, and removes it later",
     play: (scene) => addForAWhile(scene),
   },
   {
     name: "odd-name",
     kind: 6,
-    does: "starts a node with an odd name, lets it in, and takes it out again later",
+    does: "adds a node with an unusual name, and removes it later",
     play: (scene) => addForAWhile(scene, scene.rng.pick(ODD_NAMES)),
   },
   {
     name: "maintenance",
     kind: 6,
-    does: "pauses elections, works on the network, and resumes them",
+    does: "pauses automatic failover for network maintenance, and resumes it",
     async play({ cluster }) {
       await cluster.done("pause");
-      await cluster.settled("status to tell of the pause", { named: /PAUSED/ });
+      await cluster.settled("status to report the pause", { named: /PAUSED/ });
       await cluster.done("resume");
       return {};
     },

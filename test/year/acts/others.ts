@@ -14,24 +14,24 @@ const ROWS = 60_000;
 const program =
   (name: string) =>
   ({ binDir }: YearCluster): string | null =>
-    existsSync(join(binDir, name)) ? null : `this Postgres has no ${name}`;
+    existsSync(join(binDir, name)) ? null : `this PostgreSQL installation has no ${name}`;
 
-/** Starts a report that reads the orders for longer than the act lasts. */
+/** Starts a reporting query that outlasts the scenario. */
 async function report({ cluster, later }: Scene, id: string): Promise<void> {
   const client = await connect({ ...ADMINISTRATOR, host: HOST, port: cluster.tested.node(id).pgPort });
   later(async () => hangUp(client));
   await client.query("begin isolation level repeatable read");
   await client.query("select count(*) from orders");
-  // It ends with the connection, or is cancelled by a conflict.
+  // The query ends with the connection, or is cancelled by a recovery conflict.
   client.query("select count(*), pg_sleep(60) from orders").catch(() => undefined);
 }
 
-/** Others who live on this Postgres: reports, dumps, subscribers, backups. */
+/** Scenarios with other workloads: reports, dumps, archiving and backups. */
 export const OTHERS: readonly Act[] = [
   {
     name: "reports",
     kind: 5,
-    does: "has long reports on the followers while the leader cleans up what they read",
+    does: "runs long reports on the followers while the leader vacuums the rows they read",
     async play(scene) {
       const { cluster } = scene;
       const leader = await cluster.settled("followers for the reports");
@@ -43,7 +43,7 @@ export const OTHERS: readonly Act[] = [
   {
     name: "forgotten-transaction",
     kind: 5,
-    does: "has a colleague who went home in the middle of a transaction",
+    does: "leaves a session idle in a transaction that holds a lock",
     async play({ cluster, later }) {
       const leader = await cluster.settled("a leader for a long transaction");
       const client = await connect({ ...ADMINISTRATOR, host: HOST, port: cluster.tested.node(leader).pgPort });
@@ -57,7 +57,7 @@ export const OTHERS: readonly Act[] = [
   {
     name: "archive-away",
     kind: 5,
-    does: "loses the archive for an afternoon, and switches over meanwhile",
+    does: "loses access to the WAL archive, and switches over meanwhile",
     async play({ cluster, later }) {
       const { archive } = cluster;
       later(() => archive.open());
@@ -66,10 +66,10 @@ export const OTHERS: readonly Act[] = [
       for (let segment = 0; segment < 4; segment++)
         await cluster.administer("update orders set what = what where id <= 1000", "select pg_switch_wal()");
       const { code, stdout, stderr } = await cluster.command("switchover");
-      // It may refuse, and say why.
+      // The switchover may be refused because of the archive.
       if (code !== 0 && !/archiv/.test(stdout + stderr))
-        throw new Error(`the switchover ended with ${code}: ${stderr}`);
-      await cluster.settled("a leader with an archive that is away", { named: /archiv/, orGreen: true });
+        throw new Error(`the switchover exited with code ${code}: ${stderr}`);
+      await cluster.settled("a leader while the archive is unavailable", { named: /archiv/, orGreen: true });
       await archive.open();
       return { holds: () => archive.complete(cluster, since ?? "") };
     },
@@ -94,7 +94,7 @@ export const OTHERS: readonly Act[] = [
   {
     name: "base-backup",
     kind: 5,
-    does: "takes a backup by pg_basebackup, and verifies it",
+    does: "takes a backup with pg_basebackup, and verifies it",
     lacks: program("pg_verifybackup"),
     async play({ cluster, later, rng }) {
       const leader = await cluster.settled("a leader to back up");

@@ -6,23 +6,23 @@ import { mayMountDisks, SmallDisk } from "../../pg/cluster/small_disk.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
 import type { Act, Scene } from "../act.js";
 
-/** More than all other acts leave behind. */
+/** More than the data that all other scenarios leave behind. */
 const DISK_MB = 3000;
-/** Less than two WAL segments, and enough to go on for a while. */
+/** Less than two WAL segments, but enough to keep running for a while. */
 const LEFT_MB = 24;
-/** A leader hands over for want of room only after a minute in office. */
+/** A leader switches over for low disk space only after it has led for a minute. */
 const HANDED_OVER_MS = 150_000;
 const PART = 0.1;
 
 async function untilAnotherLeads({ cluster, load }: Scene, leader: string, why: string): Promise<void> {
-  await waitFor(`another leader than ${leader}, ${why}`, HANDED_OVER_MS, async () => {
+  await waitFor(`a leader other than ${leader}, ${why}`, HANDED_OVER_MS, async () => {
     const status = await cluster.statusJson();
     return status.established && status.leader !== leader;
   });
   await load.goesOn();
 }
 
-/** Gives a node an empty disk of its own, and later the old place again. It clones its data both times. */
+/** Moves a node to a small, empty disk, and back when the scenario is undone. The node is cloned both times. */
 async function moveToSmallDisk({ cluster, later }: Scene, id: string): Promise<SmallDisk> {
   const { tested } = cluster;
   const { dataDir } = tested.node(id);
@@ -35,20 +35,20 @@ async function moveToSmallDisk({ cluster, later }: Scene, id: string): Promise<S
     tested.start(id);
   });
   tested.start(id);
-  await cluster.settled(`${id} to have its data on a small disk`);
+  await cluster.settled(`${id} to run on a small disk`);
   return disk;
 }
 
-/** What lasts for a while and is over by itself: the cluster needs no hand meanwhile, and none afterwards. */
+/** Transient faults. The cluster must need no intervention during or after them. */
 export const PASSING: readonly Act[] = [
   {
     name: "disk-full",
     kind: 4,
-    does: "finds the leader's disk full, and makes room in the evening",
-    lacks: () => (mayMountDisks() ? null : "only root may mount a small disk"),
+    does: "finds the leader's disk full, and frees space later",
+    lacks: () => (mayMountDisks() ? null : "mounting a small disk requires root"),
     async play(scene) {
       const { cluster, rng } = scene;
-      const leader = rng.pick(cluster.tested.others(await cluster.settled("a follower that gets a small disk")));
+      const leader = rng.pick(cluster.tested.others(await cluster.settled("a follower to move to a small disk")));
       const disk = await moveToSmallDisk(scene, leader);
       await cluster.done("switchover", "--to", leader);
       await cluster.settled(`${leader} to lead with a small disk`);
@@ -61,8 +61,8 @@ export const PASSING: readonly Act[] = [
   {
     name: "names-gone",
     kind: 3,
-    does: "loses the name server, and the leader's Postgres fails meanwhile",
-    lacks: async () => ((await mayMount()) ? null : "this user may not give processes names of their own"),
+    does: "loses the DNS server, and the leader's PostgreSQL crashes meanwhile",
+    lacks: async () => ((await mayMount()) ? null : "this user cannot override name resolution for a process"),
     async play(scene) {
       const { cluster, later } = scene;
       const names = await OwnNames.give(cluster.tested);
@@ -71,11 +71,11 @@ export const PASSING: readonly Act[] = [
         await cluster.restartSidecars();
       });
       await cluster.restartSidecars();
-      const leader = await cluster.settled("a cluster whose hosts have names");
+      const leader = await cluster.settled("a cluster that uses host names");
       await names.goAway();
       await cluster.tested.killPostmaster(leader);
       await scene.load.goesOn();
-      await cluster.settled("a healthy cluster while names are gone");
+      await cluster.settled("a healthy cluster while DNS is down");
       await names.comeBack();
       return {};
     },
@@ -83,11 +83,11 @@ export const PASSING: readonly Act[] = [
   {
     name: "machine-slow",
     kind: 3,
-    does: "has a machine that gets a tenth of a core for a while",
-    lacks: () => (canRation() ? null : "this machine does not ration processor time"),
+    does: "has a machine throttled to a tenth of a core for a while",
+    lacks: () => (canRation() ? null : "this machine cannot limit CPU time"),
     async play({ cluster, rng, later }) {
       const { tested } = cluster;
-      await cluster.settled("a healthy cluster before a machine becomes slow");
+      await cluster.settled("a healthy cluster before throttling");
       const id = rng.pick(tested.ids);
       const part = new PartOfACore(id, PART);
       later(async () => part.giveBack());

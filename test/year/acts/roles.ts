@@ -3,10 +3,10 @@ import { setTimeout as delay } from "node:timers/promises";
 import { PASSWORD_FILE } from "../../../src/local_cluster/plan.js";
 import type { Act, Scene } from "../act.js";
 
-/** Ends all streaming, as any hiccup of the network does: followers log in again. */
+/** Terminates all walsenders, as a network interruption would, so that the followers authenticate again. */
 const STREAMS_END = "select count(pg_terminate_backend(pid)) from pg_stat_replication";
 
-/** The leader looks every second whether its configuration has a new password. */
+/** The leader checks its configuration for a new password every second. */
 const IN_FORCE_WITHIN_MS = 5_000;
 
 async function expectSuperuser({ cluster }: Scene, password: string): Promise<void> {
@@ -20,7 +20,7 @@ async function expectSuperuser({ cluster }: Scene, password: string): Promise<vo
     );
     if (refused === null) return;
     if (performance.now() > endMs)
-      throw new Error(`postgres is refused with the new password: ${refused.message}`, { cause: refused });
+      throw new Error(`could not log in as postgres with the new password: ${refused.message}`, { cause: refused });
     await delay(200);
   }
 }
@@ -30,7 +30,7 @@ export const ROLES: readonly Act[] = [
   {
     name: "new-developer",
     kind: 2,
-    does: "gives a new developer a role and a schema",
+    does: "creates a role and a schema for a new developer",
     async play({ cluster, rng }) {
       const user = `developer_${rng.below(1_000_000)}`;
       const login = { user, password: `of ${user}`, database: "shop" };
@@ -49,7 +49,7 @@ export const ROLES: readonly Act[] = [
   {
     name: "application-password",
     kind: 2,
-    does: "gives the application a new password, and ends its old sessions",
+    does: "changes the application's password, and terminates its sessions",
     async play({ cluster, rng }) {
       const { application } = cluster;
       const password = `of the shop, ${rng.below(1_000_000)}`;
@@ -64,7 +64,7 @@ export const ROLES: readonly Act[] = [
   {
     name: "superuser-password",
     kind: 2,
-    does: "changes the password of postgres, by SQL and in its file",
+    does: "changes the password of postgres, with SQL and in its file",
     async play(scene) {
       const { cluster, rng } = scene;
       const password = `of the quarter ${rng.below(1_000_000)}`;
@@ -83,7 +83,7 @@ export const ROLES: readonly Act[] = [
   {
     name: "password-files",
     kind: 2,
-    does: "changes the passwords of postgres and of replication in their files, and restarts the sidecars",
+    does: "changes the superuser and replication passwords in their files, and restarts the sidecars",
     async play(scene) {
       const { cluster, rng } = scene;
       const password = `of the file ${rng.below(1_000_000)}`;
@@ -100,7 +100,7 @@ export const ROLES: readonly Act[] = [
   {
     name: "replication-password",
     kind: 2,
-    does: "changes the password of the replication role by SQL, and the network has a hiccup",
+    does: "changes the replication role's password with SQL, and replication reconnects",
     async play({ cluster, rng }) {
       await cluster.administer(
         `alter role quorate_replication password 'changed ${rng.below(1_000_000)}'`,
@@ -112,7 +112,7 @@ export const ROLES: readonly Act[] = [
   {
     name: "passwords-expire",
     kind: 2,
-    does: "lets the passwords of all roles expire that are of no application",
+    does: "expires the passwords of all roles except the application's and the administrator's",
     async play({ cluster }) {
       await cluster.administer(
         `do $$ declare r text; begin for r in select rolname from pg_roles

@@ -7,22 +7,22 @@ interface Change {
   readonly kind?: Act["kind"];
   readonly does: string;
   readonly statements: readonly string[];
-  /** The application's if absent. */
+  /** Defaults to the application's database. */
   readonly database?: string;
-  /** A question that the leader answers with `true`, before the failover and after it. */
+  /** A query that must return `true` on the leader, before and after the failover. */
   readonly proof: string;
 }
 
 const CHANGES: readonly Change[] = [
   {
     name: "vacuum-full",
-    does: "rewrites a table by VACUUM FULL",
+    does: "rewrites a table with VACUUM FULL",
     statements: ["update orders set what = what || '.' where id % 3 = 0", "vacuum full orders"],
     proof: "select count(*) = 50000 from orders",
   },
   {
     name: "index-concurrently",
-    does: "replaces an index by CREATE INDEX CONCURRENTLY",
+    does: "replaces an index with CREATE INDEX CONCURRENTLY",
     statements: [
       "drop index concurrently if exists by_customer",
       "create index concurrently by_customer on orders (customer)",
@@ -31,7 +31,7 @@ const CHANGES: readonly Change[] = [
   },
   {
     name: "migration",
-    does: "migrates the schema, which rewrites a table behind a lock",
+    does: "runs a schema migration that rewrites a table under an exclusive lock",
     statements: [
       "begin",
       "lock table orders in access exclusive mode",
@@ -44,7 +44,7 @@ const CHANGES: readonly Change[] = [
   },
   {
     name: "big-load",
-    does: "loads a big table at once",
+    does: "bulk loads a large table",
     statements: [
       "drop table if exists measured",
       "create table measured as select g as id, md5(g::text) as what from generate_series(1, 400000) g",
@@ -59,7 +59,7 @@ const CHANGES: readonly Change[] = [
   },
   {
     name: "spring-cleaning",
-    does: "rewrites and reindexes all tables of the database postgres, with everything in it",
+    does: "rewrites and reindexes all tables in the database postgres",
     statements: ["vacuum full", "reindex database postgres"],
     database: "postgres",
     proof: "select count(*) > 0 from quorate.current_ruleset",
@@ -67,7 +67,7 @@ const CHANGES: readonly Change[] = [
   {
     name: "tablespace",
     kind: 4,
-    does: "moves a table into a tablespace of its own",
+    does: "moves a table to its own tablespace",
     statements: [
       "set allow_in_place_tablespaces = on",
       "drop table if exists old_orders",
@@ -79,7 +79,7 @@ const CHANGES: readonly Change[] = [
   },
 ];
 
-/** Changes of the schema and the data, by SQL alone. */
+/** Schema and data changes that use only SQL. */
 export const SCHEMA: readonly Act[] = CHANGES.map(
   ({ name, kind = 5, does, statements, database = DATABASE, proof }) => ({
     name,
@@ -94,7 +94,7 @@ export const SCHEMA: readonly Act[] = CHANGES.map(
       await ask(...statements);
       return {
         async holds(moment) {
-          if ((await ask(proof)) !== "true") throw new Error(`${moment} this is not so: ${proof}`);
+          if ((await ask(proof)) !== "true") throw new Error(`check failed ${moment}: ${proof}`);
         },
       };
     },

@@ -3,10 +3,10 @@ import type { Act } from "../act.js";
 import type { YearCluster } from "../cluster.js";
 
 const RAISED_BY = 10;
-/** A sidecar that has started tries the settings first, and then reloads Postgres. */
+/** A restarted sidecar validates the settings first, and then reloads PostgreSQL. */
 const IN_FORCE_MS = 15_000;
 
-/** Settings that are changed in the configuration file. */
+/** Scenarios that change settings in the configuration file. */
 export const SETTINGS: readonly Act[] = [
   {
     name: "work-mem",
@@ -24,7 +24,7 @@ export const SETTINGS: readonly Act[] = [
   {
     name: "max-connections",
     kind: 1,
-    does: "raises max_connections, and restarts one Postgres after the other",
+    does: "raises max_connections, and restarts the servers one at a time",
     async play({ cluster }) {
       let value = 0;
       await cluster.edit(({ postgres }) => {
@@ -46,7 +46,7 @@ export async function expectEverywhere(cluster: YearCluster, setting: string, va
   for (const id of cluster.tested.ids) {
     let shown: string | null = null;
     await waitFor(
-      () => `${setting} of ${id} to be ${value}, as in the file; it is ${shown}`,
+      () => `${setting} on ${id} to be ${value}, as configured (now ${shown})`,
       IN_FORCE_MS,
       async () => {
         shown = await cluster.ask(id, `show ${setting}`);

@@ -17,19 +17,19 @@ async function dropEverywhere(cluster: YearCluster, name: string): Promise<void>
   for (const id of cluster.tested.ids) await cluster.ask(id, drop);
 }
 
-/** Slots of others must be there after a failover, or `status` has said before that they will not. */
+/** A user's slot must survive a failover, unless `status` warned beforehand that it would not. */
 async function expectSlot(cluster: YearCluster, name: string): Promise<void> {
   const leader = await cluster.settled(`a leader with the slot ${name}`);
   if ((await cluster.ask(leader, SLOTS(name))) !== "1")
-    throw new Error(`the slot ${name} is not on ${leader}, which leads, and status had not warned of it`);
+    throw new Error(`slot ${name} is missing on leader ${leader}, and status gave no warning`);
 }
 
-/** Subscribers and archivers that read the log through slots of their own. */
+/** Subscribers and archivers that read WAL through their own slots. */
 export const SLOTS_OF_OTHERS: readonly Act[] = [
   {
     name: "subscriber",
     kind: 5,
-    does: "attaches a warehouse that subscribes to a table, and leaves it behind",
+    does: "creates a logical replication slot for a data warehouse, and abandons it",
     async play({ cluster, later }) {
       const failover = cluster.major >= 17 ? ", false, false, true" : "";
       later(() => dropEverywhere(cluster, "warehouse"));
@@ -45,12 +45,12 @@ export const SLOTS_OF_OTHERS: readonly Act[] = [
         async holds(moment) {
           await expectSlot(cluster, "warehouse");
           if (moment.startsWith("before")) return;
-          const leader = await cluster.settled("followers without a slot that holds back WAL");
+          const leader = await cluster.settled("followers without a slot that retains WAL");
           const column = cluster.major >= 17 ? "not synced" : "true";
           const left = `${SLOTS("warehouse")} and ${column}`;
           for (const id of cluster.tested.others(leader))
             if ((await cluster.ask(id, left)) !== "0")
-              throw new Error(`${id} does not lead any more, and its slot warehouse still holds back WAL and old rows`);
+              throw new Error(`${id} is no longer the leader, but its slot warehouse still retains WAL and dead rows`);
         },
       };
     },
@@ -58,8 +58,9 @@ export const SLOTS_OF_OTHERS: readonly Act[] = [
   {
     name: "wal-receiver",
     kind: 5,
-    does: "starts pg_receivewal for backups, with a slot of its own",
-    lacks: ({ binDir }) => (existsSync(join(binDir, "pg_receivewal")) ? null : "this Postgres has no pg_receivewal"),
+    does: "starts pg_receivewal with its own slot",
+    lacks: ({ binDir }) =>
+      existsSync(join(binDir, "pg_receivewal")) ? null : "this PostgreSQL installation has no pg_receivewal",
     async play({ cluster, later, rng }) {
       const folder = cluster.place(`received-${rng.below(1_000_000)}`);
       await mkdir(folder);
