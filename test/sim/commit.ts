@@ -1,13 +1,13 @@
 import { execFileSync } from "node:child_process";
 
-/** Where `npm run evidence` writes, from the root of the repository. */
+/** Output directory of `npm run evidence`, relative to the repository root. */
 export const REPORTS = "test/sim/reports";
 
 function git(...args: string[]): string {
   return execFileSync("git", args, { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] }).trimEnd();
 }
 
-/** The uncommitted changes outside of the reports, as `git status` lists them. @throws Error outside of a git checkout. */
+/** Uncommitted changes outside the reports, in `git status` format. @throws Error outside a git checkout. */
 export function uncommitted(): string {
   return git("status", "--porcelain", "--", ":/", `:(top,exclude)${REPORTS}`);
 }

@@ -9,14 +9,14 @@ Replaces the reports in ${REPORTS}: mutants, exhaustive search and soak. Each re
 tree must be clean.
 
   --soak-minutes M     duration of the soak (60)
-  --workers W          processes of the soak (one for each CPU)
+  --workers W          number of soak processes (one per CPU)
   --search-minutes M   time limit of each scenario of the exhaustive search (2)
   --scenario NAME      searches only this scenario
   --mutant-seeds N     random runs of the simulator for each mutant, besides its script (5)
   --mutant PART        runs only the mutants whose name contains PART
   -h, --help
 
-Exit codes: 0 success, 1 an invariant was broken or a mutant survived, 64 invalid option or uncommitted changes.
+Exit codes: 0 success, 1 invariant violation or surviving mutant, 64 invalid option or uncommitted changes.
 `;
 const EXIT_USAGE = 64;
 
@@ -49,13 +49,13 @@ if (values.help) {
   process.exit(0);
 }
 for (const name of ["soak-minutes", "search-minutes"] as const)
-  if (!(Number(values[name]) > 0)) refuse(`--${name} takes a number above 0, not ${values[name]}`);
+  if (!(Number(values[name]) > 0)) refuse(`--${name} must be a positive number, got ${values[name]}`);
 for (const name of ["mutant-seeds", "workers"] as const)
-  if (!/^\d+$/.test(values[name] ?? "1")) refuse(`--${name} takes a whole number, not ${values[name]}`);
+  if (!/^\d+$/.test(values[name] ?? "1")) refuse(`--${name} must be a non-negative integer, got ${values[name]}`);
 const changes = uncommitted();
 if (changes !== "") refuse(`could not write the reports: the working tree has uncommitted changes\n${changes}`);
 
-/** The soak comes last: it saves failing runs in the working tree. */
+/** The soak runs last, because it saves failing runs in the working tree. */
 const RUNS = [
   ["mutants", { seeds: values["mutant-seeds"], name: values.mutant }],
   ["exhaustive", { minutes: values["search-minutes"], scenario: values.scenario }],

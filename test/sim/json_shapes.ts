@@ -1,6 +1,6 @@
 import * as z from "zod";
 
-/** What the simulator prints with `-o json`. */
+/** Schemas of the simulator's `-o json` output. */
 
 const count = z.number().int().nonnegative();
 

@@ -11,21 +11,20 @@ import { drawSchedule } from "./schedule/schedule.js";
 
 const HELP = `Usage: npm run -s sim -- [options]
 
-Runs whole clusters in virtual time, with random faults, and checks the invariants of the protocol after each step. One
-number, the seed, decides a whole run.
+Simulates clusters in virtual time under random faults, and checks the protocol invariants after each step. A run is
+fully determined by its seed.
 
-  --seeds N       how many runs (default 2000)
+  --seeds N       number of runs (default 2000)
   --from S        the first seed (default 1), or \`random\`
-  --workers W     processes (default: one for each processor)
-  --minutes M     a soak: as many seeds as there is time for, from a random one on unless --from names it. Ctrl-C ends it.
-                  Runs that break an invariant are shrunk, and saved in test/sim/seeds/open
+  --workers W     number of worker processes (default: one per CPU)
+  --minutes M     runs a soak for M minutes or until Ctrl-C, starting at a random seed unless --from is given.
+                  Failing runs are shrunk and saved in test/sim/seeds/open
   --report FILE   writes a report in Markdown
-  -o json         one JSON object instead of a table
-  --hashes        one hash over all traces (default 400 seeds), to be compared between machines and versions of Node
-  --seed N        one run, with its configuration and its trace
-  --replay FILE.. replays the records of \`quorate run --record FILE\`, of one node or of all
-  --shrink        with --seed: shrinks a run that breaks an invariant, and writes it as a script into test/datadriven,
-                  where the tests run it
+  -o json         prints one JSON object instead of a table
+  --hashes        prints one hash of all traces (default 400 seeds), to compare machines and Node.js versions
+  --seed N        runs one seed, and prints its configuration and trace
+  --replay FILE.. replays recordings from \`quorate run --record FILE\`, for one or more nodes
+  --shrink        with --seed: shrinks a failing run, and saves it as a test script in test/datadriven
   -h, --help
 
 Examples:
@@ -37,11 +36,11 @@ Examples:
   npx -y node@24 --import tsx test/sim/main.ts --hashes
   npm run -s sim:soak -- --minutes 60
 
-Exit codes: 0 no invariant was broken, 1 one was, or (from 20000 seeds on) a state that must be reached was not, 64 usage.
+Exit codes: 0 success, 1 invariant violation or (with 20000 seeds or more) unreached required state, 64 usage error.
 `;
 
 const SHRINK_TRIES = 1_500;
-/** Seeds of the run that proves determinism: `--hashes` prints one hash over all their traces. */
+/** Default number of seeds for `--hashes`. */
 const DETERMINISM_SEEDS = 400;
 const EXIT_USAGE = 64;
 
@@ -65,7 +64,8 @@ function out(text: string): void {
 function whole(name: string, text: string | undefined, fallback: number): number {
   if (text === undefined) return fallback;
   const value = Number(text);
-  if (!Number.isSafeInteger(value) || value < 0) throw new Error(`--${name} takes a whole number, not ${text}`);
+  if (!Number.isSafeInteger(value) || value < 0)
+    throw new Error(`--${name} must be a non-negative integer, got ${text}`);
   return value;
 }
 
@@ -75,13 +75,13 @@ function replay(seed: number, shrinking: boolean): number {
     const config = drawConfig(seed);
     out(`${scenarioLines({ config, schedule: drawSchedule(config) }).join("\n")}\n----`);
     out(trace.join("\n"));
-    out(`seed ${seed}: ${events} events, hash ${hash}, ${violation === null ? "nothing broken" : violation.invariant}`);
+    out(`seed ${seed}: ${events} events, hash ${hash}, ${violation === null ? "no violation" : violation.invariant}`);
     return violation === null ? 0 : 1;
   }
   const { path, before, after } = shrinkAndKeep(seed, violation.invariant, SHRINK_TRIES, SCRIPTS);
   out(readFileSync(path, "utf8"));
   out(`${before} actions shrunk to ${after}: ${path}`);
-  out("once it is mended: say in its first line what was wrong, and rewrite it with `npx vitest run traces.long -u`");
+  out("After fixing the bug, describe it in the script's first line and run `npx vitest run traces.long -u`.");
   return 1;
 }
 
@@ -89,7 +89,7 @@ function manyOf(values: Record<string, string | boolean | undefined>): Many {
   const text = (name: string) => values[name] as string | undefined;
   const soaks = text("minutes") !== undefined;
   const minutes = Number(text("minutes"));
-  if (soaks && !(minutes > 0)) throw new Error(`--minutes takes a number above 0, not ${text("minutes")}`);
+  if (soaks && !(minutes > 0)) throw new Error(`--minutes must be a positive number, got ${text("minutes")}`);
   const isRandom = text("from") === "random" || (soaks && text("from") === undefined);
   return {
     from: isRandom ? null : whole("from", text("from"), 1),
@@ -107,7 +107,7 @@ async function replayFiles(files: readonly string[]): Promise<number> {
     return await replayRecorded(files);
   } catch (error) {
     if (!(error instanceof Error) || !("code" in error)) throw error;
-    process.stderr.write(`a record cannot be read: ${error.message}\n`);
+    process.stderr.write(`could not read recording: ${error.message}\n`);
     return 1;
   }
 }
@@ -118,7 +118,7 @@ async function main(): Promise<number> {
   let values: Record<string, string | boolean | undefined>;
   try {
     values = parseArgs({ args, options: OPTIONS, strict: true }).values;
-    if (values.output !== undefined && values.output !== "json") throw new Error("-o takes json and nothing else");
+    if (values.output !== undefined && values.output !== "json") throw new Error("-o supports only json");
     if (values.help) {
       out(HELP);
       return 0;

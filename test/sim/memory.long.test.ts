@@ -16,11 +16,11 @@ import { runSeed } from "./running/run_seed.js";
 import { drawConfig } from "./schedule/config.js";
 import { Machine } from "./world/machine.js";
 
-/** The answers of the core's caches, each beside the answer that it computes for an equal state without a cache. */
+/** Pairs each memoized result of the core with the result recomputed from an equal state. */
 function remembered(state: State): Record<string, readonly [unknown, unknown]> {
   const { leading, lease, suspicion, postgres } = state.volatile;
   const { self, initial } = state.config;
-  // What is remembered by the configuration is not known of another object.
+  // Copying the configuration bypasses the caches that are keyed by it.
   const anew = { ...state, config: { ...state.config } };
   const pairs: Record<string, readonly [unknown, unknown]> = {
     status: [currentStatus(state).status, statusOf(anew)],
@@ -34,7 +34,7 @@ function remembered(state: State): Record<string, readonly [unknown, unknown]> {
     pairs.decision = [decideAgain(state.config, answers, rule), decide(answers, initial, byRank(state))];
   }
   if (leading === null) return pairs;
-  // Copies of the same values: the caches do not know these objects.
+  // The caches are keyed by object identity, so copies bypass them.
   const heldAnew = { ...state.volatile, lease: { ...lease, received: { ...lease.received } } };
   const readAnew = { ...leading, rulesInForce: leading.rulesInForce.map((ruleset) => ({ ...ruleset })) };
   pairs.fence = [
@@ -56,18 +56,18 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-test("the core's caches answer as a new computation does, after every event", () => {
+test("memoized results equal recomputed results after every event", () => {
   const checked = new Map<string, number>();
-  const { looked } = Machine.prototype;
-  vi.spyOn(Machine.prototype, "looked").mockImplementation(function (this: Machine) {
-    looked.call(this);
+  const { afterEvent } = Machine.prototype;
+  vi.spyOn(Machine.prototype, "afterEvent").mockImplementation(function (this: Machine) {
+    afterEvent.call(this);
     if (this.loop === null) return;
     for (const [name, [before, anew]] of Object.entries(remembered(this.loop.state))) {
       checked.set(name, (checked.get(name) ?? 0) + 1);
       if (!isDeepStrictEqual(before, anew)) expect(before, `${name} of ${this.id}`).toEqual(anew);
     }
   });
-  // Half of the seeds have leases.
+  // Half of the selected seeds use leases.
   const seeds = Array.from({ length: 40 }, (_, i) => i + 1);
   const some = [true, false].flatMap((leases) => seeds.filter((s) => drawConfig(s).leases === leases).slice(0, 4));
   for (const seed of some) expect(runSeed(seed).violation).toBeNull();

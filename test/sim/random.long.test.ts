@@ -4,19 +4,19 @@ import { LISTED, unhit } from "./checks/sometimes.js";
 import { runBatch } from "./running/batch.js";
 
 const SEEDS = byDepth(200, 9_000);
-/** About one run in 2,000, or fewer, reaches these states. `npm run sim` requires them from 20,000 seeds on. */
+/** At most about one run in 2,000 reaches these states. `npm run sim` requires them with 20,000 seeds or more. */
 const RARE = [
   "note change_abandoned",
   "refusal promote stopping",
   "swap_finished_after_crash",
   "operation_failed_after drain",
 ];
-/** How many of the other listed states the seeds may miss. */
+/** How many of the other required states may remain unreached. */
 const MISSED_MAX = byDepth(Math.floor(LISTED.length / 10), 0);
 
-test(`${SEEDS} random runs break no invariant, are deterministic, and reach the listed states`, () => {
+test(`${SEEDS} random runs violate no invariant, are deterministic, and reach the required states`, () => {
   const { violations, marks, twice } = runBatch({ from: 1, count: SEEDS });
-  expect(violations, "repeat a run with: npm run -s sim -- --seed N").toEqual([]);
+  expect(violations, "reproduce a run with: npm run -s sim -- --seed N").toEqual([]);
   expect(twice).toBeGreaterThan(0);
   expect(marks.established).toBeGreaterThan(SEEDS / 2);
   expect(marks.write_acknowledged).toBeGreaterThan(SEEDS * 5);

@@ -12,10 +12,13 @@ import { keptIn, keptRuns, SCRIPTS, scriptText } from "./schedule/kept.js";
 import { parseScenario, scenarioLines } from "./schedule/scenario_text.js";
 import { drawSchedule } from "./schedule/schedule.js";
 
-/** This takes a few seconds, and most of a minute on a busy machine. */
+/** A test takes a few seconds, or most of a minute on a busy machine. */
 const DEADLINE_MS = 120_000;
 
-/** The same schedule with other random draws of the world: one new draw in the world changes every latency of a kept run. */
+/**
+ * Runs the same schedule under other seeds, because one new random draw in the model shifts every latency of a saved
+ * run.
+ */
 function variants(kept: Kept, count: number): SeedOutcome[] {
   return Array.from({ length: count }, (_, i) => {
     const config = { ...kept.config, seed: kept.config.seed + i * 1_000_003 };
@@ -23,8 +26,8 @@ function variants(kept: Kept, count: number): SeedOutcome[] {
   });
 }
 
-describe("runs that once broke an invariant", () => {
-  test("are scripts of test/datadriven, and reading one gives the same run", () => {
+describe("runs that once violated an invariant", () => {
+  test("are saved as data-driven scripts that round-trip", () => {
     const scripts = readdirSync(SCRIPTS).filter((name) => name.startsWith("sim_"));
     expect(scripts.length).toBeGreaterThanOrEqual(3);
     for (const name of scripts) {
@@ -46,8 +49,8 @@ describe("runs that once broke an invariant", () => {
   }
 });
 
-describe("a run written as lines", () => {
-  test("is the same run when it is read", () => {
+describe("the text format of a run", () => {
+  test("round-trips the configuration and schedule", () => {
     for (let seed = 1; seed <= 60; seed++) {
       const config = drawConfig(seed);
       const schedule = drawSchedule(config);
@@ -58,16 +61,16 @@ describe("a run written as lines", () => {
     }
   });
 
-  test("is refused if it names an unknown node or field", () => {
+  test("rejects an unknown node, an unknown field and a missing field", () => {
     const lines = scenarioLines({ config: drawConfig(1), schedule: [] });
-    expect(() => parseScenario([...lines, "flux 3"])).toThrow(/has no 'flux'/);
+    expect(() => parseScenario([...lines, "flux 3"])).toThrow(/unknown field 'flux'/);
     expect(() => parseScenario(lines.filter((line) => !line.startsWith("zones")))).toThrow(/zones/);
-    expect(() => parseScenario([...lines, "1.000 pause node=x for=1.000ms"])).toThrow(/no node/);
+    expect(() => parseScenario([...lines, "1.000 pause node=x for=1.000ms"])).toThrow(/invalid node name/);
   });
 });
 
 const open = keptRuns("open");
-describe.runIf(open.length > 0)("faults that are known and open: once mended, move the run to the others", () => {
+describe.runIf(open.length > 0)("runs of known unfixed bugs still fail (move them to the scripts once fixed)", () => {
   for (const { name, kept } of open) {
     test(
       `${name}: ${kept.note}`,
@@ -80,7 +83,7 @@ describe.runIf(open.length > 0)("faults that are known and open: once mended, mo
   }
 });
 
-describe("the world has the traps of Postgres (docs/development/postgres.md#trap-17)", () => {
+describe("the model reproduces duplicate standby names (docs/development/postgres.md#trap-17)", () => {
   const config: SimConfig = {
     ...drawConfig(1),
     nodes: 3,
@@ -101,24 +104,24 @@ describe("the world has the traps of Postgres (docs/development/postgres.md#trap
     latencyUs: [100, 500],
     flushUs: [100, 500],
   };
-  // n3 is gone; n2 has the write, dies before its leader notices, and comes back under the same name.
+  // n3 is down. n2 receives the write, crashes unnoticed by the leader, and reconnects under the same name.
   const schedule: Action[] = [
     { at: 100_000, kind: "machine_dies", node: 2, forUs: 5_000_000 },
     { at: 200_000, kind: "write", client: 0 },
     { at: 400_000, kind: "machine_dies", node: 1, forUs: 200_000 },
   ];
 
-  test("without slots one follower counts twice", () => {
+  test("without slots, one follower counts twice", () => {
     expect(runSeed(1, { config: { ...config, slotless: true }, schedule }).violation?.invariant).toBe("I6");
   });
 
-  test("with slots it does not", () => {
+  test("with slots, a follower counts once", () => {
     expect(runSeed(1, { config, schedule }).violation).toBeNull();
   });
 });
 
 describe("the simulator", () => {
-  test("refuses to read a clock of this machine during a run", () => {
+  test("restores the real clock and timers after a run", () => {
     const { setTimeout } = globalThis;
     const now = Date.now;
     runSeed(1);

@@ -1,7 +1,7 @@
 /**
- * Checks the invariants (docs/development/protocol.md#invariants) over the whole cluster: it can read all disks at once. Acknowledged
- * commits, shown rows and the first records of established leaders must form one chain of logs. The checker keeps the end of
- * that chain, and compares each new one with it.
+ * Checks the invariants (docs/development/protocol.md#invariants) across the cluster, with access to every disk.
+ * Acknowledged commits, rows visible to clients and the first records of established leaders must all lie on one WAL
+ * history. The checker stores the end of that history and compares each new position with it.
  */
 import type { PromoteRequest } from "../../../src/core/messages/nodes.js";
 import type { RulesetNumber, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
@@ -21,18 +21,20 @@ interface Watched {
   changing: string;
 }
 
-/** A Promote that a coordinator has sent. No earlier term may acknowledge a commit that its position lacks (I4). */
+/**
+ * A Promote request that a coordinator sent. No earlier term may acknowledge a commit missing from its position (I4).
+ */
 interface Chosen {
   readonly term: bigint;
   readonly at: Tip | null;
 }
 
 export class Checker {
-  /** The end of everything decided: acknowledged, shown by a leader, or an established leader's first record. */
+  /** The end of all decided WAL: acknowledged, visible on a leader, or an established leader's first record. */
   decided: Tip | null = null;
   /** Terms that were established, with the first ruleset record of each. */
   readonly established = new Map<bigint, { readonly machine: Machine; readonly tip: Tip; readonly atUs: number }>();
-  /** For how long each former leader was established. */
+  /** How long each former leader remained established. */
   readonly tenureUs = new Map<bigint, number>();
   acknowledgedCount = 0;
   private readonly branches = new Map<bigint, Branch>();
@@ -54,10 +56,10 @@ export class Checker {
   // ---- elections (I3, I4) ----
 
   private choose(machine: Machine, request: PromoteRequest): void {
-    // Called after every event: only a new Promote counts.
+    // This runs after every event, so ignore a Promote that is already recorded.
     if (this.chosen.some((c) => c.term === request.term)) return;
     if (request.voids !== null) this.durability.provedVoid.set(request.term, request.voids);
-    // Any log at that position will do: all of them are equal up to there.
+    // Any WAL that reaches this position will do, because all are identical up to it.
     const holder = this.world.machines.find((m) => {
       const at = positionOf(m.postgres.flushed);
       return at.timeline === request.position.timeline && at.lsn >= request.position.lsn;
@@ -70,31 +72,32 @@ export class Checker {
     if (this.decided !== null && this.decided.branch.timeline < request.term && !holds(at, this.decided))
       this.world.violate(
         "I1",
-        `term ${request.term} is to be led from ${sayTip(at)}, which lacks ${sayTip(this.decided)}`,
+        `the candidate of term ${request.term} is at ${sayTip(at)} and is missing ${sayTip(this.decided)}`,
       );
   }
 
-  /** A Postgres left recovery. */
+  /** Called when a server leaves recovery. */
   promoted(postgres: Postgres, branch: Branch): void {
     const before = this.branches.get(branch.timeline);
     if (before !== undefined)
       this.world.violate(
         "I3",
-        `timeline ${branch.timeline} was begun by n${before.writer + 1} and by ${postgres.machine.id}`,
+        `timeline ${branch.timeline} was created by both n${before.writer + 1} and ${postgres.machine.id}`,
       );
     this.branches.set(branch.timeline, branch);
-    if (postgres.machine.witness) this.world.violate("I3", `${postgres.machine.id} is a witness, and is promoted`);
+    if (postgres.machine.witness) this.world.violate("I3", `witness ${postgres.machine.id} was promoted`);
     const disk = postgres.machine.disk;
     if (disk === null || disk.promotionStarted < branch.timeline)
       this.world.violate(
         "I3",
-        `${postgres.machine.id} is promoted to ${branch.timeline}, which its disk knows nothing of`,
+        `${postgres.machine.id} was promoted to timeline ${branch.timeline} before its state file recorded the ` +
+          "promotion",
       );
     const tip = { branch, count: 0 };
     if (this.decided !== null && this.decided.branch.timeline < branch.timeline && !holds(tip, this.decided))
       this.world.violate(
         "I1",
-        `${postgres.machine.id} is promoted to ${branch.timeline} without ${sayTip(this.decided)}`,
+        `${postgres.machine.id} was promoted to timeline ${branch.timeline} without ${sayTip(this.decided)}`,
       );
   }
 
@@ -107,45 +110,45 @@ export class Checker {
     const { timeline } = tip.branch;
     for (const { term, at } of this.chosen) {
       if (term > timeline && !holds(at, tip))
-        this.world.violate("I4", `${postgres.machine.id} acknowledges ${sayTip(tip)}, which term ${term} lacks`);
+        this.world.violate(
+          "I4",
+          `${postgres.machine.id} acknowledged ${sayTip(tip)}, which is missing from term ${term}`,
+        );
     }
     const rulesets = this.durability.mustBeDurable("I6", postgres.machine, tip, "was acknowledged");
     if (rulesets.length > 1 && new Set(rulesets.map(rulesetText)).size > 1)
       this.world.mark("acknowledged_under_a_joint_rule");
   }
 
-  /** A client's session runs on a primary. */
+  /** Called when a primary serves a client session. */
   admitted(postgres: Postgres, term: bigint): void {
     const { machine } = postgres;
     if (!this.established.has(term))
-      this.world.violate("I10", `${machine.id} serves clients under ${term} before it is established`);
+      this.world.violate("I10", `${machine.id} served clients in term ${term} before it was established`);
   }
 
-  /** A leader's sessions may see only decided rows, or rows could vanish again (I10). */
+  /** Sessions on a leader may read only decided rows, since any other row could still be lost (I10). */
   shown(postgres: Postgres, tip: Tip): void {
     const { primary, machine } = postgres;
     if (primary === null) return;
-    this.decide(tip, `${machine.id} showed`);
+    this.decide(tip, `${machine.id} exposed`);
     this.world.staleReads.read(postgres);
   }
 
-  /** A session reads from a standby: a standby must show nothing before it streams. */
+  /** A standby must not serve reads until it has streamed since its last start. */
   shownByStandby(postgres: Postgres): void {
     if (!postgres.streamedSinceStart)
-      this.world.violate(
-        "I10",
-        `${postgres.machine.id} shows clients what it held when it started, and has not streamed`,
-      );
+      this.world.violate("I10", `standby ${postgres.machine.id} served a read without having streamed since its start`);
   }
 
   private decide(tip: Tip, who: string): void {
     const { decided } = this;
     if (holds(tip, decided)) this.decided = tip;
     else if (!holds(decided, tip))
-      this.world.violate("I1", `${who} ${sayTip(tip)}, but ${sayTip(decided)} was decided before`);
+      this.world.violate("I1", `${who} ${sayTip(tip)}, which conflicts with the decided position ${sayTip(decided)}`);
   }
 
-  /** The Postgres that ran before Quorate has acknowledged this. */
+  /** Records WAL that the unmanaged primary acknowledged before adoption. */
   heldBefore(tip: Tip): void {
     this.decided = tip;
   }
@@ -171,7 +174,7 @@ export class Checker {
           r.state === "proposed" && r.number.term === record.number.term && r.number.subterm === record.number.subterm,
       );
     if (proposal === undefined)
-      this.world.violate("I7", `${postgres.machine.id} marks a ruleset decided that its log lacks`);
+      this.world.violate("I7", `${postgres.machine.id} wrote a decided marker for a ruleset that is not in its WAL`);
     this.markDecided(records, proposal);
     const before = { branch: tip.branch, count: tip.count - 1 };
     const at = placeOf(before, proposal);
@@ -180,7 +183,8 @@ export class Checker {
       if (!this.durability.heldByEnough(ruleset, postgres.machine, at))
         this.world.violate(
           "I7",
-          `ruleset (${record.number.term}, ${record.number.subterm}) is marked decided, held by ${this.durability.holders(at).join(", ")} only`,
+          `ruleset (${record.number.term}, ${record.number.subterm}) was marked decided while flushed only on ` +
+            `${this.durability.holders(at).join(", ")}`,
         );
     }
   }
@@ -201,28 +205,31 @@ export class Checker {
     if (isBack) this.world.mark("wiped_node_put_back");
   }
 
-  /** An operator was told that this ruleset is in force: from now on every leader's log must have its decided mark. */
+  /** A ruleset change was reported as done, so every later leader's WAL must contain its decided marker. */
   changeDone(machine: Machine, number: RulesetNumber): void {
     const log = machine.postgres.flushed;
     const mark = rulesetsOf(log).find((r) => r.state === "decided" && compareNumbers(r.number, number) === 0);
     const at = mark === undefined ? undefined : this.durability.marks.get(mark);
     const name = `(${number.term}, ${number.subterm})`;
     if (at === undefined)
-      this.world.violate("ledger", `${machine.id} reports ruleset ${name} done, which its log does not mark`);
+      this.world.violate("ledger", `${machine.id} reported ruleset ${name} as done, but its WAL has no decided marker`);
     if (this.world.config.leases) this.world.mark("change_done_with_leases");
-    this.durability.mustBeDurable("I7", machine, at, `, the mark of ${name}, was reported done`);
+    this.durability.mustBeDurable("I7", machine, at, `(the decided marker of ${name}) was reported as done`);
     this.decide(at, `${machine.id} reported ${name} done:`);
   }
 
-  /** An operator was told that this ruleset is void: from now on every leader's log must have its void, and no mark. */
+  /**
+   * A ruleset change was reported as void, so every later leader's WAL must contain its void record and no decided
+   * marker.
+   */
   changeVoided(machine: Machine, number: RulesetNumber): void {
     const log = machine.postgres.flushed;
     const record = rulesetsOf(log).find((r) => r.state === "void" && compareNumbers(r.number, number) === 0);
     const at = record === undefined ? undefined : this.durability.marks.get(record);
     const name = `(${number.term}, ${number.subterm})`;
     if (at === undefined)
-      this.world.violate("ledger", `${machine.id} reports ruleset ${name} voided, which its log does not say`);
-    this.durability.mustBeDurable("ledger", machine, at, `, the void of ${name}, was reported`);
+      this.world.violate("ledger", `${machine.id} reported ruleset ${name} as voided, but its WAL has no void record`);
+    this.durability.mustBeDurable("ledger", machine, at, `(the void record of ${name}) was reported`);
     this.decide(at, `${machine.id} reported ${name} voided:`);
   }
 
@@ -257,9 +264,9 @@ export class Checker {
   private establish(machine: Machine, term: bigint): void {
     const tip = this.firstRecords.get(term);
     if (tip === undefined)
-      this.world.violate("I1", `${machine.id} is established under ${term} without a first record`);
+      this.world.violate("I1", `${machine.id} was established in term ${term} without a first record`);
     if (tip.branch.writer !== machine.index)
-      this.world.violate("I3", `${machine.id} is established under the term of another`);
+      this.world.violate("I3", `${machine.id} was established in another node's term`);
     this.durability.mustBeDurable("I6", machine, tip, `established ${machine.id}`);
     this.decide(tip, `${machine.id} was established with`);
     this.markEstablished(machine, term, tip);
@@ -287,7 +294,7 @@ export class Checker {
     if (postgres.primary !== null && !this.established.has(postgres.primary))
       this.world.violate(
         "I10",
-        `${postgres.machine.id} opens its door under ${postgres.primary} before it is established`,
+        `${postgres.machine.id} enabled client access in term ${postgres.primary} before it was established`,
       );
     if (postgres.primary === null) this.world.mark("standby_opens");
   }

@@ -1,3 +1,4 @@
+/** Determines which sets of machines must be able to elect a leader (a "core"), and which are too small to commit. */
 import type { Position } from "../../../src/core/log/position.js";
 import { firstRules } from "../../../src/core/proposal/decide.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
@@ -9,12 +10,12 @@ import type { World } from "../world/world.js";
 import type { Leader } from "./oracle.js";
 import { enough, obliging, revoked } from "./oracle.js";
 
-/** Whether the machine's answer counts in a recruitment. After a rewind it counts only when the machine has caught up. */
+/** Whether the machine is a voter. After a rewind, it regains its vote only when it has caught up. */
 export function usable(machine: Machine): boolean {
   return returns(machine) && machine.disk?.nonVoter !== true;
 }
 
-/** Whether this machine can take part again: it has lost neither its state file nor its data. */
+/** Whether the machine can participate again, having lost neither its state file nor its data. */
 export function returns(machine: Machine): boolean {
   if (machine.stateTorn || machine.refused !== null || !hasCaughtUp(machine)) return false;
   if (machine.disk === null) return true;
@@ -22,12 +23,12 @@ export function returns(machine: Machine): boolean {
 }
 
 /**
- * Whether these machines must be able to elect a leader once they are healed and connected. Counted from the logs on their
- * disks, and from the WAL that they are about to flush.
+ * Whether these machines must be able to elect a leader once repaired and connected. Considers both their flushed WAL
+ * and the WAL that they are about to flush.
  */
 export function mustSucceed(world: World, set: readonly Machine[]): boolean {
   const able = set.filter(usable);
-  // A leader in office goes on with its change of the rules, and a decided mark is final.
+  // The current leader continues its ruleset change, and a decided marker is final.
   const wanted = able.flatMap((m) => {
     const change = m.loop?.state.volatile.leading?.change;
     return change == null || change.stage === "waiting" || change.stage === "voided" ? [] : [change.target];
@@ -41,11 +42,14 @@ export function mustSucceed(world: World, set: readonly Machine[]): boolean {
 
 type LogOf = (machine: Machine) => Tip | null;
 
-/** Whether one of them can lead, by the rules of its own log or of one that it catches up with, and the votes of older logs. */
+/**
+ * Whether one of the machines can lead, given the rulesets in its own WAL or in a WAL that it catches up with, and the
+ * votes of machines that are not ahead of it.
+ */
 function mustSucceedBy(world: World, able: readonly Machine[], logOf: LogOf): boolean {
   const withRules = able.filter((m) => rulesetsOf(logOf(m)).length > 0);
   if (withRules.length === 0) {
-    // No log has a ruleset: only all founders together may found, and only if none ever held other data.
+    // No WAL contains a ruleset. Bootstrap requires all initial members, none of which may have had data before.
     const founders = able.filter((m) => world.initial.nodes.some((n) => n.id === m.id));
     return (
       founders.length === world.initial.nodes.length &&
@@ -55,7 +59,7 @@ function mustSucceedBy(world: World, able: readonly Machine[], logOf: LogOf): bo
   return withRules.some((source) => {
     const own = positionOf(logOf(source));
     const notNewer = able.filter((m) => !newer(positionOf(logOf(m)), own));
-    // No election takes the log of an observer.
+    // An election never uses an observer's WAL.
     const isMember = obliging(rulesetsOf(logOf(source))).some(({ cohort }) =>
       cohort.some(({ id }) => id === source.id),
     );
@@ -70,12 +74,12 @@ function mustSucceedBy(world: World, able: readonly Machine[], logOf: LogOf): bo
   });
 }
 
-/** Whether a candidate can take the missing WAL from this source: its own log must be a part of the source's. */
+/** A candidate can catch up only if its WAL is a prefix of the source's. */
 function canCatchUp(log: Tip | null, source: Tip | null): boolean {
   return log !== null && rulesetsOf(log).length > 0 && holds(source, log);
 }
 
-/** Whether the source still has the WAL that the candidate lacks. */
+/** Whether the source still retains the WAL that the candidate is missing. */
 function keepsWalOf(source: Machine, candidate: Machine, log: Tip | null): boolean {
   if (log === null) return false;
   const { replication, witnessLog } = source.postgres;
@@ -85,7 +89,7 @@ function keepsWalOf(source: Machine, candidate: Machine, log: Tip | null): boole
 function suffices(ruleset: Ruleset, candidate: Machine, set: readonly Machine[], mustBeEligible: boolean): boolean {
   const own = ruleset.cohort.find((m) => m.id === candidate.id);
   const isMember = own !== undefined && own.incarnation === incarnationOf(candidate);
-  // A member under another incarnation does not count.
+  // A member with a different incarnation does not count.
   if (own !== undefined && !isMember) return false;
   if (mustBeEligible && own?.eligible !== true) return false;
   const known = (id: string, incarnation: string) => set.some((m) => m.id === id && incarnationOf(m) === incarnation);
@@ -105,7 +109,7 @@ function newer(x: Position, y: Position): boolean {
   return x.timeline !== y.timeline ? x.timeline > y.timeline : x.lsn > y.lsn;
 }
 
-/** Draws the smallest set of machines that must succeed once they are healed; null if even all machines need not. */
+/** Picks a random, usually minimal, set of machines that must elect a leader once repaired. Null if no set suffices. */
 export function chooseCore(world: World): Machine[] | null {
   if (!mustSucceed(world, world.machines)) return null;
   const rng = world.rng("core");
@@ -123,7 +127,7 @@ export function chooseCore(world: World): Machine[] | null {
   return core;
 }
 
-/** The largest set of machines that need not succeed: one more copy would make the difference. */
+/** Removes random machines until the rest cannot acknowledge a commit. Null if none remain. */
 export function chooseTooFew(world: World): Machine[] | null {
   const rng = world.rng("too few");
   let few = [...world.machines];
@@ -135,14 +139,15 @@ export function chooseTooFew(world: World): Machine[] | null {
 }
 
 /**
- * Whether a leader in office, or a new one, might still get a commit acknowledged by these machines. A non-voter counts as a
- * copy for a leader in office. An undecided ruleset may become void, or be decided and end the rules before it.
+ * Whether these machines might acknowledge a commit under the current leader or a new one. A non-voter still counts
+ * toward the current leader's quorum. An undecided ruleset may become void, or be decided and supersede the earlier
+ * ones.
  */
 function mayGoOn(world: World, set: readonly Machine[]): boolean {
   const inSet = (id: string) => set.some((m) => m.id === id);
   const withRules = world.machines.filter((m) => rulesetsOf(m.postgres.flushed).length > 0);
   if (withRules.length === 0) {
-    // All founders may have answered already: then a quorum is enough to go on.
+    // All initial members may have responded already, in which case a quorum is enough to proceed.
     const rules = firstRules(world.initial);
     return set.some((m) => enough(rules, { id: m.id, incarnation: "" }, inSet));
   }

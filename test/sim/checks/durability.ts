@@ -6,21 +6,21 @@ import { holds, rulesetsOf, sayTip } from "../world/wal.js";
 import type { World } from "../world/world.js";
 import { enough, obliging } from "./oracle.js";
 
-/** Judges whether a record is durable, from the copies on all disks and the rulesets in force in a log. */
+/** Determines whether a record is durable, from the WAL on all disks and the rulesets in effect. */
 export class Durability {
-  /** Marks (decided, void), each with the place where it was written. */
+  /** The WAL position of each decided or void marker. */
   readonly marks = new Map<RulesetRecord, Tip>();
-  /** The ruleset that each term's recruitment proved void. Its leader may die before it writes that down. */
+  /** The ruleset that each term's recruitment proved void. The leader may crash before it writes the void record. */
   readonly provedVoid = new Map<bigint, RulesetNumber>();
 
   constructor(private readonly world: World) {}
 
-  /** Demands durability under every ruleset in force in the leader's own log, with all that it has written since. */
+  /** Requires durability under every ruleset in effect at the end of the leader's flushed WAL. */
   mustBeDurable(invariant: string, leader: Machine, tip: Tip, what: string): Ruleset[] {
     const rulesets = this.rulesInForceAt(leader.postgres.flushed ?? tip, leader);
     for (const ruleset of rulesets) {
       if (!this.heldByEnough(ruleset, leader, tip))
-        this.world.violate(invariant, `${sayTip(tip)} ${what} with copies on ${this.holders(tip).join(", ")} only`);
+        this.world.violate(invariant, `${sayTip(tip)} ${what} while flushed only on ${this.holders(tip).join(", ")}`);
     }
     return rulesets;
   }
@@ -31,7 +31,7 @@ export class Durability {
       const machine = this.world.named(id);
       if (machine === undefined) return false;
       if (machine.disk?.incarnation === incarnation && holds(machine.postgres.flushed, tip)) return true;
-      // A copy that a fault beyond the policy has destroyed counts too: that is not the leader's mistake.
+      // WAL destroyed by a fault that the policy does not tolerate still counts, because the leader acted correctly.
       return machine.formerCopies.some((copy) => copy.incarnation === incarnation && holds(copy.tip, tip));
     });
   }
@@ -41,8 +41,9 @@ export class Durability {
   }
 
   /**
-   * The rulesets in force at a place of the log. A decided mark ends the earlier ones when it is durable under the new ruleset.
-   * For a leader that was elected with the mark in its log, they have ended already (docs/development/protocol.md#the-decided-mark).
+   * The rulesets in effect at a WAL position. A decided marker supersedes earlier rulesets once it is durable under the
+   * new one, or immediately for a leader that was elected with the marker in its WAL
+   * (docs/development/protocol.md#the-decided-mark).
    */
   rulesInForceAt(tip: Tip, leader: Machine): Ruleset[] {
     return obliging(this.recordsFor(tip, leader), (mark) => {
@@ -58,8 +59,8 @@ export class Durability {
   }
 
   /**
-   * A ruleset that a recruitment proved void is void before the leader has written that (docs/development/protocol.md#voiding-a-change). The proof is
-   * right if no node ever marked the ruleset decided.
+   * A ruleset that a recruitment proved void is void even before the leader writes the record
+   * (docs/development/protocol.md#voiding-a-change). The proof is correct only if no node ever marked it decided.
    */
   private recordsFor(tip: Tip, leader: Machine): readonly RulesetRecord[] {
     const records = rulesetsOf(tip);
@@ -68,7 +69,10 @@ export class Durability {
     if (number === undefined) return records;
     for (const mark of this.marks.keys())
       if (mark.state === "decided" && compareNumbers(mark.number, number) === 0)
-        this.world.violate("I7", `${leader.id} holds (${number.term}, ${number.subterm}) to be void, which was marked`);
+        this.world.violate(
+          "I7",
+          `${leader.id} treats ruleset (${number.term}, ${number.subterm}) as void, but it was marked decided`,
+        );
     const own = records.findIndex((r) => r.number.term === term);
     const at = own < 0 ? records.length : own;
     return [

@@ -1,14 +1,17 @@
+/** The last phase of a run: repairs some machines and checks liveness. */
 import type { Machine } from "../world/machine.js";
 import type { World } from "../world/world.js";
 import { demandTimelyFailover } from "./failover_time.js";
 import { comesToRest } from "./rest.js";
 import { demandFewTerms, staySlow } from "./slow.js";
 
-/** How long a recovery may take, in detection times: enough for a clone, initdb, or a coordinator's longest pause. */
+/**
+ * Recovery time limit, in failure detection timeouts. Allows for a clone, initdb, or a coordinator's longest backoff.
+ */
 const BOUND_DETECTS = 200;
 const BOUND_US = 300_000_000;
 
-/** Heals these machines, and cuts them off from the others for good. */
+/** Repairs these machines and permanently partitions them from the others. */
 function heal(world: World, core: readonly Machine[]): void {
   world.network.separate(core.reduce((mask, m) => mask | (1 << m.index), 0));
   for (const machine of world.machines)
@@ -16,7 +19,7 @@ function heal(world: World, core: readonly Machine[]): void {
   for (const machine of world.machines) {
     machine.effectsLeft = -1;
     if (!core.includes(machine)) {
-      // The others are frozen as they are.
+      // Freeze the other machines in their current state.
       machine.endSidecar();
       machine.powered = false;
       machine.postgres.pausedUntilUs = Number.MAX_SAFE_INTEGER / 2;
@@ -30,13 +33,16 @@ function heal(world: World, core: readonly Machine[]): void {
     machine.diskFailsUntilUs = 0;
     machine.postgres.stalledUntilUs = 0;
     machine.thaw();
-    // In the end all sidecars have the same configuration.
+    // All sidecars must end up with the same configuration.
     if (machine.loop !== null && machine.loop.state.config.timings.detectMs !== world.detectMs) machine.endSidecar();
     machine.powerOn();
   }
 }
 
-/** I9: once the core is healed, a leader is established, writes are acknowledged, the others follow, and elections stop. */
+/**
+ * I9: once the core is repaired, a leader is established, writes are acknowledged, the others follow, and elections
+ * stop.
+ */
 export function demandProgress(world: World, core: readonly Machine[]): void {
   world.say(`--- healed: ${core.map((m) => m.id).join(", ")}; the others are frozen`);
   heal(world, core);
@@ -49,7 +55,9 @@ export function demandProgress(world: World, core: readonly Machine[]): void {
   if (fault !== undefined && healAll(world, core, boundUs)) demandTimelyFailover(world, world.machines, fault);
 }
 
-/** A core often has no node to spare, so the frozen machines are restarted. Returns whether all have come to rest. */
+/**
+ * Restarts the frozen machines, because a core often cannot lose another node. Returns whether the cluster converged.
+ */
 function healAll(world: World, core: readonly Machine[], boundUs: number): boolean {
   const { machines } = world;
   if (core.length === machines.length) return true;
@@ -59,12 +67,12 @@ function healAll(world: World, core: readonly Machine[], boundUs: number): boole
   return comesToRest(world, machines, boundUs);
 }
 
-/** The reverse of I9: with too few machines no new write is acknowledged, however long they have. */
+/** The converse of I9: too few machines never acknowledge a new write. */
 export function demandSilence(world: World, few: readonly Machine[]): void {
   world.say(`--- only ${few.map((m) => m.id).join(", ")} are healed: too few`);
   heal(world, few);
   const detectUs = world.config.detectMs * 1000;
-  // Messages that are on their way may still arrive, after the longest delay.
+  // Wait for the longest delay, so that messages in flight can arrive.
   world.run(world.nowUs + 2 * world.config.spikeUs);
   const writes: number[] = [];
   for (let i = 0; i < 8; i++) {
@@ -72,6 +80,6 @@ export function demandSilence(world: World, few: readonly Machine[]): void {
     world.run(world.nowUs + detectUs);
   }
   if (writes.some((write) => world.clients.ledger[write] === "acknowledged"))
-    world.violate("I9", `${few.map((m) => m.id).join(", ")} are too few, and acknowledged a write all the same`);
+    world.violate("I9", `${few.map((m) => m.id).join(", ")} acknowledged a write without a quorum`);
   world.mark("silence_without_a_core");
 }

@@ -9,17 +9,17 @@ import type { World } from "../world/world.js";
 import { mustSucceed } from "./core.js";
 import { isSettled, leaderOf, lineOf } from "./rest.js";
 
-/** A client starts a write this often. */
+/** Interval between client writes. */
 const WRITE_EVERY_US = 100_000;
 /** Longer than any run. */
 const FOREVER_US = 3_600_000_000;
-/** Delays that the earlier faults have planned are over after so many detection times, and this time. */
+/** Delays caused by earlier faults end within this many failure detection timeouts plus `AFTERMATH_US`. */
 const AFTERMATH_DETECTS = 8;
 const AFTERMATH_US = 10_000_000;
-/** The operations of one failover on quick machines, at their slowest (`standstill.ts`, `operations.ts`). */
+/** Worst-case duration of the PostgreSQL operations in one failover, on machines that are not slowed down. */
 const OPERATIONS_US = 400_000;
 
-/** A standby that replays at this rate is half a minute behind after so many writes. */
+/** At this replay rate, a standby lags by half a minute after `LAGGING_WRITES` writes. */
 const LAGGING_US_PER_BYTE = 100_000;
 const LAGGING_WRITES = 10;
 
@@ -28,7 +28,7 @@ export function failoverBoundUs(world: World, fault: LeaderFault, others: readon
   const { latencyUs, persistUs, flushUs, replayUs, namesLateUs } = world.config;
   const t = timingsFrom(world.detectMs, world.config);
   const leaseMs = holdMs(t.leaseMs);
-  // A leader that steps down may be unable to prove that it is fenced: its successor then waits for the lease.
+  // If a leader that steps down cannot prove that it is fenced, its successor waits for the lease to expire.
   const stepDownMs = t.heartbeatMs + leaseMs;
   const probesMs = PROBE_EVERY_MS + FLUSH_GRACE_MS + t.stallMs + stepDownMs;
   const noticeMs: Record<LeaderFault, number> = {
@@ -45,14 +45,16 @@ export function failoverBoundUs(world: World, fault: LeaderFault, others: readon
   return (noticeMs[fault] + electMs) * 1000 + workUs + 2 * WRITE_EVERY_US;
 }
 
-/** I12: after one lasting fault of the leader, while the others suffice and are healthy, writes resume within the bound. */
+/**
+ * I12: after one permanent leader fault, writes resume within the bound if the other nodes are healthy and sufficient.
+ */
 export function demandTimelyFailover(world: World, core: readonly Machine[], fault: LeaderFault): void {
   awaitCalm(world, core);
   const leader = leaderOf(core);
   const others = core.filter((m) => m !== leader);
   if (leader === undefined || !isSettled(core) || !mustSucceed(world, others)) return;
   const lagging = fallBehind(world, leader, others);
-  // The new primary's own replay is the only wait that may grow with the WAL.
+  // Only the new primary's own replay may take longer with more WAL.
   const candidates = others.filter((m) => m !== lagging);
   const replayUs = Math.max(0, ...candidates.map((m) => m.postgres.replayUsUpTo(leader.postgres.flushed)));
   const boundUs = replayUs + failoverBoundUs(world, fault, others);
@@ -62,7 +64,7 @@ export function demandTimelyFailover(world: World, core: readonly Machine[], fau
   const writes: number[] = [];
   const resumed = () => writes.some((write) => world.clients.ledger[write] === "acknowledged");
   while (!resumed() && world.nowUs - faultUs <= boundUs) {
-    // The old leader has demand as well. A killed postmaster is started again, and its node may be elected.
+    // Clients keep writing to the old leader too. A killed postmaster restarts, and its node may be reelected.
     world.clients.write((m) => m === leader && fault !== "postmaster_killed");
     writes.push(world.clients.write((m) => others.includes(m) || (m === leader && fault === "postmaster_killed")));
     world.run(world.nowUs + WRITE_EVERY_US, resumed);
@@ -72,11 +74,12 @@ export function demandTimelyFailover(world: World, core: readonly Machine[], fau
   const ms = Math.round((world.nowUs - faultUs) / 1000);
   world.violate(
     "I12",
-    `no write for ${ms} ms after ${fault} on ${leader.id}: ${core.map((m) => lineOf(m)).join("; ")}`,
+    `no write was acknowledged for ${ms} ms after ${fault} on ${leader.id}: ` +
+      `${core.map((m) => lineOf(m)).join("; ")}`,
   );
 }
 
-/** Gives one standby a replay backlog far beyond the bound, if another one can be elected. Returns that standby. */
+/** Gives one standby a replay lag far beyond the bound, provided that another can be elected. Returns that standby. */
 function fallBehind(world: World, leader: Machine, others: readonly Machine[]): Machine | undefined {
   const [lagging, ...rest] = others.filter((m) => m.postgres.replaysSlowly);
   const rules = leader.loop?.state.volatile.leading?.rulesInForce ?? [];
@@ -92,7 +95,7 @@ function fallBehind(world: World, leader: Machine, others: readonly Machine[]): 
   return lagging;
 }
 
-/** Waits until the fault is the only one: no earlier delay is left, and the leader has not stepped down recently. */
+/** Waits until earlier faults have no remaining effect and the leader has not stepped down recently. */
 function awaitCalm(world: World, core: readonly Machine[]): void {
   const { detectMs, chaosUs } = world.config;
   const overUs = world.chaosFromUs + chaosUs + AFTERMATH_US + AFTERMATH_DETECTS * detectMs * 1000;

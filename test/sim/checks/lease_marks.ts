@@ -1,7 +1,7 @@
 import type { Machine } from "../world/machine.js";
 import type { Postgres } from "../world/postgres.js";
 
-/** Counts how a new leader got past the leases of earlier ones, in the step that established it. */
+/** Counts how the leases of earlier leaders ended. Called in the step that establishes a new leader. */
 export function markLeasesAwaited({ loop, world }: Machine): void {
   const state = loop?.state.volatile;
   if (state === undefined || !world.config.leases) return;
@@ -23,7 +23,7 @@ export function markLeasesHeld({ loop, world, witness }: Machine): void {
   if (leading?.stage === "established" && leading.rulesInForce.length > 1) world.markOnce("lease_under_a_joint_rule");
 }
 
-/** Counts from which kind of node a candidate took the newest log. */
+/** Counts the kinds of nodes from which candidates catch up. */
 export function markCaughtUp(source: Postgres): void {
   const { world, witness } = source.machine;
   world.mark("caught_up");

@@ -1,21 +1,21 @@
 /**
- * A second definition of the quorum rules (docs/development/protocol.md#sufficient-recruitments), by counting over all members. It shares
- * no line with the core's quorum maths, so that a mistake there is noticed.
+ * An independent implementation of the quorum rules (docs/development/protocol.md#sufficient-recruitments) that
+ * enumerates all members. It shares no code with the core, so it can detect mistakes there.
  */
 
 import { policyText } from "../../../src/core/ruleset/policy.js";
 import type { Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 import { isEnough } from "../../core/policy_oracle.js";
 
-/** A leader or a candidate. The same name with another incarnation is another node. */
+/** A leader or candidate. The same ID with a different incarnation is a different node. */
 export interface Leader {
   readonly id: string;
   readonly incarnation: string;
 }
 
 /**
- * Whether the copies for which `holds` is true are enough for this leader. A leader that is no eligible member needs a quorum
- * of some eligible one, and its own copy does not count.
+ * Whether the nodes for which `holds` is true form a quorum for this leader. A leader that is not an eligible member
+ * needs the quorum of some eligible member, and does not count itself.
  */
 export function enough(ruleset: Ruleset, leader: Leader, holds: (id: string, incarnation: string) => boolean): boolean {
   const own = ruleset.cohort.find((m) => m.id === leader.id && m.incarnation === leader.incarnation);
@@ -24,14 +24,14 @@ export function enough(ruleset: Ruleset, leader: Leader, holds: (id: string, inc
   return may.some((m) => held.includes(m) && isEnough(ruleset.policy, m, held, ruleset.cohort));
 }
 
-/** Whether no member outside `set` could lead with copies outside it alone. */
+/** Whether no member outside `set` can form a quorum from nodes outside `set`. */
 export function revoked(ruleset: Ruleset, set: ReadonlySet<string>): boolean {
   return !ruleset.cohort.some((m) => m.eligible && !set.has(m.id) && enough(ruleset, m, (id) => !set.has(id)));
 }
 
 /**
- * The rulesets in force in a log: the last one marked decided, and all later ones that are not void. `counts` says whether a
- * mark is durable. The first ruleset of a log counts as decided.
+ * The rulesets in effect in a WAL: the last decided one, and all later ones that are not void. `counts` returns whether
+ * a marker is durable. The first ruleset counts as decided.
  */
 export function obliging(
   records: readonly RulesetRecord[],
@@ -46,13 +46,13 @@ export function obliging(
     } else if (record.state === "decided") {
       if (at > 0 && counts(record)) live = live.slice(at);
     } else if (record.state === "void")
-      // A void ends this ruleset and the proposals before it; the decided one stays.
+      // A void record cancels this ruleset and earlier proposals, but not the decided ruleset.
       live = live.filter((l, i) => i === 0 || l.term > term || (l.term === term && l.subterm > subterm));
   }
   return live.map((l) => l.ruleset);
 }
 
-/** Equal for rulesets with the same content. */
+/** Returns the same string for rulesets with the same content. */
 export function rulesetText({ policy, cohort }: Ruleset): string {
   return `${policyText(policy)}: ${cohort.map((m) => `${m.id}/${m.incarnation}/${m.eligible ? "" : "!"}`).join(" ")}`;
 }

@@ -4,9 +4,9 @@ import type { CallRequest, CallResult } from "../world/calls.js";
 import type { Machine } from "../world/machine.js";
 import type { World } from "../world/world.js";
 
-/** Checks I5: a promise never goes back, survives any crash, and is on disk before any message that depends on it. */
+/** Checks I5: a promise never decreases, survives any crash, and is on disk before any message that depends on it. */
 export class Promises {
-  /** For each machine the highest promise that it has told another node, in its present incarnation. */
+  /** The highest promise that each machine has sent to another node in its current incarnation. */
   private readonly told: { incarnation: string; term: bigint; attempts: Map<bigint, string> }[] = [];
 
   constructor(private readonly world: World) {}
@@ -15,16 +15,16 @@ export class Promises {
     const told = this.toldBy(machine);
     const { promise } = machine.durable();
     if (promise.term < told.term)
-      this.world.violate("I5", `${machine.id} starts with promise ${promise.term} after it had told ${told.term}`);
+      this.world.violate("I5", `${machine.id} started with promise ${promise.term} after sending promise ${told.term}`);
   }
 
   persisted(machine: Machine, durable: Durable): void {
     const before = machine.disk;
     if (before !== null && durable.incarnation === before.incarnation && durable.promise.term < before.promise.term)
-      this.world.violate("I5", `${machine.id} wrote promise ${durable.promise.term} over ${before.promise.term}`);
+      this.world.violate("I5", `${machine.id} overwrote promise ${before.promise.term} with ${durable.promise.term}`);
   }
 
-  /** A machine answers a request: a promise in the answer must be on disk. */
+  /** A promise must be on disk before a response contains it. */
   answered(machine: Machine, kind: CallKind, call: string, result: CallResult): void {
     if (!result.ok) return;
     const disk = machine.disk?.promise;
@@ -32,18 +32,18 @@ export class Promises {
     if (disk === undefined || disk.term < own.term)
       this.world.violate(
         "I5",
-        `${machine.id} answers ${kind} ${call} with promise ${own.term}, its disk says ${disk?.term}`,
+        `${machine.id} responded to ${kind} ${call} with promise ${own.term}, but has ${disk?.term} on disk`,
       );
     const told = this.toldBy(machine);
     if (own.term > told.term) told.term = own.term;
     if (kind !== "recruit" || own.attempt === null) return;
     const before = told.attempts.get(own.term);
     if (before !== undefined && before !== own.attempt.nonce)
-      this.world.violate("I5", `${machine.id} gave term ${own.term} to two attempts`);
+      this.world.violate("I5", `${machine.id} promised term ${own.term} to two attempts`);
     told.attempts.set(own.term, own.attempt.nonce);
   }
 
-  /** The machine was restored from a snapshot: the promises that it forgot by that are no mistake of the core. */
+  /** Called after a snapshot restore, which loses promises through no fault of the core. */
   forgetWord(machine: Machine): void {
     this.told.splice(machine.index, 1, { incarnation: "", term: 0n, attempts: new Map() });
   }
@@ -61,6 +61,6 @@ export class Promises {
   sent(machine: Machine, kind: CallKind, request: CallRequest): void {
     const disk = machine.disk?.promise.term ?? 0n;
     if (disk < machine.durable().promise.term)
-      this.world.violate("I5", `${machine.id} sends ${kind} ${request.term} before its own promise is on disk`);
+      this.world.violate("I5", `${machine.id} sent ${kind} ${request.term} before persisting its own promise`);
   }
 }

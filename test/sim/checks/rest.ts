@@ -3,13 +3,15 @@ import type { Machine } from "../world/machine.js";
 import type { World } from "../world/world.js";
 import { incarnationOf, mustSucceed, returns, usable } from "./core.js";
 
-/** No node may have elected for so long when a run ends. Slow ones take longer to find that they must. */
+/**
+ * A run must end with this many failure detection timeouts without an election. Slow nodes take longer to start one.
+ */
 const QUIET_DETECTS = 2;
 const QUIET_DETECTS_SLOW = 10;
 
 /**
  * I9: waits until a leader is established, writes are acknowledged, the others follow, and elections have stopped.
- * @returns false if the rules have changed so that these machines need not succeed any more.
+ * @returns false if the ruleset has changed so that these machines are no longer sufficient.
  */
 export function comesToRest(world: World, core: readonly Machine[], boundUs: number): boolean {
   const detectUs = world.config.detectMs * 1000;
@@ -36,7 +38,7 @@ export function comesToRest(world: World, core: readonly Machine[], boundUs: num
   world.run(until, () => quietUntil > 0 && world.nowUs >= quietUntil);
   over = true;
   if (quietUntil > 0 && world.nowUs >= quietUntil) return true;
-  // A leader of the core may have decided rules that need the machines outside: for a while they seemed connected.
+  // The leader may have decided a ruleset that requires frozen machines while they still appeared connected.
   if (!mustSucceed(world, core)) {
     const rewound = core.some((m) => returns(m) && !usable(m));
     world.mark(rewound ? "core_without_a_rewound_vote" : "core_outgrown");
@@ -45,11 +47,12 @@ export function comesToRest(world: World, core: readonly Machine[], boundUs: num
   const seen = core.map((m) => lineOf(m)).join("; ");
   return world.violate(
     "I9",
-    `${core.map((m) => m.id).join(", ")} suffice and came to no rest within ${(until / 1e6).toFixed(0)} s: ${seen}`,
+    `${core.map((m) => m.id).join(", ")} are sufficient, but did not converge within ${(until / 1e6).toFixed(0)} ` +
+      `s: ${seen}`,
   );
 }
 
-/** One leader with an open door, no change of the rules under way, and all members stream from it. */
+/** Whether exactly one leader accepts clients, no ruleset change is in progress, and all members stream from it. */
 export function isSettled(core: readonly Machine[]): boolean {
   const leader = leaderOf(core);
   const leading = leader?.loop?.state.volatile.leading;
@@ -72,7 +75,7 @@ function follows(machine: Machine, leader: Machine, ruleset: Ruleset): boolean {
   const wiped = ruleset.cohort.some((m) => m.id === machine.id);
   if (!named && !(admitObservers && (wiped || invited.includes(machine.id)))) return true;
   const state = machine.loop?.state;
-  // A node that no ruleset names, and that promised a higher term, waits for that term (docs/development/protocol.md#adding-nodes).
+  // A node in no ruleset that promised a higher term waits for that term (docs/development/protocol.md#adding-nodes).
   const leads = leader.loop?.state.volatile.leading?.term ?? 0n;
   if (!named && state !== undefined && state.durable.promise.term > leads) return true;
   return state?.volatile.following?.leader === leader.id && state.volatile.postgres.streaming;

@@ -4,7 +4,10 @@ import type { Machine } from "../world/machine.js";
 
 const before = new WeakMap<Machine, Leading>();
 
-/** Counts why a leader chose another setting that is stricter than the rules. Called after every event of its loop. */
+/**
+ * Counts why a leader reselected a synchronous_standby_names that is stricter than the policy. Called after every
+ * event.
+ */
 export function markSettings(machine: Machine): void {
   const { world, loop } = machine;
   const leading = loop?.state.volatile.leading;

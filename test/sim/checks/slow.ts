@@ -4,13 +4,13 @@ import type { World } from "../world/world.js";
 import { mustSucceed } from "./core.js";
 import { comesToRest, highestTerm, leaderOf, lineOf } from "./rest.js";
 
-/** For one cause. */
+/** Maximum number of terms that a single failure may take. */
 const TERMS_MAX = 3n;
-/** The next leader is there within so many detection times, and this time for machines that are as quick as usual. */
+/** A new leader must be established within this many failure detection timeouts, plus `BOUND_US` times the slowdown. */
 const BOUND_DETECTS = 60;
 const BOUND_US = 2_000_000;
 
-/** Its disk and its processor are slow for good: how slow is drawn for each machine. */
+/** Slows the machine's disk and CPU permanently, by a random factor. */
 export function staySlow(machine: Machine): void {
   const { slowAtTheEnd } = machine.world.config;
   machine.slowUntilUs = Number.POSITIVE_INFINITY;
@@ -19,8 +19,8 @@ export function staySlow(machine: Machine): void {
 }
 
 /**
- * Others take the processor away now and then. Two nodes that stand still one after the other must not use up a lease: no
- * leader could keep it.
+ * Stalls the sidecar periodically, as CPU contention does. Consecutive stalls of two nodes must be shorter than a
+ * lease, or no leader could keep one.
  */
 function hiccup(machine: Machine): void {
   const { world, rng } = machine;
@@ -34,8 +34,8 @@ function hiccup(machine: Machine): void {
 }
 
 /**
- * I11: nodes that are merely slow have the next leader soon, and after few terms. The leader's Postgres dies, which is one
- * cause, and all else is well.
+ * I11: when the leader's PostgreSQL crashes and the nodes are slow but healthy, they elect a leader soon and in few
+ * terms.
  */
 export function demandFewTerms(world: World, core: readonly Machine[]): void {
   const leader = leaderOf(core);
@@ -45,11 +45,12 @@ export function demandFewTerms(world: World, core: readonly Machine[]): void {
   leader.postgres.killPostmaster();
   const boundUs = BOUND_DETECTS * world.detectMs * 1000 + BOUND_US * world.config.slowAtTheEnd;
   if (!comesToRest(world, core, boundUs)) return;
-  // Slow clones may take minutes to come to rest. An election after a long tenure has another cause.
+  // Slow clones can delay convergence by minutes. An election after a long tenure has a different cause.
   const lasting = [...world.checker.tenureUs].find(
     ([term, us]) => term > before && us > BOUND_DETECTS * world.detectMs * 1000,
   );
   const terms = (lasting?.[0] ?? highestTerm(core)) - before;
-  if (terms > TERMS_MAX) world.violate("I11", `${terms} terms for one cause: ${core.map((m) => lineOf(m)).join("; ")}`);
+  if (terms > TERMS_MAX)
+    world.violate("I11", `a single failure took ${terms} terms: ${core.map((m) => lineOf(m)).join("; ")}`);
   world.mark("led_while_slow");
 }

@@ -1,11 +1,12 @@
 import { LEADER_FAULTS } from "../schedule/config.js";
 
 /**
- * States that a long run of the simulator must reach: notes of the core, codes of refusals, and counters of the world. A state
- * that is never reached is a blind spot, and fails the run.
+ * States that a long simulation must reach: log events of the core, refusal codes and simulator counters. A state that
+ * is never reached is a coverage gap, and fails the run.
  *
- * Not listed, because a correct core never reaches them: `already_follows` of Promote and Follow (two leaders of one term), and
- * a dial by a diverged follower. Nor is `not_ready` of Recruit (sixteen calls wait at once): one run in some thousands has it.
+ * A correct core never reaches `already_follows` for Promote and Follow (two leaders in one term), or a connection
+ * attempt by a diverged follower, so these are not listed. Neither is `not_ready` for Recruit (sixteen calls waiting at
+ * once), which occurs in one of several thousand runs.
  */
 const NOTES = [
   ...["promised", "recruited", "recruiting", "recruit_refused", "chosen", "elected", "election_ended", "promoting"],

@@ -1,13 +1,16 @@
 import type { Postgres } from "../world/postgres.js";
 import type { World } from "../world/world.js";
 
-/** A Postgres that was frozen may answer for so long before it can be stopped (docs/development/postgres.md#fencing). */
+/**
+ * How long a frozen server may serve reads after resuming, before it can be fenced
+ * (docs/development/postgres.md#fencing).
+ */
 const THAW_US = 31_000;
 
 /**
- * Checks I8: after a new leader is established, no older one serves a read. A possible read is a violation too: an open door,
- * or a session that a dead postmaster left behind, is enough. Clients reach every machine, also one that is cut off from the
- * other nodes.
+ * Checks I8: once a new leader is established, no earlier leader serves a read. Being able to serve one is a violation
+ * too, through enabled client access or a session orphaned by a dead postmaster. Clients reach every machine, including
+ * one that is partitioned from the other nodes.
  */
 export class StaleReads {
   private newest = 0n;
@@ -19,12 +22,12 @@ export class StaleReads {
     for (const { postgres } of this.world.machines) this.look(postgres);
   }
 
-  /** Called whenever the door, the process or the term of this Postgres has changed. */
+  /** Called whenever this server's client access, process or term changes. */
   look(postgres: Postgres): void {
     const { world } = this;
     const term = servesReadsOf(postgres);
     if (term === null || term >= this.newest || !world.config.leases) return;
-    // Still frozen at this very microsecond.
+    // The server is still frozen in this microsecond.
     if (world.nowUs <= postgres.pausedUntilUs) return;
     const graceUs = postgres.thawedUs + THAW_US - world.nowUs;
     if (graceUs > 0) {
@@ -33,7 +36,7 @@ export class StaleReads {
     } else this.served(postgres, term);
   }
 
-  /** A client was served a read. */
+  /** Called when a client is served a read. */
   read(postgres: Postgres): void {
     const { primary } = postgres;
     if (primary === null || primary >= this.newest) return;
@@ -46,12 +49,13 @@ export class StaleReads {
     if (world.config.clocks === "beyond") return world.mark("stale_beyond_the_clocks_bound");
     world.violate(
       "I8",
-      `${postgres.machine.id} serves reads of term ${term} while ${this.newest} is established${postgres.orphansOf === null ? "" : ", in sessions that its postmaster left behind"}`,
+      `${postgres.machine.id} can serve reads in term ${term} while term ${this.newest} is ` +
+        `established${postgres.orphansOf === null ? "" : " (orphaned sessions)"}`,
     );
   }
 }
 
-/** The term of the leader that would answer a client here now; null if the door is shut, or a standby answers. */
+/** The term in which this server would serve a read as leader. Null if it rejects clients or is a standby. */
 function servesReadsOf({ machine, running, door, primary, orphansOf }: Postgres): bigint | null {
   if (!machine.powered) return null;
   return running && door === "open" ? primary : orphansOf;

@@ -1,4 +1,4 @@
-/** An invariant was broken: ends the run, with what is known at that moment. */
+/** Thrown to end the run when an invariant is violated. */
 export class Violation extends Error {
   override readonly name = "Violation";
 

@@ -1,24 +1,25 @@
 /**
- * Reduces the state of a node: two states that differ only in details without influence on safety become one.
+ * Canonicalizes a node's state, so that states which differ only in details irrelevant to safety become equal.
  *
- * **Time.** Every step happens at the same moment, `NOW`. Every stamp in a state becomes either long ago (0) or never
- * (`NEVER`), so that no timer fires by itself. The search fires timers by actions of its own (`elect`, `stop waiting`). So a
- * deadline may pass at any moment, which is more than a real clock allows. One case is lost: two deadlines of one node that
- * pass in the same step.
+ * **Time.** Every step happens at `NOW`. Every timestamp becomes either 0 (long ago) or `NEVER`, so no timer fires by
+ * itself. The search fires timers through explicit actions (`elect`, `stop waiting`). A deadline can therefore expire
+ * at any point, which covers more than a real clock allows. The one case lost is two deadlines of a node expiring in
+ * the same step.
  *
- * **Peers.** A node forgets the statuses of others after each step. For safety they decide two things. One is the next term,
- * one above the highest that was heard: the search tries each. The other is whether a restored snapshot votes: there is none
- * here. All else (suspicions, the pre-vote, ranks) decides only whether an election begins, and the search begins one at any
- * moment.
+ * **Peers.** Peer statuses are discarded after each step. They affect safety in two ways. They determine the next term,
+ * one above the highest received, and the search tries every value. They also determine whether a restored snapshot
+ * votes, which is not modeled. Everything else (suspicions, the pre-vote, ranks) only determines whether an election
+ * starts, and the search starts one at any point.
  *
- * **Elections.** A coordinator that has sent `Promote` counts as idle, and may begin again at any time. One that recruits may
- * give up at any time. So refusals, and the answers to `Promote` and `Follow`, need not be delivered.
+ * **Elections.** A coordinator that has sent `Promote` counts as idle and may start again at any time. A recruiting
+ * coordinator may abandon its attempt at any time. Refusals and responses to `Promote` and `Follow` therefore need not
+ * be delivered.
  *
- * **Numbers** of operations are renamed, because at most one exclusive operation and one clone are under way. So there are no
- * late reports of earlier operations: scripts and the simulator test those. A nonce consists of node and boot. No boot tries a
- * term twice, because each attempt first raises the node's own promise.
+ * **Operation IDs** are renumbered, because at most one exclusive operation and one clone are in progress. Late reports
+ * of earlier operations are left to the scripts and the simulator. A nonce consists of the node and its boot number. No
+ * boot tries a term twice, because each attempt first raises the node's own promise.
  *
- * **Facts for people** are removed: phases, faults, percentages, published statuses, estimates of positions.
+ * **Informational fields** are removed: phases, faults, percentages, published statuses and position estimates.
  */
 import type { Election } from "../../../src/core/state/election.js";
 import type { LocalPostgres } from "../../../src/core/state/postgres.js";
@@ -30,7 +31,7 @@ export const NEVER = 1e12;
 export const STAMP = { nowMs: NOW, jitter: 0 };
 export const OP = 1;
 export const CLONE_OP = 2;
-/** New operations are numbered from here on, above those under way. */
+/** The first ID for new operations, above those in progress. */
 const NEXT_OP = 10;
 
 export function canonical(state: State, opInFlight: boolean): State {
@@ -71,7 +72,7 @@ function postgresOf(now: LocalPostgres, fresh: LocalPostgres, opInFlight: boolea
     receiver: receiver && { ...receiver, dialledMs: NEVER, streamsSinceMs: null },
     op: op === null || !opInFlight ? null : { ...op, id: OP },
     clone: clone && { ...clone, op: CLONE_OP, startedMs: 0, percent: 0 },
-    // While WAL arrives, the position is only an estimate for the pre-vote. The final position is exact.
+    // While WAL is being received, the position is only an estimate for the pre-vote. The final position is exact.
     position: finalPosition?.position ?? { timeline: position.timeline, lsn: 0n },
     rulesets,
     door,
@@ -97,7 +98,7 @@ function electionOf(election: Election): Election {
   };
 }
 
-/** Two values are equal exactly if their texts are. */
+/** Serializes a value so that two values are equal if and only if their strings are. */
 export function textOfValue(value: unknown): string {
   return JSON.stringify(value, (_, v: unknown) => (typeof v === "bigint" ? `${v}n` : v));
 }

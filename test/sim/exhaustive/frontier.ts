@@ -2,7 +2,7 @@ import type { World } from "./world.js";
 
 const CHUNK_INTS = 1 << 20;
 
-/** The queue of worlds that the search has still to visit. Each takes a few numbers, and memory is freed after reading. */
+/** The queue of unvisited worlds. Each is packed into a few integers, and chunks are freed once read. */
 export class Frontier {
   length = 0;
   private readonly chunks: Int32Array[] = [];
@@ -28,7 +28,7 @@ export class Frontier {
 
   shift(): World | undefined {
     if (this.length === 0) return undefined;
-    // No world has 0 nodes: a 0 here marks the unused rest of the chunk.
+    // No world has 0 nodes, so a 0 marks the unused remainder of the chunk.
     if (this.readAt === CHUNK_INTS || this.chunks[0]?.[this.readAt] === 0) {
       this.chunks.shift();
       this.readAt = 0;
@@ -57,7 +57,7 @@ export class Frontier {
   }
 }
 
-/** A growing list of whole numbers below 2^32, large enough for one per state. */
+/** A growable array of uint32 values, large enough for one entry per state. */
 export class Numbers {
   length = 0;
   private numbers = new Uint32Array(1 << 16);

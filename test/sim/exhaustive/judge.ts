@@ -9,27 +9,27 @@ export interface Verdict {
   readonly violation: string | null;
 }
 
-/** An event that the judge remembers. `record` is an acknowledged commit, or the first record of an established leader. */
+/** An event that the checker records. `record` is an acknowledged commit, or an established leader's first record. */
 type Fact =
   | { readonly kind: "promoted"; readonly term: bigint; readonly node: string }
   | { readonly kind: "acknowledged" | "established"; readonly term: bigint; readonly record: Log };
 
 /**
- * Checks the invariants (docs/development/protocol.md#invariants) over the whole cluster after each step. The core itself asserts I5, I10
- * and all else that one node can see.
+ * Checks the invariants (docs/development/protocol.md#invariants) across the cluster after each step. The core itself
+ * asserts I5, I10 and everything else that a single node can check.
  */
 export class Judge {
   private readonly ids: readonly string[];
   private readonly all: Fact[] = [];
   private readonly numbers = new Map<string, number>();
-  /** The facts and violations in each state of a node, by the number of that state. */
+  /** Caches the facts and violations of each node state, by state ID. */
   private readonly shown = new Map<number, { readonly facts: readonly number[]; readonly wrong: readonly string[] }>();
 
   constructor(ids: readonly string[]) {
     this.ids = ids;
   }
 
-  /** @param i the node that changed. */
+  /** @param i index of the node that changed. */
   look(facts: readonly number[], now: readonly Local[], i: number): Verdict {
     const { facts: shown, wrong } = this.shownBy(now[i] as Local);
     const added = shown.filter((fact) => !facts.includes(fact));
@@ -76,7 +76,7 @@ function at(log: Log | null, lsn: bigint): Log | undefined {
   return entriesOf(log).find((l) => l.lsn === lsn);
 }
 
-/** The commits that stock Postgres would release: it looks at the names in force alone. */
+/** The commits that PostgreSQL would release, based only on the current synchronous_standby_names. */
 function released({ table }: Local): { readonly record: Log; readonly holders: readonly string[] }[] {
   const { primary, names, log, acknowledged } = table;
   if (primary === 0n) return [];
@@ -90,7 +90,7 @@ function released({ table }: Local): { readonly record: Log; readonly holders: r
     .filter(({ holders }) => holders.length >= need);
 }
 
-/** I6: a set of copies that releases a commit satisfies the policy of every ruleset in force at this leader. */
+/** I6: the nodes whose acks release a commit satisfy the policy of every ruleset in effect on this leader. */
 function enforcedIsJudged(leader: Local, holders: readonly string[], record: Log): string[] {
   const { leading } = leader.state.volatile;
   const self = leader.state.config.self;
@@ -99,7 +99,8 @@ function enforcedIsJudged(leader: Local, holders: readonly string[], record: Log
     .filter((ruleset) => !new Oracle(ruleset).holds(Number(self.slice(1)), bitsOf([self, ...holders])))
     .map(
       () =>
-        `I6: ${textOf(record.entry)} was released on ${self}+${holders.join("+")}, which the policy does not accept`,
+        `I6: ${textOf(record.entry)} was released by ${self}+${holders.join("+")}, which does not satisfy the ` +
+        "policy",
     );
 }
 
@@ -107,7 +108,7 @@ function oneLeaderATerm(facts: readonly Fact[]): string[] {
   const terms = facts.filter((f) => f.kind === "promoted").map((f) => f.term);
   return terms
     .filter((term, n) => terms.indexOf(term) !== n)
-    .map((term) => `I3: two nodes were promoted under term ${term}`);
+    .map((term) => `I3: two nodes were promoted in term ${term}`);
 }
 
 /** I1 in its strong form, and I4: every later leader has all acknowledged commits when it is promoted. */
@@ -116,12 +117,12 @@ function preserved(facts: readonly Fact[], now: readonly Local[], ids: readonly 
     facts
       .filter((f) => f.kind === "acknowledged" && table.primary > f.term && !holds(table.log, f.record))
       .map(
-        (f) => `I1: ${ids[n]}, promoted under term ${table.primary}, lacks a commit that term ${f.term} acknowledged`,
+        (f) => `I1: ${ids[n]} was promoted in term ${table.primary} without a commit acknowledged in term ${f.term}`,
       ),
   );
 }
 
-/** I2: a leader that is established has the first record of every earlier established one. */
+/** I2: an established leader has the first record of every earlier established leader. */
 function oneHistory(facts: readonly Fact[], now: readonly Local[]): string[] {
   return now.flatMap(({ table, state }) => {
     const { leading } = state.volatile;

@@ -5,13 +5,15 @@ import { POSITION_EMPTY } from "../../../src/core/log/position.js";
 import { policyText } from "../../../src/core/ruleset/policy.js";
 import type { RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 
-/** A record of the WAL. A promotion writes `opens` as the first one of its timeline. */
+/** A WAL record. A promotion writes `opens` as the first record of its timeline. */
 export type Entry =
   | { readonly kind: "opens" }
   | { readonly kind: "write"; readonly name: string }
   | { readonly kind: "ruleset"; readonly record: RulesetRecord };
 
-/** A log, as its last record and a link to the one before. Equal logs are the same object, so a part of a log is an ancestor. */
+/**
+ * A WAL, as its last record and a link to the previous one. Equal WALs are the same object, so a prefix is an ancestor.
+ */
 export interface Log {
   readonly id: number;
   readonly parent: Log | null;
@@ -22,7 +24,9 @@ export interface Log {
 
 const BYTES = 16n;
 
-/** All logs of a search. Two leaders of one timeline would share records here; the judge looks for two such leaders. */
+/**
+ * All WALs of a search. Two leaders of one timeline would share records here, so that case is checked separately (I3).
+ */
 export class LogTree {
   private readonly known = new Map<string, Log>();
   readonly all: Log[] = [];
@@ -55,7 +59,7 @@ export function holds(whole: Log | null, part: Log | null): boolean {
   return at === part;
 }
 
-/** The first record that `whole` has beyond `part`; undefined if it has none or `part` is not in it. */
+/** The first record of `whole` after `part`. Undefined if there is none, or if `part` is not a prefix. */
 export function nextAfter(whole: Log | null, part: Log | null): Log | undefined {
   let at = whole;
   while (at !== null && at.parent !== part) at = at.parent;

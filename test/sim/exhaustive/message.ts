@@ -4,8 +4,9 @@ import { textOfValue } from "./canonical.js";
 import type { Local } from "./node_table.js";
 
 /**
- * A request stays after it was sent: it may arrive in any order, several times, or never. An answer arrives at once or is lost.
- * A late answer needs no case of its own, because the same request gets the same answer again later.
+ * A sent request stays in the network, so it can arrive in any order, repeatedly, or never. A response arrives
+ * immediately or is lost. Late responses need no separate case, because redelivering the request produces the same
+ * response.
  */
 export type Message =
   | { readonly kind: "recruit"; readonly from: NodeId; readonly to: NodeId; readonly request: RecruitRequest }
@@ -19,7 +20,7 @@ export type Message =
       readonly answer: RecruitAnswer;
     };
 
-/** Numbers the messages: equal ones get the same number. */
+/** Interns messages: equal messages get the same ID. */
 export class Post {
   private readonly known = new Map<string, number>();
   readonly all: Message[] = [];
@@ -36,8 +37,8 @@ export class Post {
 }
 
 /**
- * Whether a message can have no effect any more and need not be kept. Promises and `promotionStarted` only rise, so do the
- * acknowledgements of a primary, and a coordinator never returns to an attempt that it has left.
+ * Whether a message can no longer have any effect and can be dropped. Promises, `promotionStarted` and the acks that a
+ * primary has received only increase, and a coordinator never resumes an abandoned attempt.
  */
 export function isSpent(message: Message, receiver: Local, sender: Local): boolean {
   const { promise, promotionStarted } = receiver.state.durable;

@@ -4,21 +4,21 @@ import type { NodeId } from "../../../src/core/ruleset/ruleset.js";
 import type { State } from "../../../src/core/state/state.js";
 import type { Log } from "./log_tree.js";
 
-/** A simple model of Postgres: it carries out every action in one step, or is dead. */
+/** A minimal model of PostgreSQL that performs every action atomically, or is down. */
 export interface Table {
   /** Null without data. */
   readonly system: string | null;
   readonly log: Log | null;
-  /** The term under which it is a primary, or 0. */
+  /** The term in which the server is a primary, or 0. */
   readonly primary: Term;
   readonly receiver: { readonly leader: NodeId; readonly term: Term } | null;
   readonly open: boolean;
   readonly names: string;
-  /** The LSN that each standby has acknowledged to it. */
+  /** The LSN that each standby has acknowledged. */
   readonly acknowledged: Readonly<Record<NodeId, bigint>>;
 }
 
-/** One machine: the state of the core, its Postgres, and the operations under way. */
+/** One machine: the core's state, its PostgreSQL, and the operations in progress. */
 export interface Local {
   readonly id: number;
   readonly state: State;
@@ -37,7 +37,7 @@ export const NO_DATA: Table = {
   acknowledged: {},
 };
 
-/** The Postgres after a crash: only its data is left. */
+/** The server after a crash, when only its on-disk state remains. */
 export function crashed(table: Table): Table {
   return { ...NO_DATA, system: table.system, log: table.log, names: table.names };
 }

@@ -9,7 +9,7 @@ import { type Message, Post } from "./message.js";
 import { crashed, type Local } from "./node_table.js";
 import { type Change, callOf, NodeTurn } from "./turn_of_a_node.js";
 
-/** A node after an action, or the invariant that the core found broken. */
+/** A node after an action, or the invariant violation that the core reported. */
 export type Result = { readonly local: Local; readonly sent: readonly number[] } | { readonly broken: string };
 
 const ACTIONS = [
@@ -24,7 +24,7 @@ const ACTIONS = [
   "elect",
   "restart",
 ] as const;
-/** There are few names of nodes, incarnations and systems. */
+/** Limit on the distinct node IDs, incarnations and system identifiers in a search. */
 const WORDS_MAX = 64;
 
 /** Encodes an action on a node as one number, the key under which its results are cached. */
@@ -38,15 +38,15 @@ class Words {
   numberOf(word: string): number {
     const found = this.known.get(word);
     if (found !== undefined) return found;
-    assert(this.known.size < WORDS_MAX, "more words than were thought of");
+    assert(this.known.size < WORDS_MAX, "too many distinct strings; increase the limit of the string table");
     this.known.set(word, this.known.size);
     return this.known.size - 1;
   }
 }
 
 /**
- * Numbers every state of a node that the search meets, and caches the results of each action on it. A world consists of three
- * such numbers. There are far fewer states of nodes than worlds, so `step` runs only once for each state and event.
+ * Interns every node state that the search reaches, and caches the results of each action on it. A world consists of
+ * three state IDs. There are far fewer node states than worlds, and `step` runs only once per state and event.
  */
 export class Nodes {
   readonly tree = new LogTree();
@@ -55,7 +55,7 @@ export class Nodes {
   steps = 0;
   private readonly known = new Map<string, Local>();
   private readonly origins = new Words();
-  /** By the number of the state, then by action. */
+  /** Indexed by state ID, then by action. */
   private readonly results: Map<number, readonly Result[]>[] = [];
 
   intern({ state, table, op, clone }: Omit<Change, "sent" | "unheard">): Local {
@@ -112,7 +112,7 @@ export class Nodes {
 
   deliver(local: Local, id: number, sender: Local, mayCrash: boolean): readonly Result[] {
     const message = this.post.all[id];
-    if (message === undefined) throw new Error(`there is no message ${id}`);
+    if (message === undefined) throw new Error(`unknown message ${id}`);
     const { incarnation: i, systemIdentifier: s } = sender.state.durable;
     return this.after(local, numbered("deliver", id, this.origins.numberOf(`${i} ${s}`)), mayCrash, (ctx, heed) => {
       const from = { node: message.from, incarnation: i, systemIdentifier: s };
@@ -152,7 +152,7 @@ export class Nodes {
     });
   }
 
-  /** A standby acknowledges WAL, and the leader observes its Postgres. */
+  /** A standby acknowledges WAL, and the leader polls its PostgreSQL. */
   acknowledged(local: Local, standby: NodeId, lsn: bigint): readonly Result[] {
     return this.after(local, numbered("acknowledged", Number(lsn), this.origins.numberOf(standby)), false, (ctx) => {
       ctx.table = { ...ctx.table, acknowledged: { ...ctx.table.acknowledged, [standby]: lsn } };
@@ -166,7 +166,7 @@ export class Nodes {
     );
   }
 
-  /** A coordinator stops waiting for silent nodes. */
+  /** A coordinator stops waiting for unresponsive nodes. */
   stopWaiting(local: Local, mayCrash: boolean): readonly Result[] {
     return this.after(local, numbered("stop"), mayCrash, (ctx, heed) => {
       const { election } = ctx.state.volatile;
@@ -177,7 +177,7 @@ export class Nodes {
     });
   }
 
-  /** Power off and on again. */
+  /** Power-cycles the node. */
   restart(local: Local): readonly Result[] {
     const memo = numbered("restart") * 2;
     const known = this.results[local.id] as Map<number, readonly Result[]>;
@@ -187,8 +187,9 @@ export class Nodes {
   }
 
   /**
-   * @param boots the number of the boot, a part of the nonces. It matters only if the node has sent an attempt that its own
-   * promise does not contain. Otherwise no later attempt has the same term, and its nonce may be the same.
+   * @param boots increment of the boot number, which is part of the nonces. It matters only if the node has sent an
+   * attempt that its own promise does not record. Otherwise no later attempt has the same term, so the nonce can be
+   * reused.
    */
   private restarted(local: Local, boots = 0): Result {
     const { config, durable } = local.state;
@@ -203,14 +204,14 @@ export class Nodes {
   }
 
   /**
-   * The node begins an attempt, as if it had heard of promises up to `heard` and its pre-vote had succeeded. A leader does so
-   * only if a member has made a higher promise.
+   * Starts an attempt as if the node had received promises up to `heard` and won its pre-vote. A leader does so only if
+   * a member has made a higher promise.
    */
   elect(local: Local, heard: bigint, others: readonly NodeId[], termMax: bigint, mayCrash: boolean): readonly Result[] {
     const results = this.after(local, numbered("elect", Number(heard)), mayCrash, (ctx, heed) =>
       beginElection(ctx, heard, others, heed),
     );
-    // Leaves out results without an election, or with a term beyond the bound of this search.
+    // Drop results that start no election or exceed the search's term limit.
     return results.filter((r) => "broken" in r || (r.local !== local && electing(r) <= termMax));
   }
 }
@@ -255,8 +256,8 @@ function beginElection(ctx: NodeTurn, heard: bigint, others: readonly NodeId[], 
     ctx.state = step(ctx.state, { kind: "peer_status", peer: id, status }, STAMP).state;
   }
   const { election, suspicion } = ctx.state.volatile;
-  if (election.stage !== "idle") throw new Error("an election began before it was let");
-  // The suspicion is old enough, and no pause holds the node back.
+  if (election.stage !== "idle") throw new Error("an election started before the search triggered it");
+  // Make the suspicion old enough, and remove any backoff.
   const waiting = {
     ...ctx.state.volatile,
     election: { ...election, notBeforeMs: 0 },

@@ -14,7 +14,10 @@ export function outcomeOf({ violation, complete }: Found): string {
 export function summaryOf(all: readonly Searched[]): string {
   const count = (outcome: string) => all.filter(({ found }) => outcomeOf(found) === outcome).length;
   const states = all.reduce((sum, { found }) => sum + found.states, 0);
-  return `${all.length} searches, ${count("complete")} complete, ${states} states, ${count("BROKEN")} invariants broken`;
+  return (
+    `${all.length} searches, ${count("complete")} complete, ${states} states, ${count("BROKEN")} invariant ` +
+    "violations"
+  );
 }
 
 /** The report in Markdown. */
@@ -26,7 +29,7 @@ export function reportOf(all: readonly Searched[]): string {
   return `# Exhaustive search
 
 The [search](../README.md#exhaustive-search) visits the states that three nodes can reach within small bounds, and checks the invariants of the
-protocol in each. A search that is \`cut\` reached its limit of time or states first.
+protocol in each. A search that is \`cut\` reached its time or state limit first.
 
 - command: \`npm run -s sim:exhaustive -- ${process.argv.slice(2).join(" ")}\`
 - commit ${commit()}, Node ${process.version}

@@ -1,6 +1,7 @@
 /**
- * `npm run -s sim:exhaustive -- [--scenario NAME] [--minutes N] [--states N] [--report FILE]` visits every reachable state of each
- * scenario, and prints how many there are. If an invariant is broken, it prints the shortest path to it and exits with 1.
+ * `npm run -s sim:exhaustive -- [--scenario NAME] [--minutes N] [--states N] [--report FILE]` visits every reachable
+ * state of each scenario and prints the counts. On an invariant violation, it prints the shortest path to it and exits
+ * with 1.
  */
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
@@ -20,7 +21,9 @@ const { values } = parseArgs({
 const say = (line: string) => process.stdout.write(`${line}\n`);
 const chosen = SCENARIOS.filter((s) => values.scenario === undefined || s.name === values.scenario);
 if (chosen.length === 0)
-  throw new Error(`there is no scenario ${values.scenario}; there are ${SCENARIOS.map((s) => s.name).join(", ")}`);
+  throw new Error(
+    `unknown scenario ${values.scenario}; available scenarios: ${SCENARIOS.map((s) => s.name).join(", ")}`,
+  );
 
 const all: Searched[] = [];
 for (const scenario of chosen) {
@@ -35,7 +38,9 @@ for (const scenario of chosen) {
   const seconds = ((performance.now() - began) / 1000).toFixed(1);
   const end = outcomeOf(found);
   say(
-    `${scenario.name} (${scenario.what}): ${found.states} states, ${found.transitions} transitions, depth ${found.depth}, ${end}, ${seconds} s; ${found.steps} steps of the core over ${found.nodes} states of a node; reached: ${found.reached.join(", ")}`,
+    `${scenario.name} (${scenario.what}): ${found.states} states, ${found.transitions} transitions, depth ` +
+      `${found.depth}, ${end}, ${seconds} s; ${found.steps} core steps over ${found.nodes} node states; reached: ` +
+      `${found.reached.join(", ")}`,
   );
   if (found.violation === null) continue;
   say(`  ${found.violation.what}`);

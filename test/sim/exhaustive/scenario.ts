@@ -9,7 +9,7 @@ import type { Nodes } from "./nodes.js";
 import { NodeTurn } from "./turn_of_a_node.js";
 import type { World } from "./world.js";
 
-/** One bounded search: the nodes, their logs, and how much may happen. */
+/** One bounded search: the nodes, their initial WAL, and the limits on events. */
 export interface Scenario {
   readonly name: string;
   readonly what: string;
@@ -19,7 +19,7 @@ export interface Scenario {
   readonly writes: number;
   readonly crashes: number;
   readonly attempts: number;
-  /** Each node's log, record by record; null for an empty node. */
+  /** Each node's WAL records, or null for an empty node. */
   readonly logs: readonly (readonly RulesetRecord[] | null)[];
 }
 
@@ -31,7 +31,7 @@ export function record(
   return { number: { term: BigInt(number[0]), subterm: number[1] }, state, ruleset, writtenBy: "n1" };
 }
 
-/** `n2!` is a member that may not lead. */
+/** In `members`, `n2!` denotes a member that is not eligible to lead. */
 export function ruleset(members: string, policy: Policy): Ruleset {
   const cohort = members.split(" ").map((word) => {
     const id = word.slice(0, 2);
@@ -40,7 +40,7 @@ export function ruleset(members: string, policy: Policy): Ruleset {
   return { policy, cohort };
 }
 
-/** All nodes have just started; none leads. */
+/** The initial world: all nodes have just started, and there is no leader. */
 export function start(nodes: Nodes, scenario: Scenario): World {
   const locals = scenario.ids.map((id, i) => {
     const records = scenario.logs[i] ?? null;

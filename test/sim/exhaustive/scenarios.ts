@@ -33,7 +33,7 @@ function same(log: readonly RulesetRecord[]) {
   return IDS.map(() => log);
 }
 
-/** n1 proposed `next` and is gone; n2 holds the proposal, n3 does not. */
+/** n1 proposed `next` and is no longer the leader. n2 has the proposal and n3 does not. */
 function change(name: string, what: string, size: Size, old: typeof majority, next: typeof majority): Scenario {
   const proposed = [...decided(old), record([2, 1], "proposed", next)];
   return scenario(name, what, size, [proposed, proposed, decided(old)]);
@@ -49,24 +49,24 @@ function changes(size: Size, suffix: string): Scenario[] {
     change(`grow${suffix}`, "2 to 3 nodes, undecided", size, grownFrom, majority),
     change(
       `leaderout${suffix}`,
-      "n1, which proposed it, is no member of the new rules",
+      "the new ruleset removes n1, which proposed it",
       size,
       majority,
       ruleset("n2 n3", two),
     ),
-    change(`ineligible${suffix}`, "n2 may no longer lead, undecided", size, majority, ruleset("n1 n2! n3", MAJORITY)),
+    change(`ineligible${suffix}`, "n2 becomes ineligible, undecided", size, majority, ruleset("n1 n2! n3", MAJORITY)),
   ];
 }
 
-/** The search of each of these is complete within seconds. */
+/** Scenarios whose search completes within seconds. */
 export const BOUNDED: readonly Scenario[] = [
   scenario("majority", "majority of 3", SMALL, same(decided(majority))),
   scenario("all", "all of 3", SMALL, same(decided(ruleset("n1 n2 n3", all)))),
-  scenario("witness", "majority of 3, one of which may not lead", SMALL, same(decided(ruleset("n1 n2 n3!", MAJORITY)))),
+  scenario("witness", "majority of 3, one member ineligible", SMALL, same(decided(ruleset("n1 n2 n3!", MAJORITY)))),
   ...changes({ ...SMALL, writes: 1 }, ""),
 ];
 
-/** Minutes each. */
+/** Scenarios that take minutes each. */
 const LONG: readonly Scenario[] = [
   scenario(
     "majority-two-terms",
@@ -76,19 +76,19 @@ const LONG: readonly Scenario[] = [
   ),
   scenario(
     "majority-crash",
-    "majority of 3, a crash anywhere",
+    "majority of 3, one crash at any point",
     { termMax: 3n, writes: 1, crashes: 1, attempts: 2 },
     same(decided(majority)),
   ),
   scenario(
     "majority-crash-two-terms",
-    "two more terms, two writes, a crash anywhere",
+    "two more terms, two writes, one crash at any point",
     { termMax: 4n, writes: 2, crashes: 1, attempts: 2 },
     same(decided(majority)),
   ),
   scenario(
     "all-crash",
-    "all of 3, a crash anywhere",
+    "all of 3, one crash at any point",
     { termMax: 3n, writes: 1, crashes: 1, attempts: 2 },
     same(decided(ruleset("n1 n2 n3", all))),
   ),
@@ -96,16 +96,17 @@ const LONG: readonly Scenario[] = [
   ...changes({ termMax: 3n, writes: 1, crashes: 1, attempts: 2 }, "-crash"),
   change(
     "whole",
-    "all of 3, of which n2 may no longer lead, undecided: two more terms, two writes, a crash anywhere",
+    "all of 3, n2 becomes ineligible, undecided: two more terms, two writes, one crash at any point",
     { termMax: 4n, writes: 2, crashes: 1, attempts: 2 },
     ruleset("n1 n2 n3", all),
     ruleset("n1 n2! n3", all),
   ),
-  scenario("founding", "three empty nodes, a crash anywhere", { termMax: 3n, writes: 1, crashes: 1, attempts: 2 }, [
-    null,
-    null,
-    null,
-  ]),
+  scenario(
+    "founding",
+    "three empty nodes, one crash at any point",
+    { termMax: 3n, writes: 1, crashes: 1, attempts: 2 },
+    [null, null, null],
+  ),
 ];
 
 export const SCENARIOS: readonly Scenario[] = [...BOUNDED, ...LONG];

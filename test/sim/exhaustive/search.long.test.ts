@@ -7,7 +7,7 @@ const DEADLINE_MS = 300_000;
 const SMALLEST = BOUNDED.filter(({ name }) => ["majority", "all", "grow"].includes(name));
 const COMPLETE = byDepth(SMALLEST, BOUNDED);
 
-describe("every reachable state of a small cluster, over the core's own step", () => {
+describe("exhaustive search of a small cluster finds no invariant violation", () => {
   for (const scenario of COMPLETE)
     it(
       `${scenario.name}: ${scenario.what}`,
@@ -19,7 +19,7 @@ describe("every reachable state of a small cluster, over the core's own step", (
         );
         expect(found.violation).toBeNull();
         expect(found.complete).toBe(true);
-        // A search that reaches no leader and no commit would prove nothing.
+        // A search that reached no leader and no commit would prove nothing.
         expect(found.reached).toEqual(["acknowledged 3", "established 3", "promoted 3"]);
       },
       DEADLINE_MS + 10_000,

@@ -10,20 +10,20 @@ export interface Found {
   readonly scenario: string;
   readonly states: number;
   readonly transitions: number;
-  /** Number of different states of single nodes, and of calls of the core. */
+  /** Number of distinct node states. `steps` counts the calls to the core. */
   readonly nodes: number;
   readonly steps: number;
   readonly depth: number;
   /** Whether every reachable state was visited. */
   readonly complete: boolean;
   readonly violation: { readonly what: string; readonly trace: readonly string[] } | null;
-  /** Kinds of facts that were reached: they show that the search was not blind. */
+  /** The kinds of facts reached, which show that the search was not vacuous. */
   readonly reached: readonly string[];
 }
 
 export interface Bounds {
   readonly statesMax: number;
-  /** A moment of `now`, in ms. */
+  /** Deadline on the clock `now`, in ms. */
   readonly until: number;
   readonly now: () => number;
   readonly progress: (line: string) => void;
@@ -31,7 +31,7 @@ export interface Bounds {
 
 const PROGRESS_EVERY = 100_000;
 
-/** Breadth first, so that the first violation has a shortest trace. */
+/** Searches breadth-first, so that the first violation has the shortest trace. */
 export function search(scenario: Scenario, bounds: Bounds): Found {
   const nodes = new Nodes();
   const successors = new Successors(nodes, scenario);
@@ -73,13 +73,14 @@ export function search(scenario: Scenario, bounds: Bounds): Found {
       origins.push(at, way);
       if (seen.size % PROGRESS_EVERY === 0)
         bounds.progress(
-          `${scenario.name}: ${seen.size} states, depth ${depth}, ${frontier.length} to go, ${nodes.all.length} node states`,
+          `${scenario.name}: ${seen.size} states, depth ${depth}, ${frontier.length} queued, ${nodes.all.length} ` +
+            "node states",
         );
     }
   }
 }
 
-/** The predecessor of each state, to find the way to it again. */
+/** Stores each state's predecessor, to reconstruct the path to it. */
 class Origins {
   private readonly parents = new Numbers();
   private readonly ways = new Numbers();
@@ -96,7 +97,7 @@ class Origins {
   }
 }
 
-/** Goes the same way again, and describes each step. */
+/** Replays a path and describes each step. */
 function explain(successors: Successors, first: World, ways: readonly number[]): string[] {
   let world = first;
   return ways.map((way) => {

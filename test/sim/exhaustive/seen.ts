@@ -1,15 +1,17 @@
-/** The hash of a state, in two halves of 32 bits. */
+/** A 64-bit state hash, as two 32-bit halves. */
 export interface Key {
   readonly high: number;
   readonly low: number;
 }
 
-/** A set of keys, for more of them than a `Set` can hold (2^24): open addressing, at most half full. */
+/**
+ * A hash set for more keys than a `Set` can hold (2^24). Uses open addressing with a load factor of at most one half.
+ */
 export class Seen {
   size = 0;
   private slots = new Uint32Array(1 << 16);
 
-  /** @returns whether it is new. */
+  /** @returns whether the key is new. */
   add({ high, low }: Key): boolean {
     if (this.size * 4 >= this.slots.length) this.grow();
     const isNew = put(this.slots, high, low);
@@ -29,7 +31,7 @@ export class Seen {
   }
 }
 
-/** Two zeros mark an empty slot. The one key in 2^64 that is zero is changed to its neighbour. */
+/** Two zeros mark an empty slot, so the key 0 is stored as 1. */
 function put(slots: Uint32Array, high: number, given: number): boolean {
   const low = high === 0 && given === 0 ? 1 : given;
   const mask = slots.length / 2 - 1;

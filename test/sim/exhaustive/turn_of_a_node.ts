@@ -25,15 +25,15 @@ export interface Change {
 }
 
 /**
- * Operations that are carried out in the step that asks for them, because a delay would lead to no new state:
- * - `revoke`, `fence`: whatever Postgres does between the promise and its standstill, it could have done just before the
- *   promise. No node hears of the promise earlier.
- * - `follow`, `set_door`: all that follows from them may also not happen.
- * - `swap`: a crash before it leaves the state before the clone.
+ * Operations performed in the step that requests them, because delaying them reaches no new state:
+ * - `revoke`, `fence`: anything PostgreSQL does between the promise and stopping, it could have done just before the
+ *   promise. No node receives the promise earlier.
+ * - `follow`, `set_door`: everything that they enable may also not happen.
+ * - `swap`: a crash before it leaves the same state as before the clone.
  */
 const AT_ONCE: readonly PostgresAction["kind"][] = ["revoke", "follow", "set_door", "swap", "fence"];
 
-/** One node's turn: it takes events one after another, and then handles its own messages and operations. */
+/** One search step on one node: handles an event, then the node's messages to itself and its immediate operations. */
 export class NodeTurn {
   state: State;
   table: Table;
@@ -80,7 +80,7 @@ export class NodeTurn {
     return this.mail.length > 0;
   }
 
-  /** Carries out the operation under way. */
+  /** Performs the pending operation. */
   operate(): void {
     const { op, opId } = this;
     if (op === null) return;
@@ -89,7 +89,7 @@ export class NodeTurn {
     this.handle({ kind: "postgres", report });
   }
 
-  /** The clone under way is complete: it holds the leader's present log. */
+  /** Completes the pending clone with the leader's current WAL. */
   cloned(log: Log | null, system: string): void {
     const { cloneId } = this;
     this.clone = null;
@@ -98,7 +98,7 @@ export class NodeTurn {
     this.handle({ kind: "postgres", report });
   }
 
-  /** The leader looks at its Postgres. */
+  /** The leader polls its PostgreSQL. */
   observe(): void {
     const { primary, acknowledged, log, names } = this.table;
     const senders = Object.entries(acknowledged).map(([id, flushLsn], pid) => ({
@@ -164,7 +164,7 @@ export class NodeTurn {
   private answer(call: string, result: Extract<Effect, { kind: "answer_recruit" }>["result"] & { ok: true }): void {
     const [to = "", term = "", node = "", nonce = ""] = call.split("/");
     const request = { term: BigInt(term), attempt: { node, nonce }, seen: null };
-    // Nodes forget what they heard of others (canonical.ts).
+    // Peer information is discarded (canonical.ts).
     const answer = { ...result.answer, promises: [], seen: [] };
     if (to === this.self) this.mail.push({ kind: "recruit_result", peer: to, request, result: { ok: true, answer } });
     else this.sent.push({ kind: "answer", from: this.self, to, request, answer });
@@ -237,11 +237,11 @@ export class NodeTurn {
         this.table = crashed(table);
         return { kind: "fenced", op };
       default:
-        throw new Error(`${action.kind} is no exclusive operation`);
+        throw new Error(`${action.kind} is not an exclusive operation`);
     }
   }
 
-  /** A client commits; the commit waits for its quorum. */
+  /** A client commits, and the commit waits for its quorum. */
   write(): void {
     const { log, primary } = this.table;
     const before = entriesOf(log).filter((l) => l.entry.kind === "write" && l.timeline === primary).length;
@@ -252,7 +252,7 @@ export class NodeTurn {
   }
 }
 
-/** A call that carries the request it answers, so that equal calls are one. */
+/** Encodes the request in the call ID, so that equal calls have the same ID. */
 export function callOf(
   from: string,
   request: { readonly term: bigint; readonly attempt: { readonly node: string; readonly nonce: string } },

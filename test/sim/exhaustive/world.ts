@@ -7,37 +7,37 @@ import type { Nodes, Result } from "./nodes.js";
 import type { Scenario } from "./scenario.js";
 import type { Key } from "./seen.js";
 
-/** A whole cluster between two steps, as numbers, so that a million worlds fit into memory. */
+/** The cluster state between two steps, encoded as integers so that millions of worlds fit in memory. */
 export interface World {
   readonly locals: readonly number[];
-  /** Messages that may still change something, sorted. */
+  /** Messages that can still have an effect, sorted. */
   readonly messages: readonly number[];
-  /** The judge's facts: acknowledged commits, promoted and established leaders. Sorted. */
+  /** Recorded facts (acknowledged commits, promoted and established leaders), sorted. */
   readonly facts: readonly number[];
   readonly writes: number;
   readonly crashes: number;
-  /** How many more attempts may begin. */
+  /** Number of election attempts remaining. */
   readonly attempts: number;
 }
 
 export interface Successor {
   readonly world: World;
-  /** The action in words; empty unless `explain` is set. */
+  /** Description of the action. Empty unless `explain` is set. */
   readonly action: string;
-  /** The broken invariant, or null. */
+  /** The invariant violation, or null. */
   readonly violation: string | null;
 }
 
 /**
- * The hash of a world, 64 bits. Among a hundred million worlds, two have the same hash with a probability of one in three
- * thousand; then one of them is not visited.
+ * A 64-bit hash of a world. Among 100 million worlds, the probability of a collision is 1 in 3,000. A collision leaves
+ * one world unvisited.
  */
 export function keyOf(world: World): Key {
   const { locals, messages, facts, writes, crashes, attempts } = world;
   let high = 0x811c9dc5;
   let low = 0x1b873593;
   for (const list of [locals, messages, facts, [writes * 256 + crashes * 16 + attempts]]) {
-    // A separator between the lists, so that a number cannot move from one to the next.
+    // Index -1 hashes a separator, so that moving a value to the next list changes the hash.
     for (let i = -1; i < list.length; i++) {
       const value = list[i] ?? -1;
       high = Math.imul(high ^ value, 0x01000193);
@@ -62,7 +62,7 @@ const ATTEMPT: Cost = { attempts: 1 };
 
 const ascending = (x: number, y: number) => x - y;
 
-/** Computes all worlds that can come next. */
+/** Computes all successors of a world. */
 export class Successors {
   private readonly nodes: Nodes;
   private readonly scenario: Scenario;
@@ -120,12 +120,12 @@ export class Successors {
     if (table.primary > 0n && table.open && world.writes > 0)
       this.add(i, nodes.write(local), this.explain ? `a client writes to ${id}` : "", WRITE);
     if (state.volatile.election.stage === "recruiting")
-      this.add(i, nodes.stopWaiting(local, world.crashes > 0), this.explain ? `${id} waits no longer` : "");
+      this.add(i, nodes.stopWaiting(local, world.crashes > 0), this.explain ? `${id} stops waiting` : "");
     if (world.attempts > 0) this.elect(i, local);
     if (world.crashes > 0) {
       this.add(i, nodes.restart(local), this.explain ? `${id} crashes` : "", CRASH);
       if (table.primary > 0n)
-        this.add(i, nodes.postgresDies(local), this.explain ? `the Postgres of ${id} dies` : "", CRASH);
+        this.add(i, nodes.postgresDies(local), this.explain ? `PostgreSQL crashes on ${id}` : "", CRASH);
     }
   }
 
@@ -137,7 +137,7 @@ export class Successors {
       this.add(
         i,
         this.nodes.elect(local, promise, others, termMax, this.world.crashes > 0),
-        this.explain ? `${ids[i]} elects, having heard of ${promise}` : "",
+        this.explain ? `${ids[i]} starts an election after receiving promise ${promise}` : "",
         ATTEMPT,
       );
   }
@@ -150,8 +150,8 @@ export class Successors {
     if (leader.table.primary !== receiver.term) return;
     const id = this.scenario.ids[i] as string;
     if (!holds(leader.table.log, log)) {
-      const violation = `${id} dialled a leader whose history lacks its log`;
-      this.found.push({ world: this.world, action: `${id} dials ${receiver.leader}`, violation });
+      const violation = `${id} connected to a leader whose history does not contain its WAL`;
+      this.found.push({ world: this.world, action: `${id} connects to ${receiver.leader}`, violation });
       return;
     }
     const record = nextAfter(leader.table.log, log);
@@ -161,7 +161,8 @@ export class Successors {
         this.nodes.receive(local, record),
         this.explain ? `${id} receives ${record.lsn} of ${receiver.leader}@${receiver.term}` : "",
       );
-    // An acknowledgement that is on its way during a recruitment is the same as one right before it (docs/development/protocol.md#h10).
+    // An ack in flight during a recruitment is equivalent to one delivered just before it
+    // (docs/development/protocol.md#h10).
     if ((leader.table.acknowledged[id] ?? 0n) < log.lsn)
       this.add(
         from,
@@ -173,9 +174,9 @@ export class Successors {
   private add(i: number, results: readonly Result[], action: string, cost: Cost = FREE): void {
     const { world, locals } = this;
     results.forEach((result, variant) => {
-      const text = variant === 0 || !this.explain ? action : `${action}, and crashes at once`;
+      const text = variant === 0 || !this.explain ? action : `${action}, then crashes`;
       const before = locals[i] as Local;
-      // Skips a crash without an effect, which would only use up the allowance of crashes.
+      // Skip a crash that has no effect, since it would only consume the crash budget.
       if (!("broken" in result) && result.local === before && result.sent.length === 0) return;
       const paid = variant === 0 ? cost : { ...cost, ...CRASH };
       const next = this.apply(world, locals, i, result, text, paid);
@@ -187,7 +188,7 @@ export class Successors {
     });
   }
 
-  /** The answer reaches its coordinator at once. A lost answer is a successor too. */
+  /** Delivers the response to its coordinator immediately. The world in which it is lost is a successor too. */
   private answered(world: World, id: number, message: Message, action: string): void {
     const locals = world.locals.map((n) => this.nodes.all[n] as Local);
     const to = this.index(message.to);
@@ -195,7 +196,7 @@ export class Successors {
     this.nodes.deliver(receiver, id, sender, world.crashes > 0).forEach((result, variant) => {
       if (!("broken" in result) && result.local === receiver) return;
       const text = this.explain
-        ? `${action}, which is answered${variant === 0 ? "" : ", and the coordinator crashes"}`
+        ? `${action}, the response is delivered${variant === 0 ? "" : ", and the coordinator crashes"}`
         : "";
       this.apply(world, locals, to, result, text, variant === 0 ? FREE : CRASH);
     });

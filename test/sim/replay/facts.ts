@@ -9,7 +9,7 @@ interface Established {
   readonly node: string;
   readonly term: Term;
   readonly history: History;
-  /** The highest position that a quorum of this term has flushed, as far as the records show. */
+  /** The highest recorded position that a quorum flushed in this term. */
   decided: Position;
 }
 
@@ -19,12 +19,12 @@ interface AnswerHeard {
   readonly key: string;
 }
 
-/** XLOG_BLCKSZ of every Postgres that is packaged. */
+/** XLOG_BLCKSZ of all packaged PostgreSQL builds. */
 const WAL_PAGE_BYTES = 8192n;
 
-/** Collects facts while the records of several nodes are replayed, and checks whether they fit together. */
+/** Collects facts while replaying the recordings of several nodes, and checks them for consistency. */
 export class Facts {
-  /** The nodes that began a promotion, by term and attempt. */
+  /** The nodes that started a promotion, by term and attempt. */
   private readonly began = new Map<Term, Set<string>>();
   private readonly established = new Map<Term, Established[]>();
   private readonly systems = new Map<string, string>();
@@ -51,8 +51,8 @@ export class Facts {
     const term = history.timeline;
     const known = this.established.get(term) ?? [];
     const own = known.find((e) => e.node === node);
-    // Postgres flushes up to the end of a record, or in the background up to the end of a page, in the middle of a record. No
-    // client got an answer for half a record.
+    // PostgreSQL flushes up to the end of a record or, in the background, up to a page boundary within a record. A
+    // partial record was never acknowledged to a client.
     const isPageEnd = quorumLsn % WAL_PAGE_BYTES === 0n;
     if (isPageEnd && own !== undefined) return;
     const decided = { timeline: term, lsn: isPageEnd ? 0n : quorumLsn };
@@ -60,7 +60,7 @@ export class Facts {
     else if (own.decided.lsn < quorumLsn) own.decided = decided;
   }
 
-  /** Each answer that a coordinator heard must be in the record of the node that gave it. */
+  /** Every response that a coordinator received must appear in the sender's recording. */
   private seeAnswers(who: string, after: State, event: Event, effects: readonly Effect[]): void {
     const { pending } = after.volatile;
     for (const effect of effects) {
@@ -74,8 +74,8 @@ export class Facts {
   }
 
   /**
-   * Contradictions between the nodes. `complete`: the nodes whose records lack nothing. If something is not in such a record,
-   * the node did not do it.
+   * Contradictions between the nodes. `complete` lists the nodes whose recordings have no gaps, so that anything absent
+   * from them did not happen.
    */
   problems(complete: ReadonlySet<string>): string[] {
     return [...this.leaders(), ...this.histories(), ...this.strangers(), ...this.answers(complete)];
@@ -97,10 +97,10 @@ export class Facts {
         return nodes.length > 1 ? [`I3: ${nodes.join(" and ")} ${what} term ${term}`] : [];
       });
     const led = new Map([...this.established].map(([term, found]) => [term, found.map((e) => e.node)]));
-    return [...twice(this.began, "began a promotion under"), ...twice(led, "were established in")];
+    return [...twice(this.began, "started a promotion in"), ...twice(led, "were established in")];
   }
 
-  /** I1 and I2: every later leader has in its history what was decided under earlier terms. */
+  /** I1 and I2: every leader's history contains the WAL decided in earlier terms. */
   private histories(): string[] {
     const all = [...this.established.values()].flat();
     return all.flatMap((later) =>
@@ -108,7 +108,8 @@ export class Facts {
         .filter((earlier) => earlier.term < later.term && !contains(later.history, earlier.decided))
         .map(
           (earlier) =>
-            `I1: ${later.node} was established in term ${later.term} without ${formatPosition(earlier.decided)}, which a quorum of term ${earlier.term} held`,
+            `I1: ${later.node} was established in term ${later.term} without ${formatPosition(earlier.decided)}, ` +
+            `which a quorum flushed in term ${earlier.term}`,
         ),
     );
   }
@@ -117,14 +118,15 @@ export class Facts {
     const found = new Set(this.systems.values());
     if (found.size <= 1) return [];
     return [
-      `system_mismatch: the nodes hold data of different systems: ${[...this.systems].map(([n, s]) => `${n} ${s}`).join(", ")}`,
+      "system_mismatch: the nodes have different system identifiers: " +
+        `${[...this.systems].map(([n, s]) => `${n} ${s}`).join(", ")}`,
     ];
   }
 
   private answers(complete: ReadonlySet<string>): string[] {
     return this.heard
       .filter(({ from, key }) => complete.has(from) && !this.given.has(key))
-      .map(({ by, from, key }) => `I5: ${by} heard an answer that ${from} never gave: ${key}`);
+      .map(({ by, from, key }) => `I5: ${by} received a response that ${from} never sent: ${key}`);
   }
 }
 

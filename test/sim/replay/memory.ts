@@ -32,13 +32,13 @@ class MemoryRecord implements Recorder {
     this.text += this.encoder.encode({ kind: "persisted" });
   }
 
-  /** Ends the record properly, although the node may have been killed: no line is lost in memory. */
+  /** Appends the end line even if the node was killed, because no line is lost in memory. */
   ended(): string {
     return `${this.text}${this.encoder.encode({ kind: "end" })}`;
   }
 }
 
-/** Runs the commands of a script, and returns the record of each node. */
+/** Runs a script and returns each node's recording. */
 export function recordScript(script: string): ReadonlyMap<string, string> {
   const records = new Map<string, MemoryRecord>();
   const world = new World();

@@ -10,32 +10,32 @@ export interface RecordedStep {
   readonly stamp: Stamp;
   readonly persist: Durable | null;
   readonly effects: readonly string[];
-  /** Why the step failed, and its message was dropped. */
+  /** The error that caused the step's message to be dropped. */
   readonly dropped: string | null;
-  /** Whether the record says that the state file was on disk before the next step. */
+  /** Whether the recording shows that the state file was persisted before the next step. */
   persisted: boolean;
 }
 
-/** One run of a sidecar, or the rest of it if its beginning is in an older file. */
+/** One run of a sidecar, or its continuation if it started in an older file. */
 export interface Session {
   readonly continued: boolean;
   readonly initial: State;
   readonly steps: RecordedStep[];
-  /** The step in which the core found an invariant broken. */
+  /** The step in which the core detected an invariant violation. */
   broke: { readonly event: Event; readonly stamp: Stamp; readonly reason: string } | null;
-  /** False if the record has no end: the sidecar was killed, or still runs. */
+  /** False if there is no end line, because the sidecar was killed or is still running. */
   ended: boolean;
 }
 
 export interface RecordRead {
   readonly file: string;
   readonly sessions: readonly Session[];
-  /** Number of lines that a kill cut off; each is the last one of its run. */
+  /** Number of lines truncated by a kill. Each is the last line of its run. */
   readonly torn: number;
   readonly problems: readonly string[];
 }
 
-/** Reads a record. A line that is incomplete, and not the last one of its run, is a problem. */
+/** Reads a recording. A truncated line is a problem unless it is the last of its run. */
 export async function readRecord(file: string): Promise<RecordRead> {
   return parseRecord(file, await readFile(file, "utf8"));
 }
@@ -53,7 +53,7 @@ export function parseRecord(file: string, text: string): RecordRead {
     if (parsed === null) {
       const next = lines[i + 1];
       if (next === undefined || parse(next)?.line === "begin") torn += 1;
-      else problems.push(`${file}:${i + 1}: no line of a record, and not the last one of a run`);
+      else problems.push(`${file}:${i + 1}: invalid line in the middle of a run`);
       continue;
     }
     const problem = take(parsed, sessions, last);
@@ -67,17 +67,17 @@ function parse(text: string): RecordLine | null {
   try {
     return decodeLine(text);
   } catch {
-    // The caller decides by the place of the line.
+    // The caller decides from the line's position whether this is a problem.
     return null;
   }
 }
 
-/** Adds a line to its run; returns the problem with it, or null. */
+/** Adds a line to its run. Returns a problem, or null. */
 function take(line: RecordLine, sessions: Session[], last: Map<string, Event>): string | null {
   const session = sessions.at(-1);
   if (line.line === "begin") return begin(line, sessions, last);
-  if (session === undefined) return "a line before the first beginning";
-  if (session.ended || session.broke !== null) return "a line after the end of its run";
+  if (session === undefined) return "line before the start of the first run";
+  if (session.ended || session.broke !== null) return "line after the end of its run";
   return goOn(line, session, last);
 }
 
@@ -86,7 +86,7 @@ type Begin = Extract<RecordLine, { line: "begin" }>;
 function begin(line: Begin, sessions: Session[], last: Map<string, Event>): string | null {
   last.clear();
   if (line.format !== RECORD_FORMAT)
-    return `format ${line.format} is not ${RECORD_FORMAT}: replay it with its own version`;
+    return `unsupported format ${line.format}, expected ${RECORD_FORMAT}. Hint: replay it with the version that wrote it.`;
   sessions.push({ continued: line.continued, initial: line.state, steps: [], broke: null, ended: false });
   return null;
 }
@@ -98,16 +98,16 @@ function goOn(line: Exclude<RecordLine, Begin>, session: Session, last: Map<stri
   }
   const step = session.steps.at(-1);
   if (line.line === "persisted") {
-    // The step of this line is in the file before this one.
+    // This line refers to a step in the previous file.
     if (step === undefined && line.n === 0 && session.continued) return null;
-    if (step?.n !== line.n) return `step ${line.n} is said to be persisted after step ${step?.n ?? 0}`;
+    if (step?.n !== line.n) return `step ${line.n} is recorded as persisted after step ${step?.n ?? 0}`;
     step.persisted = true;
     return null;
   }
   const { n, stamp } = line;
   if (n !== (step?.n ?? 0) + 1) return `step ${n} comes after step ${step?.n ?? 0}: steps are missing or out of order`;
   const event = "again" in line.event ? last.get(line.event.again) : line.event;
-  if (event === undefined) return `step ${n} repeats an event that was not there before`;
+  if (event === undefined) return `step ${n} repeats an event that has not occurred`;
   last.set(repetitionKey(event), event);
   if (line.line === "broke") session.broke = { event, stamp, reason: line.reason };
   else {

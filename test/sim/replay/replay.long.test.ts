@@ -20,7 +20,7 @@ function problemsOf(records: ReadonlyMap<string, string>): readonly string[] {
   return replayRecords([...records].map(([id, text]) => parseRecord(id, text))).problems;
 }
 
-/** The record of n1 with its lines changed. */
+/** Modifies the lines of n1's recording and returns the problems found. */
 function changed(change: (lines: string[]) => string[], script = FAILED_OVER): readonly string[] {
   const records = new Map(recordScript(script));
   const lines = (records.get("n1") ?? "").trimEnd().split("\n");
@@ -28,7 +28,7 @@ function changed(change: (lines: string[]) => string[], script = FAILED_OVER): r
   return problemsOf(records);
 }
 
-/** Numbers the lines again, so that a change does not show by the numbers. */
+/** Renumbers the steps, so that the numbering does not reveal a modification. */
 function renumber(lines: string[]): string[] {
   let n = 0;
   return lines.map((line) => {
@@ -40,19 +40,19 @@ function renumber(lines: string[]): string[] {
 
 const FROM_THE_PAST = /^n\d: run \d: I5: it began with .* having left /;
 
-/** What nodes had alone that an operator gave up is lost. */
+/** WAL that only force-removed nodes had is lost. */
 const GIVEN_UP = /^I1: n[45]\/\S+ .* term [34] /;
 
-/** These scripts show a fault. A record of one must be refused, with this message only. */
+/** These scripts contain a fault. Their recordings must be rejected, with only the given problem. */
 const REFUSED: Readonly<Record<string, RegExp>> = {
   "foreign_cluster_is_not_heard.txt": /^system_mismatch: /,
   "pause_of_another_cluster.txt": /^system_mismatch: /,
   "give_up_with_the_leader.txt": GIVEN_UP,
   "given_up_nodes_come_back.txt": GIVEN_UP,
-  // n4 leads a cluster of its own.
+  // n4 leads a separate cluster.
   "what_strangers_tell_changes_nothing.txt": /^I1: n4\/n4-a .* term 10 /,
   "restored_directory_is_quarantined.txt": /^n3: run 2: I5: it began with .* having left /,
-  // The old copy of a node runs in the place of the new one.
+  // A stale instance of a node runs instead of the current one.
   ...Object.fromEntries(
     ["moved_apart", "moved_back", "moved_node", "moved_only_copy"].map((name) => [
       `${name}.txt`,
@@ -77,11 +77,11 @@ const REFUSED: Readonly<Record<string, RegExp>> = {
   ),
 };
 
-describe("a replay of the records of a script repeats every step", () => {
+describe("replaying a script's recordings reproduces every step", () => {
   // Scripts of simulated runs have no recorders.
   const isSimulated = (name: string) => /^simulate /m.test(readFileSync(new URL(name, SCRIPTS), "utf8"));
   const names = readdirSync(SCRIPTS).filter((name) => name.endsWith(".txt") && !isSimulated(name));
-  // The usual run has the scripts whose records must be refused, and a sample of the others.
+  // The default depth covers all scripts that must be rejected, and a sample of the others.
   const [faulty, sound] = [names.filter((name) => name in REFUSED), names.filter((name) => !(name in REFUSED))];
   it.each([...faulty, ...sampled(sound, 20)])("%s", (name) => {
     const records = recordScript(commandsOf(readFileSync(new URL(name, SCRIPTS), "utf8")));
@@ -92,7 +92,7 @@ describe("a replay of the records of a script repeats every step", () => {
     expect(report.steps).toBeGreaterThan(0);
   });
 
-  it("a failover: both leaders, and the WAL that they decided", () => {
+  it("reports both leaders of a failover and the WAL that they decided", () => {
     const records = recordScript(FAILED_OVER);
     const report = replayRecords([...records].map(([id, text]) => parseRecord(id, text)));
     expect(report).toMatchObject({ files: 3, runs: 4, cut: 0, torn: 0, problems: [] });
@@ -101,8 +101,8 @@ describe("a replay of the records of a script repeats every step", () => {
   });
 });
 
-describe("a record that was changed is refused", () => {
-  it("another promise", () => {
+describe("a modified recording is rejected", () => {
+  it("when a promise differs", () => {
     const found = changed((lines) => {
       const at = lines.findIndex((line) => line.includes('"persist":{'));
       return lines.map((line, i) =>
@@ -112,7 +112,7 @@ describe("a record that was changed is refused", () => {
     expect(found.join()).toMatch(/it persisted .*"7".*and now would persist/);
   });
 
-  it("a promise that was forgotten in a restart", () => {
+  it("when a promise is lost across a restart", () => {
     const found = changed((lines) => {
       const at = lines.findLastIndex((line) => line.includes('"line":"begin"'));
       return lines.map((line, i) => (i === at ? (lines[0] ?? "") : line));
@@ -120,7 +120,7 @@ describe("a record that was changed is refused", () => {
     expect(found.join()).toMatch(/run \d: I5: /);
   });
 
-  it("an event is missing, any one that had an effect", () => {
+  it("when any event that had an effect is missing", () => {
     const lines = (recordScript(FOUNDED).get("n1") ?? "").split("\n");
     const acted = lines.flatMap((line, i) => (/"line":"step".*"effects":\["/.test(line) ? [i] : []));
     expect(acted.length).toBeGreaterThan(10);
@@ -132,7 +132,7 @@ describe("a record that was changed is refused", () => {
     }
   });
 
-  it("any line is missing, which the numbers show", () => {
+  it("when the step numbers show a missing line", () => {
     const lines = (recordScript(FOUNDED).get("n1") ?? "").split("\n");
     const steps = lines.flatMap((line, i) => (line.includes('"line":"step"') ? [i] : []));
     for (const at of steps.slice(0, -1)) {
@@ -141,7 +141,7 @@ describe("a record that was changed is refused", () => {
     }
   });
 
-  it("two events changed places", () => {
+  it("when two events are swapped", () => {
     const found = changed((lines) => {
       const at = lines.findIndex((line, i) => line.includes('"effects":["') && lines[i + 1]?.includes('"effects":["'));
       return lines.map((line, i) => (i === at ? lines[at + 1] : i === at + 1 ? lines[at] : line) ?? "");
@@ -149,31 +149,31 @@ describe("a record that was changed is refused", () => {
     expect(found).not.toEqual([]);
   });
 
-  it("an event was handled before the state file of the step before was on disk", () => {
+  it("when an event is handled before the previous step's state file is persisted", () => {
     const found = changed((lines) => {
       const at = lines.findIndex((line) => line.includes('"line":"persisted"'));
       return lines.filter((_, i) => i !== at);
     });
-    expect(found.join()).toMatch(/before the word of the step before was on disk/);
+    expect(found.join()).toMatch(/before the previous step's state was persisted/);
   });
 
-  it("a step in which the core found an invariant broken, whether or not it does so again", () => {
+  it("when the core detected an invariant violation, even if the replay does not reproduce it", () => {
     const [begin = ""] = (recordScript(FOUNDED).get("n1") ?? "").split("\n");
     const stamp = { nowMs: 0, jitter: 0 };
     const broke = encodeLine({ line: "broke", n: 1, stamp, event: { kind: "tick" }, reason: "I4: for this test" });
     const found = problemsOf(new Map([["n1", `${begin}\n${broke}`]]));
-    expect(found.join()).toMatch(/ended itself at tick.* not again: I4: for this test/);
+    expect(found.join()).toMatch(/exited at tick.* not again: I4: for this test/);
   });
 
-  it("another effect", () => {
+  it("when an effect differs", () => {
     const found = changed((lines) => lines.map((line) => line.replace("note:promised#", "note:promised#0")));
     expect(found.join()).toMatch(/effect \d+ was note:promised#0/);
   });
 });
 
-describe("records that cannot belong to one cluster", () => {
-  it("two leaders of one term, and answers that no node gave", () => {
-    // In the first run n2 leads term 3. In the second one it was away during a write, so n3 does.
+describe("recordings that cannot come from one cluster are rejected", () => {
+  it("with two leaders in one term and responses that no node sent", () => {
+    // In the first run n2 leads term 3. In the second it is down during a write, so n3 does.
     const first = recordScript(FAILED_OVER);
     const second = recordScript(`${FOUNDED}crash n2\nwrite n1 z\ncrash n1\nstart n2\nadvance 9000\n`);
     const mixed = new Map([
@@ -183,12 +183,12 @@ describe("records that cannot belong to one cluster", () => {
     for (const [id, text] of mixed) expect(problemsOf(new Map([[id, text]]))).toEqual([]);
     const found = problemsOf(mixed).join("\n");
     expect(found).toMatch(/I3: .* established .* term 3/);
-    expect(found).toMatch(/I5: n2\S* heard an answer that n3\S* never gave/);
+    expect(found).toMatch(/I5: n2\S* received a response that n3\S* never sent/);
   });
 
-  it("a later leader without what was decided before", () => {
+  it("with a later leader that is missing decided WAL", () => {
     const whole = recordScript(FAILED_OVER);
-    // The other run decided more under term 2 than this leader of term 3 has.
+    // This run decides more WAL in term 2 than the other run's leader of term 3 has.
     const longer = recordScript(`${FOUNDED}write n1 a\nwrite n1 b\nwrite n1 c\n`);
     const leader = /term 3: (n\d)/.exec(
       replayRecords([...whole].map(([id, text]) => parseRecord(id, text))).summary,
@@ -201,24 +201,24 @@ describe("records that cannot belong to one cluster", () => {
   });
 });
 
-describe("a record that was cut short", () => {
+describe("a truncated recording", () => {
   const text = recordScript(FAILED_OVER).get("n2") ?? "";
 
-  it("in the middle of its last line is accepted, and reported", () => {
+  it("is accepted and reported if only its last line is incomplete", () => {
     const torn = text.slice(0, Math.floor(text.length * 0.7));
     const record = parseRecord("n2", torn);
     expect(record).toMatchObject({ torn: 1, problems: [] });
     expect(replayRecords([record])).toMatchObject({ torn: 1, cut: 1, problems: [] });
   });
 
-  it("and goes on with the next run is accepted", () => {
+  it("is accepted if the next run follows the incomplete line", () => {
     const [n1] = [recordScript(FAILED_OVER).get("n1") ?? ""];
     const second = n1.lastIndexOf('{"line":"begin"');
     const torn = `${n1.slice(0, second).slice(0, -300)}\n${n1.slice(second)}`;
     expect(replayRecords([parseRecord("n1", torn)])).toMatchObject({ torn: 1, cut: 1, runs: 2, problems: [] });
   });
 
-  it("in the middle of a run is refused", () => {
+  it("is rejected if the incomplete line is in the middle of a run", () => {
     const lines = text.split("\n");
     lines[5] = lines[5]?.slice(0, 20) ?? "";
     expect(parseRecord("n2", lines.join("\n")).problems.join()).toMatch(/^n2:6: /);

@@ -1,7 +1,7 @@
 /**
- * Trace validation: replays the records of sidecars (`quorate run --record FILE`) with the core, step by step. Each step must
- * persist the same state and have the same effects. All records together must be a possible run of one cluster: one leader a
- * term, promises that never go back, and no later leader that lacks decided WAL.
+ * Trace validation: replays sidecar recordings (`quorate run --record FILE`) through the core. Each step must persist
+ * the same state and have the same effects. Together, the recordings must be a possible run of one cluster: one leader
+ * per term, promises that never decrease, and no later leader that is missing decided WAL.
  */
 import { Facts } from "./facts.js";
 import { type RecordRead, readRecord, type Session } from "./record.js";
@@ -11,7 +11,10 @@ export interface ReplayReport {
   readonly files: number;
   readonly runs: number;
   readonly steps: number;
-  /** Lines cut off by a kill, and runs without an end. They are accepted, and missing steps are not judged. */
+  /**
+   * Lines truncated by a kill (`torn`), and runs without an end line (`cut`). Both are accepted, and missing steps are
+   * not checked.
+   */
   readonly torn: number;
   readonly cut: number;
   /** One line for each established leader. */
@@ -19,7 +22,7 @@ export interface ReplayReport {
   readonly problems: readonly string[];
 }
 
-/** Replays the records of all nodes of one cluster, or of some. FILE.1 comes before FILE. */
+/** Replays the recordings of some or all nodes of one cluster. Pass FILE.1 before FILE. */
 export async function replayFiles(files: readonly string[]): Promise<ReplayReport> {
   const records: RecordRead[] = [];
   for (const file of files) records.push(await readRecord(file));
@@ -56,7 +59,7 @@ export function replayRecords(records: readonly RecordRead[]): ReplayReport {
   }
   for (const who of incomplete) complete.delete(who);
   const torn = records.reduce((sum, record) => sum + record.torn, 0);
-  // Records are compared with each other only if each of them is right.
+  // Compare the recordings with each other only if each is valid by itself.
   if (problems.length === 0) problems.push(...facts.problems(complete));
   return { files: records.length, runs, steps, torn, cut, summary: facts.summary, problems };
 }
@@ -65,19 +68,19 @@ function nameOf({ initial }: Session): string {
   return `${initial.durable.node}/${initial.durable.incarnation}`;
 }
 
-/** Prints the result on the command line, and resolves to the exit code. */
+/** Prints the result and resolves to the exit code. */
 export async function replay(files: readonly string[]): Promise<number> {
   if (files.length === 0) {
     process.stderr.write(
-      "which records? give the files that `quorate run --record FILE` wrote, of all nodes together\n",
+      "no recordings given. Hint: pass the files that `quorate run --record FILE` wrote on all nodes.\n",
     );
     return 2;
   }
   const report = await replayFiles(files);
   const { runs, steps, torn, cut, summary, problems } = report;
   if (summary !== "") process.stdout.write(`${summary}\n`);
-  if (torn > 0) process.stdout.write(`${torn} last lines were torn by a kill\n`);
-  if (cut > 0) process.stdout.write(`${cut} runs have no end: they were killed, or still go on\n`);
+  if (torn > 0) process.stdout.write(`${torn} final lines were truncated by a kill\n`);
+  if (cut > 0) process.stdout.write(`${cut} runs have no end line, because they were killed or are still running\n`);
   for (const problem of problems) process.stdout.write(`${problem}\n`);
   process.stdout.write(`${report.files} records, ${runs} runs, ${steps} steps replayed, ${problems.length} problems\n`);
   return problems.length === 0 ? 0 : 1;

@@ -10,16 +10,16 @@ import type { Facts } from "./facts.js";
 import type { RecordedStep, Session } from "./record.js";
 
 export interface Stepped {
-  /** Number of steps with the same result as in the record. */
+  /** Number of steps that matched the recording. */
   readonly steps: number;
-  /** The first difference. Later ones would only follow from it. */
+  /** The first difference. Later ones would be its consequences. */
   readonly problem: string | null;
-  /** The last state that was certainly on disk; `inFlight` may have got there as well. */
+  /** The last state known to be on disk. `inFlight` may have been persisted too. */
   readonly onDisk: Durable;
   readonly inFlight: Durable | null;
 }
 
-/** Runs the core through one recorded run. It must do exactly the same, and it asserts its invariants again. */
+/** Replays one recorded run. The core must behave identically, and asserts its invariants again. */
 export function stepThrough(session: Session, facts: Facts): Stepped {
   let state = session.initial;
   let onDisk = state.durable;
@@ -32,7 +32,7 @@ export function stepThrough(session: Session, facts: Facts): Stepped {
   });
   for (const recorded of session.steps) {
     const { n, event, stamp } = recorded;
-    if (inFlight !== null) return stop(n, "an event was handled before the word of the step before was on disk");
+    if (inFlight !== null) return stop(n, "an event was handled before the previous step's state was persisted");
     if (recorded.dropped !== null)
       return stop(n, failsAgain(state, recorded, `the sidecar dropped ${what(event)}`, recorded.dropped));
     let result: ReturnType<typeof step>;
@@ -52,7 +52,7 @@ export function stepThrough(session: Session, facts: Facts): Stepped {
   }
   const { broke } = session;
   const problem =
-    broke === null ? null : failsAgain(state, broke, `the sidecar ended itself at ${what(broke.event)}`, broke.reason);
+    broke === null ? null : failsAgain(state, broke, `the sidecar exited at ${what(broke.event)}`, broke.reason);
   return { steps: session.steps.length, problem, onDisk, inFlight };
 }
 
@@ -66,7 +66,7 @@ function differs(recorded: RecordedStep, persist: Durable | null, after: readonl
   return more === undefined ? null : `effect ${words.length + 1} was ${more}, and now is none`;
 }
 
-/** Reports a step that failed, and whether it fails again. */
+/** Describes a failed step, and whether the replay reproduces the failure. */
 function failsAgain(
   state: State,
   { event, stamp }: Pick<RecordedStep, "event" | "stamp">,
@@ -85,18 +85,18 @@ function what(event: Event): string {
   return event.kind === "postgres" ? `postgres ${event.report.kind}` : event.kind;
 }
 
-/** The state without absent values. Compare it by value: reading a state file back changes the order of its keys. */
+/** Drops undefined fields. Compare the result by value, because reading a state file reorders its keys. */
 function written(durable: Durable): unknown {
   return decodeBigintJson(encodeBigintJson(durable));
 }
 
-/** Why a node cannot have started with this state file after the run before; null if it can. */
+/** Returns why this state file cannot follow from the previous run, or null if it can. */
 export function goesOn(before: Stepped, wasCut: boolean, next: Durable): string | null {
   const same = (durable: Durable | null) => durable !== null && isDeepStrictEqual(written(durable), written(next));
   if (same(before.onDisk) || same(before.inFlight)) return null;
   const { onDisk } = before;
   if (onDisk.incarnation !== next.incarnation) return null;
-  // A record that was cut short may lack the last write of the state file. That one never has a lower promise.
+  // A truncated recording may be missing the last state file write, which never lowers the promise.
   const back =
     next.promise.term < onDisk.promise.term ||
     next.promotionStarted < onDisk.promotionStarted ||

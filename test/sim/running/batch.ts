@@ -10,7 +10,7 @@ export interface Batch {
 
 export interface Broken {
   readonly seed: number;
-  /** `determinism` if two runs of the seed differed, `error` if it ended in another error than a violation. */
+  /** The invariant, or `determinism` if two runs of the seed differed, or `error` for any other exception. */
   readonly invariant: string;
   readonly what: string;
 }
@@ -21,18 +21,18 @@ export interface BatchOutcome {
   readonly events: number;
   readonly virtualUs: number;
   readonly twice: number;
-  /** A hash over the trace hashes of its seeds, in their order. */
+  /** A hash of the trace hashes, in seed order. */
   readonly hash: string;
   readonly violations: readonly Broken[];
   readonly marks: Readonly<Record<string, number>>;
 }
 
-/** The result of a worker, with its processor time in ms, compiler and garbage collector included. */
+/** A worker's result, with its CPU time in ms, including compilation and garbage collection. */
 export interface Work extends BatchOutcome {
   readonly cpuMs: number;
 }
 
-/** One of so many seeds runs a second time, and must have the same trace. */
+/** Every Nth seed runs twice and must produce the same trace. */
 const TWICE_EVERY = 50;
 
 export function runBatch({ from, count }: Batch): BatchOutcome {
@@ -62,7 +62,7 @@ export function runBatch({ from, count }: Batch): BatchOutcome {
   return { from, seeds: count, events, virtualUs, twice, hash: hash.digest("hex"), violations, marks };
 }
 
-/** Runs one seed. An error counts as a finding, so that the other seeds go on. */
+/** Runs one seed. An exception is returned as a failure, so that the other seeds still run. */
 function run(seed: number): SeedOutcome | Broken {
   try {
     return runSeed(seed);

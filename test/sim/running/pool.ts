@@ -11,11 +11,11 @@ const BATCH_SEEDS = 50;
 
 export interface PoolOptions {
   readonly from: number;
-  /** Number of seeds, or fewer if `untilMs` comes first. */
+  /** Number of seeds to run, unless `untilMs` elapses first. */
   readonly count: number;
   readonly untilMs: number | null;
   readonly workers: number;
-  /** After an abort no new batch begins. */
+  /** No new batch starts after an abort. */
   readonly signal: AbortSignal;
   /** Called after each batch. */
   readonly progress: (total: Totals) => void;
@@ -31,15 +31,15 @@ export interface Totals {
   readonly violations: Broken[];
   readonly marks: Record<string, number>;
   elapsedMs: number;
-  /** Processor time of all batches. On a busy machine the wall clock says little. */
+  /** CPU time of all batches. Elapsed time is unreliable on a busy machine. */
   cpuMs: number;
-  /** A hash over all trace hashes, in the order of the seeds: the same on every machine, with any number of workers. */
+  /** A hash of all trace hashes in seed order. It is independent of the machine and the number of workers. */
   hash: string;
 }
 
-/** Runs seeds in several processes. Their number does not change the outcome. */
+/** Runs seeds in several processes. The result does not depend on their number. */
 export async function runPool(options: PoolOptions): Promise<Totals> {
-  // A bundled file starts faster, and runs faster: a loader would wrap each function to keep its name.
+  // A bundle starts and runs faster, because the loader wraps each function to preserve its name.
   const folder = await mkdtemp(join(tmpdir(), "quorate-sim-"));
   try {
     const program = join(folder, "worker.mjs");
@@ -107,7 +107,7 @@ function work(program: string, take: () => Batch | null, done: (outcome: Work) =
     worker.on("error", reject);
     worker.on("exit", (code, signal) => {
       if (idle) resolve();
-      else reject(new Error(`a worker ended in the middle of its work: ${signal ?? code}`));
+      else reject(new Error(`a worker exited during a batch: ${signal ?? code}`));
     });
     give();
   });

@@ -9,7 +9,7 @@ const WIDTH = 44;
 const SHOWN_MAX = 20;
 const WHAT_MAX = 300;
 
-/** The result of a run as text: speed, states that were reached, broken invariants. */
+/** Formats the throughput, reached states and invariant violations as text. */
 export function tableText(total: Totals, missed: readonly string[]): string {
   const lines = [
     ...speedLines(total),
@@ -22,7 +22,7 @@ export function tableText(total: Totals, missed: readonly string[]): string {
   return lines.join("\n");
 }
 
-/** The same as JSON. */
+/** Formats the result as JSON. */
 export function jsonOf(total: Totals, missed: readonly string[]): string {
   const { from, seeds, violations, hash } = total;
   return JSON.stringify({
@@ -51,8 +51,9 @@ function rates({ seeds, twice, events, elapsedMs, cpuMs }: Totals) {
 function speedLines(total: Totals): string[] {
   const { seeds_per_s, seeds_per_cpu_s, events_per_s } = rates(total);
   return [
-    `${total.seeds} seeds from ${total.from} on, ${total.events} events, ${Math.round(total.virtualUs / 1e6)} s of virtual time in ${(total.elapsedMs / 1000).toFixed(1)} s`,
-    `${seeds_per_s} seeds/s, ${events_per_s} events/s; ${seeds_per_cpu_s} seeds per second of processor time`,
+    `${total.seeds} seeds starting at ${total.from}, ${total.events} events, ` +
+      `${Math.round(total.virtualUs / 1e6)} s of virtual time in ${(total.elapsedMs / 1000).toFixed(1)} s`,
+    `${seeds_per_s} seeds/s, ${events_per_s} events/s; ${seeds_per_cpu_s} seeds per CPU second`,
     `hash of all traces ${total.hash}; ${total.twice} seeds ran twice, ${total.twice - differing(total)} of them with the same trace`,
   ];
 }
@@ -66,9 +67,9 @@ export function brokenText({ seed, invariant, what }: Broken): string {
 }
 
 function violationLines({ violations }: Totals): string[] {
-  if (violations.length === 0) return ["no invariant was broken"];
+  if (violations.length === 0) return ["no invariant violations"];
   return [
-    `${violations.length} runs broke an invariant:`,
+    `${violations.length} runs violated an invariant:`,
     ...violations.slice(0, SHOWN_MAX).map((broken) => `  ${brokenText(broken)}`),
     ...(violations.length > SHOWN_MAX ? ["  ..."] : []),
     "replay one with: npm run -s sim -- --seed N",
@@ -83,7 +84,7 @@ export interface Soaked {
   readonly interrupted: boolean;
 }
 
-/** The report of a soak, as a page. */
+/** Formats a soak report as Markdown. */
 export function reportText({ total, missed, kept, interrupted }: Soaked): string {
   const isFault = (mark: string) => mark.startsWith("action ") || mark.startsWith("damage ");
   const rows = (wanted: (mark: string) => boolean) =>
@@ -92,30 +93,30 @@ export function reportText({ total, missed, kept, interrupted }: Soaked): string
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([mark, times]) => `| ${mark} | ${times} |`);
   return [
-    "# Simulator: report of a soak",
+    "# Simulator soak report",
     "",
     "The [simulator](../README.md) ran random clusters in virtual time, with faults, clients and operators, and checked every",
-    "invariant of the protocol after each step. This page says which runs, what was done to them, and which states they reached.",
+    "protocol invariant after each step. This report lists the seeds, the injected faults and the states reached.",
     "",
     `- command: \`npm run -s sim:soak -- ${process.argv.slice(2).join(" ")}\`${interrupted ? " (interrupted)" : ""}`,
-    `- the same seeds again: \`npm run -s sim -- --from ${total.from} --seeds ${total.seeds}\``,
-    `- commit ${commit()}, Node ${process.version}, ${availableParallelism()} processors`,
+    `- to reproduce: \`npm run -s sim -- --from ${total.from} --seeds ${total.seeds}\``,
+    `- commit ${commit()}, Node ${process.version}, ${availableParallelism()} CPUs`,
     ...speedLines(total).map((line) => `- ${line}`),
     `- states reached: ${LISTED.length - missed.length} of ${LISTED.length} listed${missed.length === 0 ? "" : `; never: ${missed.join(", ")}`}`,
-    "- whether these tests notice a broken guard: [mutants.md](mutants.md)",
+    "- mutation test results: [mutants.md](mutants.md)",
     "",
     ...violationLines(total),
     ...kept.map((path) => `- shrunk: test/sim/seeds/open/${basename(path)}`),
     "",
     "## Faults, clients and operators",
     "",
-    "| action | times |",
+    "| action | count |",
     "|---|---|",
     ...rows(isFault),
     "",
     "## States reached",
     "",
-    "| mark | times |",
+    "| state | count |",
     "|---|---|",
     ...rows((mark) => !isFault(mark)),
     "",

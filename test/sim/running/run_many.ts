@@ -11,7 +11,7 @@ import { brokenText, jsonOf, reportText, tableText } from "./report.js";
 import { runSeed } from "./run_seed.js";
 
 export interface Many {
-  /** The first seed. Null draws one, so that no two soaks are the same. */
+  /** The first seed. Null picks a random one, so that every soak differs. */
   readonly from: number | null;
   readonly seeds: number;
   /** Null: run until all seeds are done. */
@@ -19,14 +19,17 @@ export interface Many {
   readonly workers: number;
   readonly json: boolean;
   readonly report: string | null;
-  /** Prints the one hash over all traces, and nothing else. */
+  /** Prints only the combined hash of all traces. */
   readonly hashes: boolean;
 }
 
-/** With so many seeds or more, the run fails if a state of sometimes.ts was never reached. */
+/** With at least this many seeds, the run fails if a required state was never reached. */
 const BIG_ENOUGH = 20_000;
 const TELL_EVERY_MS = 10_000;
-/** A soak shrinks so many of its findings, each with so many runs at most. The others are named with their seeds. */
+/**
+ * A soak shrinks at most this many failures, with at most `SHRINK_TRIES` runs each. For the rest it only prints the
+ * seed.
+ */
 const SHRUNK_MAX = 5;
 const SHRINK_TRIES = 300;
 const RANDOM_BELOW = 2 ** 40;
@@ -38,10 +41,13 @@ export async function runMany(many: Many): Promise<number> {
   const from = many.from ?? randomInt(RANDOM_BELOW);
   const say = (line: string) => process.stderr.write(`${line}\n`);
   if (soaks)
-    say(`seeds from ${from} on, for ${minutes} minutes, in ${workers} processes; Ctrl-C ends it with a report`);
+    say(
+      `running seeds starting at ${from} for ${minutes} minutes in ${workers} processes; press Ctrl-C to stop and ` +
+        "report",
+    );
   const interrupt = new AbortController();
   const stop = () => {
-    say("ends when the seeds under way are done; once more ends at once");
+    say("stopping after the running seeds finish; interrupt again to exit immediately");
     interrupt.abort();
   };
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, stop);
@@ -57,16 +63,16 @@ export async function runMany(many: Many): Promise<number> {
   const kept = soaks ? keepBroken(total.violations, say) : [];
   const missed = unhit(total.marks);
   if (many.hashes)
-    process.stdout.write(`${total.hash} ${total.seeds} seeds from ${from} on, Node ${process.version}\n`);
+    process.stdout.write(`${total.hash} ${total.seeds} seeds starting at ${from}, Node ${process.version}\n`);
   else process.stdout.write(`${json ? jsonOf(total, missed) : tableText(total, missed)}\n`);
   if (many.report !== null) {
     await writeFile(many.report, reportText({ total, missed, kept, interrupted: interrupt.signal.aborted }));
-    say(`the report is in ${many.report}`);
+    say(`wrote report to ${many.report}`);
   }
   return total.violations.length > 0 || (total.seeds >= BIG_ENOUGH && missed.length > 0) ? 1 : 0;
 }
 
-/** Prints a line every ten seconds, and each failing seed at once. */
+/** Prints progress every ten seconds, and each failing seed immediately. */
 function teller(forMs: number | null, quiet: boolean, say: (line: string) => void): (total: Totals) => void {
   let toldMs = 0;
   let named = 0;
@@ -80,23 +86,23 @@ function teller(forMs: number | null, quiet: boolean, say: (line: string) => voi
   };
 }
 
-/** Shrinks runs that broke an invariant, first one for each invariant, and saves them as open until they are mended. */
+/** Shrinks failing runs, starting with one per invariant, and saves them in `seeds/open`. */
 function keepBroken(violations: readonly Broken[], say: (line: string) => void): string[] {
   const isFirst = (broken: Broken) => violations.find((v) => v.invariant === broken.invariant) === broken;
   const order = [...violations.filter(isFirst), ...violations.filter((v) => !isFirst(v))];
   const runs = order.filter((v) => v.invariant !== "determinism" && v.invariant !== "error").slice(0, SHRUNK_MAX);
   return runs.map(({ seed, invariant }) => {
-    say(`shrinks seed ${seed}`);
+    say(`shrinking seed ${seed}`);
     return shrinkAndKeep(seed, invariant, SHRINK_TRIES, OPEN).path;
   });
 }
 
-/** @returns the file of the shrunk run, and the numbers of actions before and after. */
+/** @returns the path of the shrunk run, and the number of actions before and after shrinking. */
 export function shrinkAndKeep(seed: number, invariant: string, tries: number, folder: string) {
   const config = drawConfig(seed);
   const schedule = drawSchedule(config);
   const least = shrink({ config, schedule }, invariant, tries);
   const what = runSeed(least.config.seed, least).violation?.what ?? "";
-  const path = keepScript({ ...least, seed, invariant, what, note: "To be explained." }, folder);
+  const path = keepScript({ ...least, seed, invariant, what, note: "The cause is not yet known." }, folder);
   return { path, before: schedule.length, after: least.schedule.length };
 }

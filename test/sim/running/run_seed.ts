@@ -28,7 +28,10 @@ export interface SeedOptions {
   readonly recorderOf?: World["recorderOf"];
 }
 
-/** Runs one seed: first the faults of the schedule, then the ending. Equal seeds, configurations and schedules run equally. */
+/**
+ * Runs one seed: the scheduled faults, then the liveness checks. The seed, configuration and schedule determine the
+ * result.
+ */
 export function runSeed(seed: number, options: SeedOptions = {}): SeedOutcome {
   const config = options.config ?? drawConfig(seed);
   const schedule = options.schedule ?? drawSchedule(config);
@@ -47,7 +50,7 @@ export function runSeed(seed: number, options: SeedOptions = {}): SeedOutcome {
   return { seed, events, virtualUs: nowUs, marks, hash: world.traceHash(), violation, trace: world.trace ?? [] };
 }
 
-/** A founding without faults is over by then. */
+/** Time limit for a bootstrap without faults. */
 const FOUNDING_US = 20_000_000;
 
 function play(world: World, schedule: readonly Action[]): void {

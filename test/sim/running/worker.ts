@@ -1,7 +1,7 @@
 import type { Batch, Work } from "./batch.js";
 import { runBatch } from "./batch.js";
 
-/** One process of the pool: takes batches, gives outcomes, and ends with its parent. */
+/** A pool worker: receives batches, sends results, and exits with its parent. */
 process.on("message", (batch: Batch) => {
   const before = process.cpuUsage();
   const outcome = runBatch(batch);
@@ -9,5 +9,5 @@ process.on("message", (batch: Batch) => {
   process.send?.({ ...outcome, cpuMs: (user + system) / 1000 } satisfies Work);
 });
 process.on("disconnect", () => process.exit(0));
-// Ctrl-C reaches all processes of the terminal. A worker finishes its batch, and ends when the parent says so.
+// Ctrl-C signals the whole process group. A worker finishes its batch and exits when the parent disconnects.
 process.on("SIGINT", () => {});

@@ -1,7 +1,7 @@
 /**
- * Events from outside the cluster, each with its time. They are a list, so that a run can be shrunk by leaving some out. An
- * action contains its own end (`forUs`), so each can be left out alone. Nodes are numbered from 0. LEADER means the
- * leader that was established last by that time, or the first node if there was none.
+ * Timed external events. A schedule is a list of them, so a run can be shrunk by removing entries. Each action includes
+ * its own duration (`forUs`) and can be removed independently. Nodes are numbered from 0. LEADER means the most
+ * recently established leader, or the first node if there has been none.
  */
 export const LEADER = -1;
 
@@ -43,7 +43,7 @@ export type Action =
       readonly factor: number;
       readonly forUs: number;
     }
-  /** Bit masks, or LEADER: everything from a node of `from` to a node of `to` is cut, in that direction only. */
+  /** Cuts the links from `from` to `to`, in that direction only. Both are bit masks or LEADER. */
   | {
       readonly at: number;
       readonly kind: "cut";
@@ -61,16 +61,16 @@ export type Action =
     }
   | { readonly at: number; readonly kind: "restored"; readonly node: number; readonly forUs: number }
   | { readonly at: number; readonly kind: "slot_lost"; readonly node: number }
-  /** Names do not resolve. Only sidecars that have run since before know where the others are. */
+  /** A DNS outage. Only sidecars that were already running have the addresses of the others. */
   | { readonly at: number; readonly kind: "names_lost"; readonly forUs: number }
-  /** The whole machine stands still, its clock included. Afterwards the clock catches up with most of that time. */
+  /** Suspends the machine and its clock. Afterwards the clock recovers most of the lost time. */
   | { readonly at: number; readonly kind: "suspend"; readonly node: number; readonly forUs: number }
   | { readonly at: number; readonly kind: "clock_jump"; readonly node: number; readonly byMs: number }
-  /** A node that no ruleset names sends something to this one; `draw` decides what. */
+  /** An unknown node sends this node a message, selected by the seed `draw`. */
   | { readonly at: number; readonly kind: "stranger"; readonly node: number; readonly draw: number }
   | { readonly at: number; readonly kind: "cancel" }
   | { readonly at: number; readonly kind: "write" | "read"; readonly client: number }
-  /** An operator asks `node` to change the rules. `draw` decides how, starting from the rules at that time. */
+  /** An operator requests a ruleset change on `node`. The seed `draw` derives it from the ruleset at that time. */
   | {
       readonly at: number;
       readonly kind: "change";
@@ -79,7 +79,7 @@ export type Action =
       readonly draw: number;
       readonly waitMs: number;
     }
-  /** An operator gives `node` an order: switchover, failover, pause. Without a `target` the best-placed node is to lead. */
+  /** An operator sends `node` an administrative request. Without a `target`, the best candidate becomes leader. */
   | {
       readonly at: number;
       readonly kind: "order";
@@ -87,7 +87,7 @@ export type Action =
       readonly node: number;
       readonly target?: number;
       readonly deadlineMs: number;
-      /** For a restart: even if commits wait for it. */
+      /** Restart even if that blocks commits. */
       readonly force?: boolean;
     };
 
@@ -101,7 +101,7 @@ export const CHANGE_KINDS = [
   "disjoint",
   "anything",
 ] as const;
-/** Asked for only where operators ask for any rules. */
+/** Used only with `anyRules`. */
 export const RULE_KINDS = ["any_policy", "any_policy", "labels", "priorities"] as const;
-/** `demote`: a node that does not lead becomes ineligible. */
+/** `demote` makes a follower ineligible to lead. */
 export type ChangeKind = (typeof CHANGE_KINDS)[number] | (typeof RULE_KINDS)[number] | "demote";

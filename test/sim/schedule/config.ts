@@ -4,37 +4,40 @@ import { perLeader } from "../../core/policy_oracle.js";
 import { Rng } from "../world/prng.js";
 import { withAnyRules } from "./rules.js";
 
-/** Raised when the same seed would draw another run. Kept runs name the version in which they failed. */
+/** Increment this when a seed generates a different run. Saved runs record the version in which they failed. */
 export const CONFIG_VERSION = 8;
 
-/** Chances are out of a million, times in microseconds of virtual time, ranges inclusive. */
+/** Probabilities are per million, times are in microseconds of virtual time, and ranges are inclusive. */
 export interface SimConfig {
   readonly version: number;
   readonly seed: number;
-  /** Number of machines. The first ones found the cluster; the others are in no ruleset until an operator adds them. */
+  /** Number of machines. The first `founders` bootstrap the cluster, and the others are in no ruleset until added. */
   readonly nodes: number;
   readonly founders: number;
-  /** Whether leaders serve observers, and make wiped nodes members again. */
+  /** Whether leaders serve observers and readmit wiped nodes as members. */
   readonly admitObservers: boolean;
-  /** Nodes that every configuration file names as observers. The others stream once an operator has asked for them. */
+  /**
+   * Nodes listed as observers in every configuration file. Other non-members stream only after an operator requests
+   * them.
+   */
   readonly observers: readonly string[];
-  /** How often an operator changes the rules. */
+  /** Number of ruleset changes. */
   readonly changes: number;
   readonly zones: readonly string[];
   readonly policy: Policy;
   readonly detectMs: number;
-  /** Whether the cluster is founded before the faults begin. */
+  /** Whether the cluster is bootstrapped before the faults start. */
   readonly founded: boolean;
-  /** Whether it begins with the data of a Postgres that ran before. */
+  /** Whether the cluster starts by adopting an existing PostgreSQL. */
   readonly adopted: boolean;
-  /** How long the faults go on before the run is healed. */
+  /** Duration of the fault phase. */
   readonly chaosUs: number;
   readonly latencyUs: readonly [number, number];
   readonly spikes: number;
   readonly spikeUs: number;
   readonly loss: number;
   readonly duplicates: number;
-  /** A duplicated message comes again this much later, at most. */
+  /** Maximum delay of a duplicated message. */
   readonly duplicateWithinUs: number;
   readonly persistUs: readonly [number, number];
   readonly persistSlow: number;
@@ -42,54 +45,60 @@ export interface SimConfig {
   readonly flushUs: readonly [number, number];
   readonly replayUs: readonly [number, number];
   readonly replayStalls: number;
-  /** Replay takes so long for each byte of WAL on the slowest machines; 0: its time does not depend on the WAL. */
+  /** Replay time per WAL byte on the slowest machines. With 0, replay time is independent of the amount of WAL. */
   readonly replayUsPerByte: number;
   readonly operationFails: number;
   readonly operationSlow: number;
   readonly promoteSwallowed: number;
-  /** Out of a million dials by a diverged follower, so many are let in and count (docs/development/postgres.md#trap-1). */
+  /** Probability that a diverged follower is admitted and counted (docs/development/postgres.md#trap-1). */
   readonly falseAcks: number;
-  /** Whether a standby serves other standbys. */
+  /** Probability that a standby serves other standbys. */
   readonly cascades: number;
-  /** Never drawn. Followers stream without slots, so that a name may count twice (docs/development/postgres.md#trap-17). */
+  /**
+   * Never generated. Followers stream without slots, so one name can count twice
+   * (docs/development/postgres.md#trap-17).
+   */
   readonly slotless: boolean;
-  /** A walsender loads new names this late after the reload (docs/development/postgres.md#trap-15). */
+  /** Maximum delay until a walsender loads a new synchronous_standby_names (docs/development/postgres.md#trap-15). */
   readonly namesLateUs: number;
-  /** Clocks differ in speed by up to so many parts of a million. */
+  /** Maximum clock drift, in parts per million. */
   readonly clockDriftPpm: number;
   /** Number of actions of each kind in the schedule. */
   readonly faults: Readonly<Record<FaultKind, number>>;
   readonly writes: number;
   readonly reads: number;
-  /** Whether the nodes use leases. Only then I8 is checked. */
+  /** Whether the nodes use leases. I8 is checked only if they do. */
   readonly leases: boolean;
-  /** Whether leaders watch the progress of their quorum. */
+  /** Whether leaders monitor quorum progress. */
   readonly progress: boolean;
-  /** `beyond`: clocks break the bound on which leases rest (docs/development/protocol.md#leases). Then I8 is not checked, all else is. */
+  /**
+   * With `beyond`, clocks violate the bounds that leases assume (docs/development/protocol.md#leases), and I8 is not
+   * checked.
+   */
   readonly clocks: "within" | "beyond";
-  /** During the faults, a sidecar that starts gets this `detect`; 0: it keeps the old one. */
+  /** The `detect` of sidecars that start `loweredAfterUs` into the fault phase or later. 0 keeps the original value. */
   readonly loweredDetectMs: number;
   readonly loweredAfterUs: number;
-  /** Witnesses among the founders, as bits. */
+  /** Bit mask of the initial members that are witnesses. */
   readonly witnesses: number;
-  /** Founders with `lead: false`, and those with a higher priority, as bits. */
+  /** Bit masks of the initial members with `lead: false`, and of those with a higher priority. */
   readonly neverLead: number;
   readonly preferred: number;
-  /** Whether operators ask for policies of any shape, and for other labels and priorities. */
+  /** Whether operators request arbitrary policies, labels and priorities. */
   readonly anyRules: boolean;
-  /** The size of the data that each adapter reports. A diverged node with much data is rewound. 0: not reported. */
+  /** The data size that each adapter reports, or 0 for none. A diverged node with a large database is rewound. */
   readonly dataBytes: number;
-  /** Sequences of actions that chance alone would seldom draw (scenes.ts). */
+  /** Correlated actions that independent draws would rarely produce (scenes.ts). */
   readonly scenes: readonly SceneKind[];
-  /** At the end, machines are up to so many times as slow as usual for good; 0: they are quick. */
+  /** Maximum permanent slowdown factor in the last phase, or 0 for none. */
   readonly slowAtTheEnd: number;
-  /** At most one: a lasting fault of the leader after the core has come to rest. The failover is timed (I12). */
+  /** At most one permanent leader fault, injected after convergence to time the failover (I12). */
   readonly leaderFaults: readonly LeaderFault[];
-  /** At the end, first heal a core that can elect a leader, or one that is too small for it; then heal all. */
+  /** Whether the last phase repairs a set of machines that can elect a leader, or one that is too small. */
   readonly ending: "core" | "too_few";
 }
 
-/** Each seed draws a few of these kinds. */
+/** Each seed selects a few of these kinds. */
 const SWARM_KINDS = [
   "machine_dies",
   "sidecar_dies",
@@ -118,25 +127,25 @@ const SWARM_KINDS = [
   "slot_lost",
 ] as const;
 
-/** Only seeds with leases draw these: they test the assumptions about clocks. */
+/** These test the clock assumptions, so only seeds with leases use them. */
 const LEASE_KINDS = ["suspend", "pause_postgres", "clock_jump"] as const;
 
-/** An operator restarts a sidecar, and its Postgres goes on. Drawn in addition, and for more seeds than the others. */
+/** A sidecar restart that leaves PostgreSQL running. Selected independently, and more often than the other kinds. */
 const ON_PURPOSE = ["sidecar_leaves"] as const;
 
-/** What a node that no ruleset names sends: drawn on top as well. */
+/** Messages from an unknown node. Selected independently. */
 const STRANGERS = ["stranger"] as const;
 
-/** Nodes without room: drawn on top as well. */
+/** Full disks. Selected independently. */
 const ROOM = ["disk_full"] as const;
 
-/** Names that do not resolve: drawn on top as well. */
+/** DNS outages. Selected independently. */
 const NAMES = ["names_lost"] as const;
 
-/** What health probes detect: drawn on top as well. */
+/** Faults that health probes detect. Selected independently. */
 const UNHEALTHY = ["storage_hangs", "refuses_connections"] as const;
 
-/** Faults of the leader that the other nodes detect, and those that only a leader that watches its progress does. */
+/** Leader faults that the other nodes detect. The rest of `LEADER_FAULTS` need a leader that monitors its progress. */
 const CRASHES = ["postmaster_killed", "host_crashes", "partitioned"] as const;
 export const LEADER_FAULTS = [...CRASHES, ...UNHEALTHY, "postgres_frozen", "replication_cut"] as const;
 export type LeaderFault = (typeof LEADER_FAULTS)[number];
@@ -162,7 +171,7 @@ const LEASE_SCENES = [
   "granter_restarts",
   "disk_hangs_with_a_fence_due",
 ] as const;
-/** Kinds of scenes: several actions that belong together (scenes.ts). */
+/** A scene is a group of correlated actions (scenes.ts). */
 export type SceneKind =
   | (typeof LEASE_SCENES)[number]
   | "detect_lowered"
@@ -172,10 +181,10 @@ export type SceneKind =
 
 const MACHINES_MAX = 7;
 
-/** Two clocks that are off by this in opposite directions keep the bound of src/core/lease_bounds.ts: 1000 ppm. */
+/** Two clocks that drift by this much in opposite directions stay within the lease bound of 1000 ppm. */
 const CLOCK_PPM_MAX = 499;
 
-/** A seed that draws a kind has at most so many actions of it. */
+/** Maximum number of actions of each kind in a run. */
 const MOST: Readonly<Record<FaultKind, number>> = {
   machine_dies: 6,
   sidecar_dies: 6,
@@ -213,16 +222,18 @@ const MOST: Readonly<Record<FaultKind, number>> = {
   refuses_connections: 3,
 };
 
-/** Kinds that take a vote away for good. They are rarer, or in most runs no node could lead in the end. */
+/**
+ * Faults that remove a vote permanently. They are rarer, since most runs would otherwise end without a possible leader.
+ */
 const LASTING: ReadonlySet<FaultKind> = new Set(["data_lost", "wiped", "state_torn", "restored"]);
 
 function policyFor(rng: Rng, nodes: number): Policy {
   if (rng.below(3) === 0) return "majority";
-  // One copy would be the leader's own. No setting of Postgres enforces that, and the configuration refuses it.
+  // The configuration rejects `at_least: 1`: it would be the leader alone, which no PostgreSQL setting enforces.
   return { at_least: rng.between(2, nodes) };
 }
 
-/** In some seeds the policy lists quorums for each leader: any k of some followers, which Postgres can enforce. */
+/** Some seeds use per-leader quorums of the form "any k of these followers", which PostgreSQL can enforce. */
 function quorumsPerLeader(seed: number, nodes: number): Policy | null {
   const rng = new Rng(seed, "quorums per leader");
   if (rng.below(6) !== 0) return null;
@@ -235,7 +246,7 @@ function quorumsPerLeader(seed: number, nodes: number): Policy | null {
   return perLeader(Object.fromEntries(quorums));
 }
 
-/** Swarm testing: each run has a few kinds of faults and none of the others, so that they do not hide each other's effects. */
+/** Swarm testing: each run uses only a few kinds of faults, so that they do not mask each other. */
 function faultsFor(rng: Rng): Record<FaultKind, number> {
   const faults = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, 0])) as Record<FaultKind, number>;
   for (let i = rng.between(2, 7); i > 0; i--) {
@@ -251,7 +262,7 @@ function rare(rng: Rng, odds: number, most: number): number {
   return rng.below(odds) === 0 ? rng.between(1, most) : 0;
 }
 
-/** Features that came later are drawn by generators of their own, so that older seeds still draw the same runs. */
+/** Each feature has its own generator, so that adding one does not change the runs of existing seeds. */
 export function drawConfig(seed: number): SimConfig {
   const older = withStrangers(
     withData(withRestarts(withWitnesses(withLeases(withQuorumsPerLeader(withSlowReplay(drawBase(seed))))))),
@@ -260,7 +271,7 @@ export function drawConfig(seed: number): SimConfig {
   return withLeaderFault(withUnhealthyServers(slow));
 }
 
-/** In a third of the seeds whose leaders watch their progress, storage hangs or servers refuse new connections. */
+/** In a third of the seeds that monitor progress, storage hangs or servers refuse new connections. */
 function withUnhealthyServers(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "unhealthy servers");
   if (!config.progress || rng.below(3) !== 0) return config;
@@ -269,7 +280,7 @@ function withUnhealthyServers(config: SimConfig): SimConfig {
   return { ...config, faults };
 }
 
-/** The bound of a failover holds for quick machines, and for clocks that keep their bound. */
+/** The failover bound applies only to machines that are not slowed down and whose clocks are within bounds. */
 function withLeaderFault(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "leader faults");
   if (config.ending !== "core" || config.slowAtTheEnd > 0 || config.clocks === "beyond") return config;
@@ -277,13 +288,13 @@ function withLeaderFault(config: SimConfig): SimConfig {
   return rng.below(8) === 0 ? { ...config, leaderFaults: [rng.pick(CRASHES)] } : config;
 }
 
-/** In a third of the seeds replay falls behind on some machines. */
+/** In a third of the seeds, replay lags on some machines. */
 function withSlowReplay(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "replay");
   return rng.below(3) === 0 ? { ...config, replayUsPerByte: rng.pick([300, 3_000, 10_000]) } : config;
 }
 
-/** In a quarter of the seeds names are gone for a while, and in most of these a sidecar restarts meanwhile. */
+/** A quarter of the seeds have a DNS outage, and most of those also restart a sidecar. */
 function withoutNames(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "names");
   if (rng.below(4) !== 0) return config;
@@ -292,14 +303,14 @@ function withoutNames(config: SimConfig): SimConfig {
   return { ...config, faults };
 }
 
-/** In a quarter of the seeds the machines are slow when all else is healed. */
+/** In a quarter of the seeds, the machines remain slow after all faults are repaired. */
 function withSlowMachines(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "slow machines");
   if (config.ending !== "core" || rng.below(4) !== 0) return config;
   return { ...config, slowAtTheEnd: rng.pick([3, 10, 30]) };
 }
 
-/** In a quarter of the seeds disks are full for a while, one after the other or all together. */
+/** In a quarter of the seeds, disks are temporarily full, in turn or simultaneously. */
 function withFullDisks(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "full disks");
   if (rng.below(4) !== 0) return config;
@@ -307,8 +318,8 @@ function withFullDisks(config: SimConfig): SimConfig {
 }
 
 /**
- * In half of the seeds whose cluster forms under fire, an operator adopts a Postgres that ran before. Until a quorum has its
- * log, no machine may lose anything for good: there is one newest copy.
+ * Half of the seeds that bootstrap under faults adopt an existing PostgreSQL. They exclude permanent damage, because
+ * only one node has the newest WAL until a quorum has replicated it.
  */
 function withDataBefore(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "before");
@@ -327,8 +338,8 @@ function withDataBefore(config: SimConfig): SimConfig {
 }
 
 /**
- * In a quarter of the seeds a stranger sends what it likes, once there is a cluster: before that, an empty node believes
- * anybody who says that there is one, and founds none.
+ * In a quarter of the bootstrapped seeds, an unknown node sends arbitrary messages. Before bootstrap, an empty node
+ * would trust any report of an existing cluster and never bootstrap.
  */
 function withStrangers(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "strangers");
@@ -336,7 +347,7 @@ function withStrangers(config: SimConfig): SimConfig {
   return { ...config, faults: { ...config.faults, stranger: rng.between(1, MOST.stranger) } };
 }
 
-/** In a third of the seeds operators restart sidecars while Postgres goes on. */
+/** In a third of the seeds, operators restart sidecars while PostgreSQL keeps running. */
 function withRestarts(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "restarts");
   if (rng.below(3) !== 0) return config;
@@ -345,7 +356,7 @@ function withRestarts(config: SimConfig): SimConfig {
   return { ...config, faults };
 }
 
-/** The values of a seed without leases, witnesses and scenes. */
+/** Defaults for a seed without leases, witnesses or scenes. */
 export const NOTHING_MORE = {
   leases: false,
   progress: false,
@@ -368,7 +379,7 @@ export const NOTHING_MORE = {
 function withLeases(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "leases");
   if (rng.below(3) !== 0) return config;
-  // A shorter `detect` leaves no time for leases.
+  // A shorter `detect` is too short for leases.
   const detectMs = rng.pick([1000, 1000, 1500, 3000]);
   const longer = detectMs / config.detectMs;
   const clocks = rng.below(6) === 0 ? "beyond" : "within";
@@ -397,7 +408,7 @@ function withLeases(config: SimConfig): SimConfig {
   };
 }
 
-/** Adds witnesses, and scenes after which only a witness has the newest log. */
+/** Adds witnesses, and scenes that leave the newest WAL only on a witness. */
 function withWitnesses(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "witnesses");
   const kind = rng.pick(["none", "none", "none", "none", "witnesses", "witnesses", "ineligible"] as const);
@@ -412,18 +423,21 @@ function withWitnesses(config: SimConfig): SimConfig {
   return { ...config, witnesses, policy, scenes };
 }
 
-/** In half of the seeds Postgres has pg_rewind, and in most of these the data is so large that a rewind is quicker. */
+/** Half of the seeds have pg_rewind, and in most of those the database is large enough that a rewind beats a clone. */
 function withData(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "data");
   if (rng.below(2) === 0) return config;
   const dataBytes = rng.pick([2 ** 24, 2 ** 34, 2 ** 34, 2 ** 34]);
   if (rng.below(2) === 0) return { ...config, dataBytes };
-  // More time, for another leader, its checkpoint and the rewind.
+  // Allow time for a new leader, its checkpoint and the rewind.
   const chaosUs = config.chaosUs + 4_000_000;
   return { ...config, dataBytes, chaosUs, scenes: [...config.scenes, "diverged_comes_back"] };
 }
 
-/** If quorums differ from leader to leader, another leader may go on where this one cannot. I9 demands that it does. */
+/**
+ * With per-leader quorums, another leader may be able to commit when the current one cannot. I9 requires it to take
+ * over.
+ */
 function withQuorumsPerLeader(config: SimConfig): SimConfig {
   const policy = quorumsPerLeader(config.seed, config.founders);
   return policy === null ? config : { ...config, policy, progress: true };

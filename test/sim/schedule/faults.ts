@@ -9,10 +9,10 @@ import type { World } from "../world/world.js";
 import type { Action } from "./action.js";
 import { LEADER } from "./action.js";
 
-/** A sidecar that is to restart asks the core this often whether it may leave now. */
+/** How often a restarting sidecar checks whether the core allows it to exit. */
 const LEAVE_LOOK_US = 5_000;
 
-/** Plans every action of the schedule. */
+/** Schedules every action. */
 export function plan(world: World, schedule: readonly Action[], active: () => boolean): void {
   for (const action of schedule) {
     if (action.kind === "restored") planSnapshot(world, action.node, action.at / 2);
@@ -29,8 +29,9 @@ export function plan(world: World, schedule: readonly Action[], active: () => bo
 }
 
 /**
- * Only the memory of the other nodes shows that a node was restored from a snapshot
- * (docs/development/protocol.md#restored-and-foreign-data). So none of them is restarted until the restored node knows it, on disk.
+ * A snapshot restore is detectable only from the in-memory state of the other nodes
+ * (docs/development/protocol.md#restored-and-foreign-data). These actions are therefore skipped until the restored node
+ * has persisted that it was restored.
  */
 const ENDS_A_SIDECAR: ReadonlySet<string> = new Set([
   ...[
@@ -52,13 +53,13 @@ function isRemembering(world: World): boolean {
   return world.machines.some((m) => !knowsItsPast(m));
 }
 
-/** Whether a restored node has promised again what it had forgotten. */
+/** Whether a restored node has recovered the promise that it lost. */
 function knowsItsPast({ past, disk }: Machine): boolean {
   if (past === null) return true;
   return disk?.promises.some((p) => p.term === past.term && p.sidecarStart === past.sidecarStart) === true;
 }
 
-/** Whether the machine has its vote again. */
+/** Whether a restored machine has regained its vote. */
 export function hasCaughtUp(machine: Machine): boolean {
   return machine.past === null || (knowsItsPast(machine) && machine.disk?.nonVoter === false);
 }
@@ -75,7 +76,7 @@ function restore(world: World, machine: Machine, forUs: number): void {
   const { persistFails } = world.config;
   if (snapshot === null || disk === null || persistFails > 0 || world.machines.some((m) => m.damaged)) return;
   const last = disk.promises.at(-1);
-  // All other nodes must run, and must have seen the promise that will be forgotten.
+  // All other nodes must be running and must have observed the promise that will be lost.
   const remembered = world.machines.every((m) => {
     if (m === machine) return true;
     const known = m.loop?.state.volatile.peers[machine.id];
@@ -148,7 +149,7 @@ function apply(world: World, action: Action): void {
   }
 }
 
-/** The leader that was established last; the first machine if there was none. */
+/** The most recently established leader, or the first machine if there has been none. */
 function leaderNow(world: World): number {
   let newest = 0n;
   let leader = 0;
@@ -232,7 +233,7 @@ function applyLasting(world: World, machine: Machine, action: Lasting): void {
   }
 }
 
-/** The sidecar tells that there is no room; what Postgres then fails to do is drawn for each operation anyway. */
+/** Only reports the lack of disk space. Operation failures are injected independently. */
 function fillDisk(world: World, machine: Machine, forUs: number): void {
   for (const each of world.machines) tellRoom(each, each === machine ? 2 ** 20 : 2 ** 40);
   world.after(forUs, () => tellRoom(machine, 2 ** 40));
@@ -244,7 +245,7 @@ function tellRoom(machine: Machine, freeBytes: number): void {
     machine.whenAwake(() => machine.deliver({ kind: "postgres", report: { kind: "room_seen", room } }));
 }
 
-/** An operator restarts the sidecar. It tells the others for how long, and leaves Postgres running. */
+/** Restarts the sidecar, which announces its downtime to the others and leaves PostgreSQL running. */
 function leave(world: World, machine: Machine, forUs: number): void {
   const { loop, boot } = machine;
   if (loop === null) return;
@@ -270,12 +271,12 @@ function leave(world: World, machine: Machine, forUs: number): void {
   });
 }
 
-/** The record for the next sidecar, made as the real sidecar makes it. */
+/** Builds the restart record in the same way as the real sidecar. */
 function leftBehindBy(state: State, nowMs: number): RestartRecord | null {
   return restartRecordOf(state, nowMs + Math.min(state.config.timings.backWithinMs, mustFenceWithinMs(state, nowMs)));
 }
 
-/** An operator stops the sidecar. It fences its Postgres, and then tells the others. */
+/** Stops the sidecar, which fences its PostgreSQL and then notifies the others. */
 function shutDown(world: World, machine: Machine, forUs: number): void {
   if (machine.loop === null) return;
   const { boot } = machine;
@@ -291,7 +292,7 @@ function shutDown(world: World, machine: Machine, forUs: number): void {
   });
 }
 
-/** Lasting damage hits only so many machines that the others are still enough. Otherwise the run could only stand still. */
+/** At most one machine suffers permanent damage, since the run could otherwise make no progress. */
 function damage(
   world: World,
   machine: Machine,

@@ -13,25 +13,25 @@ export interface Scenario {
 }
 
 /**
- * A run that once broke an invariant. It is kept with its schedule, so that it stays the same when the generator changes. Only
- * new random draws inside the world, such as one more latency, can change it.
+ * A run that once violated an invariant. Its schedule is saved, so changes to the generator do not affect it. Only new
+ * random draws within the simulation, such as an additional latency, can change it.
  */
 export interface Kept extends Scenario {
   readonly seed: number;
   readonly invariant: string;
   readonly what: string;
-  /** The cause, and where it was mended. */
+  /** The cause, and where it was fixed. */
   readonly note: string;
 }
 
-/** The folder of the scripts. The tests run every kept run there, and compare its whole trace. */
+/** The script directory. The tests replay every saved run in it and compare the full trace. */
 export const SCRIPTS = fileURLToPath(new URL("../../datadriven/scripts/", import.meta.url));
-/** Runs whose fault is known and not mended yet. */
+/** Runs that fail because of a known, unfixed bug. */
 export const OPEN = fileURLToPath(new URL("../seeds/open/", import.meta.url));
-/** A script plays its schedule with so many different random draws of the world. */
+/** Number of random seeds under which a script runs its schedule. */
 const DRAWS = 10;
 
-/** Runs of `seeds/`, or those still `open`. */
+/** The runs in `seeds/` or `seeds/open`. */
 export function keptRuns(which: "." | "open" = "."): { readonly name: string; readonly kept: Kept }[] {
   const folder = fileURLToPath(new URL(`../seeds/${which}/`, import.meta.url));
   return (existsSync(folder) ? readdirSync(folder) : [])
@@ -49,7 +49,7 @@ export function keptIn(path: string): Kept {
 }
 
 /**
- * Writes a run as a script of test/datadriven/scripts, with the trace that it has now.
+ * Writes a run and its current trace as a data-driven script.
  * @returns the path written.
  */
 export function keepScript(kept: Kept, folder: string = SCRIPTS): string {
@@ -66,7 +66,7 @@ export function scriptText({ seed, invariant, what, note, config, schedule }: Ke
 
 function parseScript(text: string): Kept {
   const found = /^# (.*)\n# Seed (\d+) of the simulator broke (\w+): (.*)\n\nsimulate.*\n([\s\S]*)/.exec(text);
-  if (found === null) throw new Error("this is no script of a shrunk run");
+  if (found === null) throw new Error("could not parse the script of a shrunk run");
   const [, note = "", seed = "", invariant = "", what = "", rest = ""] = found;
   const lines =
     rest

@@ -5,13 +5,10 @@ import type { Action } from "./action.js";
 import { LEADER, RULE_KINDS } from "./action.js";
 import type { SimConfig } from "./config.js";
 
-/** The zone of a node without this label. */
+/** Placeholder for a node without a zone label. */
 export const NO_ZONE = "-";
 
-/**
- * In a third of the seeds the policy has any shape, some nodes never lead and some are preferred, and operators change
- * all of that.
- */
+/** A third of the seeds use an arbitrary policy, ineligible nodes and priorities, all of which operators change. */
 export function withAnyRules(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "any rules");
   if (rng.below(3) !== 0) return config;
@@ -26,7 +23,7 @@ export function withAnyRules(config: SimConfig): SimConfig {
       eligible: ((config.witnesses | neverLead) & (1 << i)) === 0,
     }),
   );
-  // Quorums differ from leader to leader: where this one cannot go on, another one may.
+  // Quorums differ between leaders, so another leader may be able to commit when the current one cannot.
   return {
     ...config,
     zones,
@@ -42,7 +39,7 @@ export function labelsIn(zone: string): Readonly<Record<string, string>> {
   return zone === NO_ZONE ? {} : { zone };
 }
 
-/** Changes of policy, labels and priorities, beside those that every seed draws. */
+/** Additional changes of policy, labels and priorities. */
 export function drawRuleChanges({ seed, anyRules, chaosUs, detectMs }: SimConfig): Action[] {
   const rng = new Rng(seed, "changes of any rules");
   if (!anyRules || rng.below(3) === 0) return [];

@@ -1,5 +1,5 @@
 /**
- * A run as people read and change it: a line for each field of its configuration, then one for each action of its schedule.
+ * The editable text format of a run: one line per configuration field, then one per scheduled action.
  *
  *   seed 864
  *   zones a b c
@@ -7,8 +7,8 @@
  *   latencyUs 170..2170
  *   385.943 pause node=leader for=491.508ms
  *
- * Left out are fields that are 0, false or as in `NOTHING_MORE`, and fields that only `drawSchedule` reads. Nodes have names,
- * and times are in ms.
+ * Fields are omitted if they are 0, false, equal to `NOTHING_MORE`, or read only by `drawSchedule`. Actions refer to
+ * nodes by name and give times in ms.
  */
 import { policyText } from "../../../src/core/ruleset/policy.js";
 import { type Action, LEADER } from "./action.js";
@@ -38,10 +38,10 @@ export function parseScenario(lines: readonly string[]): Scenario {
     const [head = "", ...words] = line.trim().split(/\s+/);
     if (/^\d/.test(head)) schedule.push(parseAction(head, words));
     else if (head in template) config[head] = parseValue(words);
-    else throw new Error(`a run has no '${head}': ${line}`);
+    else throw new Error(`unknown field '${head}': ${line}`);
   }
   const missing = Object.keys(template).find((name) => config[name] === undefined && !OF_THE_DRAW.has(name));
-  if (missing !== undefined) throw new Error(`the run does not say its ${missing}`);
+  if (missing !== undefined) throw new Error(`missing field ${missing}`);
   const drawn = { version: CONFIG_VERSION, faults: none(template.faults), writes: 0, reads: 0, changes: 0 };
   return { config: { ...(config as unknown as SimConfig), ...drawn }, schedule };
 }
@@ -99,7 +99,7 @@ function parseAction(at: string, [kind = "", ...words]: readonly string[]): Acti
     else if (text === "true" || text === "false") action[key] = text === "true";
     else action[key] = /^-?\d+$/.test(text) ? Number(text) : text;
   }
-  // The kind is not checked here: an unknown one does nothing in the world, and breaks the expected trace.
+  // The kind is not validated. An unknown one has no effect, so the trace will not match.
   return action as unknown as Action;
 }
 
@@ -117,7 +117,7 @@ function parseMask(text: string): number {
 
 function indexOf(name: string): number {
   const number = /^n([1-9])$/.exec(name)?.[1];
-  if (number === undefined) throw new Error(`no node is called '${name}'`);
+  if (number === undefined) throw new Error(`invalid node name '${name}'`);
   return Number(number) - 1;
 }
 

@@ -3,7 +3,10 @@ import type { Action } from "./action.js";
 import { LEADER } from "./action.js";
 import type { SceneKind, SimConfig } from "./config.js";
 
-/** Draws scenes: sequences of actions that test one rule each, and that chance alone would seldom draw. */
+/**
+ * Generates scenes: correlated actions that each test one protocol rule, and that independent draws would rarely
+ * produce.
+ */
 export function drawScenes(config: SimConfig): Action[] {
   const rng = new Rng(config.seed, "scenes");
   return config.scenes.flatMap((kind) => drawScene(kind, rng, config));
@@ -12,7 +15,7 @@ export function drawScenes(config: SimConfig): Action[] {
 function drawScene(kind: SceneKind, rng: Rng, config: SimConfig): Action[] {
   const { chaosUs, nodes, detectMs } = config;
   const detectUs = detectMs * 1000;
-  // The scene must be over before the faults are.
+  // The scene must end within the fault phase.
   const at = rng.below(Math.floor((chaosUs * 2) / 3));
   const forUs = detectUs * rng.between(1, 5);
   const node = LEADER;
@@ -22,7 +25,7 @@ function drawScene(kind: SceneKind, rng: Rng, config: SimConfig): Action[] {
       return [
         ...isolation(at, forUs, all),
         ...reads(at, forUs, rng),
-        // In some runs the rules change at the same time.
+        // Some runs change the ruleset at the same time.
         ...(rng.below(3) === 0 ? [change(rng, Math.max(0, at - rng.below(detectUs)))] : []),
       ];
     case "leader_frozen":
@@ -31,7 +34,7 @@ function drawScene(kind: SceneKind, rng: Rng, config: SimConfig): Action[] {
       return [
         { at, kind: "suspend", node, forUs },
         ...reads(at, forUs, rng),
-        // In some runs the node is cut off when it goes on, so that it does not hear what happened.
+        // In some runs the node is partitioned when it resumes, so it receives no update from the others.
         ...(rng.below(2) === 0 ? isolation(at, forUs + 2 * detectUs, all) : []),
       ];
     case "sidecar_frozen":
@@ -47,7 +50,8 @@ function drawScene(kind: SceneKind, rng: Rng, config: SimConfig): Action[] {
     case "disk_hangs_with_a_fence_due":
       return [...isolation(at, forUs, all), { at: at + rng.below(detectUs), kind: "disk_hangs", node, forUs }];
     case "detect_lowered":
-      // The sidecars restart one after the other, the leader's last. It is cut off right after its followers have restarted.
+      // The sidecars restart in turn, the leader's last. The leader is partitioned just after its followers have
+      // restarted.
       return [
         ...Array.from({ length: nodes }, (_, i) => ({
           at: config.loweredAfterUs + i * rng.below(detectUs),
@@ -72,7 +76,10 @@ function drawScene(kind: SceneKind, rng: Rng, config: SimConfig): Action[] {
   }
 }
 
-/** The leader writes alone until another one is established and has checkpointed. When it is back, another node may die. */
+/**
+ * The leader writes in isolation until a new leader is established and has checkpointed. Another node may crash when it
+ * returns.
+ */
 function divergedComesBack(rng: Rng, { nodes, detectMs, chaosUs }: SimConfig): Action[] {
   const detectUs = detectMs * 1000;
   const forUs = 2_000_000 + 2 * detectUs;
@@ -93,7 +100,7 @@ function divergedComesBack(rng: Rng, { nodes, detectMs, chaosUs }: SimConfig): A
   ];
 }
 
-/** For a while only `keepers` get the leader's WAL. Then the leader dies, and the links are healed. */
+/** Only `keepers` receive the leader's WAL for a while. Then the leader crashes and the links are restored. */
 function newestOn(keepers: number, at: number, rng: Rng, { nodes, detectMs }: SimConfig): Action[] {
   const detectUs = detectMs * 1000;
   const others = (2 ** nodes - 1) & ~keepers;

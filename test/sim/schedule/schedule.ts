@@ -9,7 +9,7 @@ import { drawScenes } from "./scenes.js";
 
 const UNHEALTHY_MAX_US = 10_000_000;
 
-/** Draws the schedule of a seed. */
+/** Generates the schedule of a seed. */
 export function drawSchedule(config: SimConfig): Action[] {
   const actions: Action[] = [];
   for (const kind of FAULT_KINDS) {
@@ -68,7 +68,7 @@ function drawFault(kind: FaultKind, rng: Rng, config: SimConfig): Action[] {
       return [{ at, kind, node, forUs }];
     case "storage_hangs":
     case "refuses_connections":
-      // Shorter and longer than the stall that a leader tolerates.
+      // The range includes stalls both shorter and longer than a leader tolerates.
       return [{ at, kind, node, forUs: rng.between(1_000, UNHEALTHY_MAX_US) }];
     case "slow":
       return [{ at, kind, node, factor: rng.between(2, 30), forUs }];
@@ -121,7 +121,7 @@ function drawFault(kind: FaultKind, rng: Rng, config: SimConfig): Action[] {
   }
 }
 
-/** A set of nodes as bits; LEADER stays what it is. */
+/** The bit mask of one node. LEADER is returned unchanged. */
 function maskOf(node: number): number {
   return node === LEADER ? LEADER : 1 << node;
 }

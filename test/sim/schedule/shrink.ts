@@ -4,7 +4,7 @@ import type { SimConfig } from "./config.js";
 import type { Scenario } from "./kept.js";
 import { withoutNode } from "./without_node.js";
 
-/** Rates that a smaller run may not need. */
+/** Fault rates that shrinking tries to set to zero. */
 const RATES = [
   "spikes",
   "loss",
@@ -21,9 +21,9 @@ const RATES = [
 ] as const satisfies readonly (keyof SimConfig)[];
 
 /**
- * Shrinks a run that breaks an invariant, by delta debugging. It leaves out halves of the schedule, then smaller parts, then
- * single actions. It sets rates to zero, leaves out nodes, the last one first, and tries single actions once more. The result
- * still breaks the same invariant.
+ * Shrinks a failing run by delta debugging. Removes halves of the schedule, then smaller parts, then single actions.
+ * Next it zeroes rates, removes nodes starting with the last, and tries single actions again. The result violates the
+ * same invariant.
  */
 export function shrink(whole: Scenario, invariant: string, tries: number): Scenario {
   let left = tries;

@@ -2,7 +2,7 @@ import { copiesAlone } from "../../../src/core/ruleset/policy.js";
 import { type Action, LEADER } from "./action.js";
 import type { Scenario } from "./kept.js";
 
-/** The run without one machine, and the others numbered again; null if the policy needs that machine. */
+/** Removes one machine from a run and renumbers the others. Null if the policy requires that machine. */
 export function withoutNode({ config, schedule }: Scenario, gone: number): Scenario | null {
   const founders = gone < config.founders ? config.founders - 1 : config.founders;
   const { policy } = config;

@@ -2,10 +2,10 @@ import type { Postgres } from "./postgres.js";
 import type { Slots } from "./slots.js";
 import { holds, lsnOf } from "./wal.js";
 
-/** The name of a candidate that catches up ends like this, so that it never counts as a follower. */
+/** Suffix of a candidate's application_name during catch-up, which keeps it from counting as a follower. */
 export const CATCHES_UP = "c";
 
-/** Whether a Postgres accepts a connection under this name, without regard to the follower's log. */
+/** Whether a server accepts a replication connection under this name, ignoring divergence. */
 export function mayDial(self: Postgres, slots: Slots, down: Postgres, name: string): boolean {
   const { machine } = self;
   const { world } = machine;
@@ -24,7 +24,7 @@ export function mayDial(self: Postgres, slots: Slots, down: Postgres, name: stri
   return slots.keepsWalFrom(id, from) && self.witnessLog.covers(from);
 }
 
-/** Whether the source has removed WAL that this follower needs. A walsender reports that at the connection. */
+/** Whether the source has removed WAL that this follower needs. A walsender reports this on connection. */
 export function hasRemovedWal(
   { machine, running, replication, witnessLog }: Postgres,
   { machine: down, flushed }: Postgres,
@@ -35,7 +35,7 @@ export function hasRemovedWal(
   return !replication.slots.keepsWalFrom(down.id, from) || !witnessLog.covers(from);
 }
 
-/** Whether Postgres accepts a follower whose log has diverged. Now and then it does (docs/development/postgres.md#trap-1). */
+/** Whether PostgreSQL accepts a diverged follower, as it sometimes does (docs/development/postgres.md#trap-1). */
 export function isLetInDiverged({ machine, flushed }: Postgres, down: Postgres): boolean {
   const { world } = machine;
   if (holds(down.flushed, flushed)) return false;

@@ -2,29 +2,30 @@ import type { Postgres } from "./postgres.js";
 import type { Branch, Tip } from "./wal.js";
 import { holds, lsnOf, sameTip, towards } from "./wal.js";
 
-/** WAL goes over the wire, and to disk, in whole pages. Those of Postgres are larger, and so are its records. */
+/** WAL is sent and written in whole pages. Real pages and records are larger. */
 const PAGE_BYTES = 16;
 const SEGMENT_BYTES = 128;
 
-/** What is there of the record behind the last whole one. */
+/** A partial record after the last complete one. */
 interface Part {
-  /** The last whole record. The part is there as long as the log ends with it. */
+  /** The last complete record. The partial record exists only while the WAL ends here. */
   readonly behind: Tip;
   readonly of: Tip;
   /** The end of its last page. */
   readonly end: number;
 }
 
-/** A timeline that Postgres has taken over, while its log ends before the first record. */
+/** A timeline that PostgreSQL has switched to without receiving any of its records. */
 interface Empty {
   readonly behind: Tip;
   readonly branch: Branch;
 }
 
 /**
- * What a log has beyond its last whole record (docs/development/postgres.md#trap-26): a part of one more record, or a timeline without
- * any. A part that fills its segment keeps a walreceiver from streaming from a server without the whole record. An empty
- * timeline keeps any receiver from one that leads another, until Postgres starts again.
+ * Models what follows the last complete WAL record (docs/development/postgres.md#trap-26): a partial record or an empty
+ * timeline. A partial record that fills its segment prevents a walreceiver from streaming from a server without the
+ * complete record. An empty timeline prevents any receiver from streaming from another timeline's leader until
+ * PostgreSQL restarts.
  */
 export class Astray {
   private part: Part | null = null;
@@ -32,7 +33,7 @@ export class Astray {
 
   constructor(private readonly postgres: Postgres) {}
 
-  /** The log ends within the record that follows in the other one. */
+  /** Ends the WAL in the middle of the record that follows `behind` in `log`. */
   tear(behind: Tip | null, log: Tip | null): void {
     if (behind === null || log === null || sameTip(behind, log) || !holds(log, behind)) return;
     const of = towards(behind, log, 1);
@@ -45,7 +46,7 @@ export class Astray {
     world.mark(end % SEGMENT_BYTES === 0 ? "part_ends_with_a_segment" : "part_in_two_segments");
   }
 
-  /** It has connected: the history of a primary's timeline comes first. A standby sends parts of records as well. */
+  /** On connection, a primary sends its timeline history first. A standby also forwards partial records. */
   connected(source: Postgres): void {
     const { pending } = this.postgres;
     if (pending === null) return;
@@ -55,7 +56,7 @@ export class Astray {
     if (source.primary === null && part !== null && sameTip(pending, part.behind)) this.part = part;
   }
 
-  /** Postgres starts. What it has of a record is on disk; a timeline without a record is forgotten. */
+  /** A restart keeps a partial record, which is on disk, and discards an empty timeline. */
   started(): void {
     this.empty = null;
   }
@@ -64,7 +65,7 @@ export class Astray {
     this.part = null;
   }
 
-  /** What a standstill reports of it. */
+  /** The fields reported when replication stops. */
   get told(): { readonly partialRecord?: true; readonly emptyTimelines?: readonly bigint[] } {
     const empty = this.emptyNow();
     return {
@@ -73,7 +74,7 @@ export class Astray {
     };
   }
 
-  /** A part of any length, which it would send on to its own standbys. */
+  /** Reports a partial record of any length, which the server would forward to its own standbys. */
   get receivedMore(): { readonly receivedMore?: true } {
     return this.part !== null && sameTip(this.postgres.flushed, this.part.behind) ? { receivedMore: true } : {};
   }
@@ -82,7 +83,7 @@ export class Astray {
     return this.partNow() !== null || this.emptyNow() !== null;
   }
 
-  /** Whether it asks this server for WAL that is not there, and will never be. */
+  /** Whether the receiver would request WAL that this source will never have. */
   keepsFrom(source: Postgres): boolean {
     const [part, empty] = [this.postgres.replication.isInterim ? null : this.partNow(), this.emptyNow()];
     return (
@@ -90,7 +91,7 @@ export class Astray {
     );
   }
 
-  /** A part that fills its segment: a shorter one does no harm. */
+  /** The partial record, if it fills its segment. A shorter one is harmless. */
   private partNow(): Part | null {
     const { part, postgres } = this;
     return part !== null && sameTip(postgres.flushed, part.behind) && isLong(part) ? part : null;
@@ -106,7 +107,7 @@ function isLong({ behind, end }: Part): boolean {
   return Math.floor(end / SEGMENT_BYTES) > Math.floor(lsnOf(behind) / SEGMENT_BYTES);
 }
 
-/** Whether the log has reached the timeline, even without a record of it. */
+/** Whether the WAL has reached the timeline, even if it has no record on it. */
 function isOn(log: Tip | null, branch: Branch): boolean {
   for (let at = log; at !== null; at = at.branch.parent) if (at.branch === branch) return true;
   return false;

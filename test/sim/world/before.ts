@@ -1,6 +1,7 @@
 /**
- * Clusters that begin with data: before, another program ran a primary and its standbys, and an operator adopts them
- * (docs/development/protocol.md#bootstrap-from-existing-data). n1 has the primary. It takes writes until its sidecar takes it over.
+ * Simulates the adoption of an existing primary and its standbys
+ * (docs/development/protocol.md#bootstrap-from-existing-data). n1 runs the primary, which accepts writes until its
+ * sidecar takes over.
  */
 import type { Unadopted } from "../../../src/core/messages/unadopted.js";
 import type { Machine } from "./machine.js";
@@ -9,7 +10,7 @@ import type { Rng } from "./prng.js";
 import { Branch, lsnOf, positionOf, rulesetsOf } from "./wal.js";
 import type { World } from "./world.js";
 
-/** How often a sidecar looks at such a Postgres; the second while an adoption is under way. */
+/** How often a sidecar polls an unmanaged server. The shorter interval applies during an adoption. */
 const LOOK_US = 1_000_000;
 const LOOK_SOON_US = 50_000;
 const WRITE_US = 40_000;
@@ -33,7 +34,7 @@ export function beginWithData(world: World): void {
   order(world, primary, world.rng("adoptions"));
 }
 
-/** The old primary acknowledges a commit as soon as it has it. Its standbys follow when they can. */
+/** The unmanaged primary acknowledges commits immediately, and its standbys replicate asynchronously. */
 function write(world: World, primary: Machine, others: readonly Machine[], rng: Rng): void {
   const { postgres, powered } = primary;
   if (postgres.before === null || postgres.flushed === null) return;
@@ -47,7 +48,7 @@ function write(world: World, primary: Machine, others: readonly Machine[], rng: 
   world.after(WRITE_US, () => write(world, primary, others, rng));
 }
 
-/** The operator repeats the order until a log has rules. */
+/** The operator repeats the request until some WAL contains a ruleset. */
 function order(world: World, primary: Machine, rng: Rng): void {
   if (world.machines.some(({ postgres }) => rulesetsOf(postgres.flushed).length > 0)) return world.mark("adopted");
   if (primary.loop !== null) world.orders.adopt(primary);
@@ -66,7 +67,7 @@ function lookAgain(machine: Machine): void {
   world.after(soon ? LOOK_SOON_US : LOOK_US, () => lookAgain(machine));
 }
 
-/** What a sidecar tells of it when it starts; nothing if there is none. */
+/** The unmanaged server that a starting sidecar reports, if there is one. */
 export function unadoptedOn({ postgres }: Machine): { readonly unadopted?: Unadopted } {
   return postgres.before === null ? {} : { unadopted: seen(postgres) };
 }
@@ -74,7 +75,7 @@ export function unadoptedOn({ postgres }: Machine): { readonly unadopted?: Unado
 function seen({ before, machine, flushed, system }: Postgres): Unadopted {
   const position = positionOf(flushed);
   const to = BigInt(flushed === null ? 0 : lsnOf(flushed));
-  // A sidecar keeps its sample for long, so that the primary compares it once.
+  // A sidecar keeps the same sample for a long time, so that the primary compares it only once.
   const sample = { timeline: position.timeline, from: 0n, to, digest: `${machine.id}.${machine.boot}` };
   const isPrimary = before === "primary";
   const peers = Object.entries(machine.loop?.state.volatile.peers ?? {});

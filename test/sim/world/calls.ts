@@ -29,8 +29,8 @@ interface Call {
 }
 
 /**
- * Requests between sidecars. Each has one result: the answer, or *unreachable* at its deadline or after the end of the
- * connection. Requests and answers may also arrive again, much later and in any order.
+ * RPCs between sidecars. Each results in a response, or in *unreachable* on a timeout or a closed connection. Requests
+ * and responses can also be duplicated, with long delays and in any order.
  */
 export class Calls {
   private readonly pending = new Map<string, Call>();

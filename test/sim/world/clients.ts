@@ -3,7 +3,7 @@ import type { Postgres } from "./postgres.js";
 import type { Rng } from "./prng.js";
 import type { World } from "./world.js";
 
-/** The outcome of a write, as its client knows it. It stays unknown if the connection ended while the client waited. */
+/** The outcome of a write from the client's perspective. It is unknown if the connection closed during the wait. */
 type Outcome = "waiting" | "acknowledged" | "unknown" | "refused";
 
 interface Session {
@@ -13,10 +13,10 @@ interface Session {
 
 const SESSIONS_MAX = 8;
 
-/** Clients that write and keep a ledger, and clients that read. They reach every running machine: only links between nodes fail. */
+/** Writers that keep a ledger, and readers. They reach every running machine, because only links between nodes fail. */
 export class Clients {
   readonly ledger: Outcome[] = [];
-  /** Writes without an answer, each with the Postgres process that got it. */
+  /** Pending writes, each with the server that received it. */
   private readonly sent = new Map<number, Postgres>();
   private readonly rng: Rng;
   private sessions: Session[] = [];
@@ -25,7 +25,7 @@ export class Clients {
     this.rng = world.rng("client choices");
   }
 
-  /** Writes to every Postgres that lets clients in and is out of recovery: there may be several. */
+  /** Writes to a random primary that accepts clients. There may be several. */
   write(among: (machine: Machine) => boolean = () => true): number {
     const { world } = this;
     const id = this.ledger.length;
@@ -68,7 +68,7 @@ export class Clients {
       return;
     }
     const { postgres } = session;
-    // A frozen process answers after it has thawed, unless the session was ended meanwhile.
+    // A frozen server responds after it resumes, unless the session was terminated meanwhile.
     postgres.later(0, () => {
       if (!session.ended) this.look(postgres);
     });
@@ -90,7 +90,7 @@ export class Clients {
     if (postgres.primary !== null) this.world.checker.admitted(postgres, postgres.primary);
   }
 
-  /** A client cancels its wait: COMMIT returns with a warning. */
+  /** A client cancels its wait, and COMMIT returns with a warning. */
   cancel(): void {
     const waiting = this.world.machines.filter((m) => m.postgres.commits.wait);
     if (waiting.length === 0) return;
@@ -104,13 +104,13 @@ export class Clients {
     this.settle(write - 1, "acknowledged");
   }
 
-  /** The process died. The outcome of the writes that waited there is unknown. */
+  /** Called when the server dies, which leaves the outcome of its pending writes unknown. */
   gone(postgres: Postgres): void {
     for (const [id, to] of this.sent) if (to === postgres) this.settle(id, "unknown");
     this.ended(postgres);
   }
 
-  /** All sessions of this Postgres were ended. */
+  /** Called when all sessions of this server are terminated. */
   ended(postgres: Postgres): void {
     for (const session of this.sessions) if (session.postgres === postgres) session.ended = true;
     this.sessions = this.sessions.filter((s) => !s.ended);

@@ -13,13 +13,16 @@ export interface Clone {
   ready: { readonly tip: Tip; readonly system: string } | null;
 }
 
-/** A clone that grows beside the data (docs/development/postgres.md#clones). A fault at either end interrupts it. */
+/**
+ * A clone into a directory next to the data directory (docs/development/postgres.md#clones). A fault at either end
+ * interrupts it.
+ */
 export class CloneJob {
   current: Clone | null = null;
 
   constructor(private readonly postgres: Postgres) {}
 
-  /** Clones the source by a base backup. At its end the clone has all that the source has flushed by then. */
+  /** Takes a base backup, which contains everything that the source has flushed when it ends. */
   start(op: OpId, action: Extract<PostgresAction, { kind: "clone" }>, boot: number): void {
     const { postgres } = this;
     const { machine } = postgres;
@@ -45,7 +48,7 @@ export class CloneJob {
       world.after(Math.min(leftUs, 200_000), () => {
         if (this.current !== clone || machine.boot !== boot) return;
         const from = leader.postgres;
-        // A standby serves base backups too, up to the position that it has replayed.
+        // A standby also serves base backups, up to its replay position.
         const served = from.primary !== null ? from.flushed : mayBeStandby ? from.replayed : null;
         if (!reachable() || from.epoch !== epoch || served === null) return failed("the leader is gone");
         if (leftUs > 200_000) return look(leftUs - 200_000);

@@ -30,7 +30,10 @@ export class Commits {
     });
   }
 
-  /** Followers report once a second even without new WAL. That releases commits that a report missed (docs/development/postgres.md#trap-13). */
+  /**
+   * Followers send a status update every second even without new WAL, which releases commits that an earlier update
+   * missed (docs/development/postgres.md#trap-13).
+   */
   private askReplies(): void {
     if (this.askingReplies) return;
     this.askingReplies = true;
@@ -62,7 +65,7 @@ export class Commits {
     }
   }
 
-  /** The process is gone, and with it all commits that waited. */
+  /** Discards all waiting commits when the server dies. */
   forget(): void {
     this.waiters = [];
     this.askingReplies = false;

@@ -12,18 +12,21 @@ export interface Connection {
   /** application_name: `n2@7`. */
   readonly name: string;
   readonly pid: number;
-  /** The names that this walsender has loaded. A reload reaches each process at another moment (docs/development/postgres.md#trap-15). */
+  /**
+   * The synchronous_standby_names that this walsender has loaded. Each process reloads at a different time
+   * (docs/development/postgres.md#trap-15).
+   */
   names: Names;
-  /** What waits until the names that it is loading are loaded; null while it loads none. */
+  /** Callbacks waiting for the current reload, or null if none is in progress. */
   loading: (() => void)[] | null;
   upOpen: boolean;
   downOpen: boolean;
   sending: boolean;
-  /** The end of the WAL that the other end had when it last had something to send. */
+  /** The sender's WAL end when it last had something to send. */
   ahead: Tip | null;
   sent: Tip | null;
-  /** The flushed LSN that the follower has last reported. */
+  /** The flush LSN that the follower last reported. */
   reported: number;
-  /** The follower's log has diverged. It reports its position all the same, and gets no WAL (docs/development/postgres.md#trap-1). */
+  /** A diverged follower still reports its position, but receives no WAL (docs/development/postgres.md#trap-1). */
   readonly diverged: boolean;
 }

@@ -1,4 +1,4 @@
-/** During a run, clocks and random numbers of this machine throw: a run must depend on its seed alone. */
+/** Makes the real clocks, timers and Math.random throw during `run`, which must depend only on its seed. */
 export function withoutAmbientClocks(run: () => void): void {
   const { setTimeout, setInterval, setImmediate } = globalThis;
   const { now } = Date;

@@ -3,8 +3,9 @@ import type { Machine } from "./machine.js";
 import { historyOf, lsnOf, rulesetsOf } from "./wal.js";
 
 /**
- * The report of a starting sidecar's adapter about the running Postgres. There is none if Postgres does not answer, or if a
- * standby does not stream. An insert of the sidecar before is over by then, because the adapter locks the table to read it.
+ * What a starting sidecar's adapter reports about a running PostgreSQL. Null if it does not respond, or is a standby
+ * that is not streaming. Any insert by the previous sidecar has finished, because the adapter locks the table to read
+ * it.
  */
 export function foundOn(machine: Machine): FoundPostgres | null {
   const { postgres, fuse, world } = machine;

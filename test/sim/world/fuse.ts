@@ -4,19 +4,20 @@ import type { State } from "../../../src/core/state/state.js";
 import type { Machine } from "./machine.js";
 import type { Rng } from "./prng.js";
 
-/** Time that the fuse needs to end Postgres, in microseconds (docs/development/postgres.md#fencing-watchdog). */
+/** Time that the watchdog needs to kill PostgreSQL, in microseconds (docs/development/postgres.md#fencing-watchdog). */
 const KILL_US = [1_000, 20_000] as const;
-/** One of so many records for the next sidecar is missing: the disk is full, or the fuse was killed as well. */
+/** One in this many restart records is lost, as if the disk were full or the watchdog had been killed too. */
 const RECORD_LOST_ODDS = 8;
 
 /**
- * The fuse (docs/development/protocol.md#fencing-watchdog). It ends Postgres if its sidecar is dead, or hangs for longer than the lease allows, and
- * leaves a record for the next sidecar. The core sets its time. After the end of a term the fuse goes on until Postgres is
- * certainly gone. It freezes with its machine, but not with its sidecar.
+ * The fencing watchdog (docs/development/protocol.md#fencing-watchdog). It kills PostgreSQL if the sidecar is dead or
+ * hangs for longer than the lease allows, and leaves a restart record for the next sidecar. The core sets its deadline.
+ * After a term ends, it stays armed until PostgreSQL has certainly exited. It freezes with the machine, but not with
+ * the sidecar.
  */
 export class Fuse {
   private atUs = Number.POSITIVE_INFINITY;
-  /** When the fuse checks its time next. */
+  /** When the watchdog next checks its deadline. */
   private plannedUs = Number.POSITIVE_INFINITY;
   private left: RestartRecord | null = null;
   private readonly rng: Rng;
@@ -38,11 +39,11 @@ export class Fuse {
     this.plan();
   }
 
-  /** The sidecar is dead or hangs, and no longer renews the fuse. */
+  /** Schedules a deadline check, in case the sidecar is dead or hangs and no longer renews it. */
   plan(): void {
     const { world, frozenUntilUs } = this.machine;
     const lookUs = Math.max(this.atUs, frozenUntilUs, world.nowUs);
-    // A leader that has restarted returns to the ordinary lease, so the new time may be earlier than the planned one.
+    // A restarted leader returns to the normal lease, so the new deadline may precede the scheduled check.
     if (this.plannedUs <= lookUs || !Number.isFinite(this.atUs)) return;
     this.plannedUs = lookUs;
     world.after(lookUs - world.nowUs, () => {
@@ -70,12 +71,12 @@ export class Fuse {
     });
   }
 
-  /** The clock has missed so much time. */
+  /** Postpones the deadline by the time that the clock missed. */
   lag(us: number): void {
     this.atUs += us;
   }
 
-  /** The sidecar restarts on purpose, and has left the record itself. */
+  /** Called on a planned restart, where the sidecar writes the record itself. */
   leave(left: RestartRecord | null): void {
     this.left = left;
     if (left === null || !this.machine.world.config.leases) return;
@@ -83,19 +84,19 @@ export class Fuse {
     this.plan();
   }
 
-  /** Time until it ends Postgres; 0 if it does not run. */
+  /** Time until the watchdog expires, or 0 if it is not armed. */
   get leftUs(): number {
     return Number.isFinite(this.atUs) ? Math.max(0, this.atUs - this.machine.world.nowUs) : 0;
   }
 
-  /** Returns the record, and deletes it: it is valid once. */
+  /** Returns and deletes the restart record, which is valid only once. */
   take(): RestartRecord | null {
     const { left } = this;
     this.left = null;
     return left === null || this.rng.below(RECORD_LOST_ODDS) === 0 ? null : left;
   }
 
-  /** A new sidecar has ended the old Postgres: the fuse starts afresh. */
+  /** Disarms the watchdog after a new sidecar has killed the old PostgreSQL. */
   renew(): void {
     this.atUs = Number.POSITIVE_INFINITY;
   }

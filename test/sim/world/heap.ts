@@ -1,4 +1,4 @@
-/** An event at a moment of virtual time. `seq` orders events of the same moment. */
+/** An event in virtual time. `seq` orders simultaneous events. */
 export interface Planned {
   readonly at: number;
   readonly seq: number;
@@ -6,7 +6,7 @@ export interface Planned {
   run: (() => void) | null;
 }
 
-/** A binary heap ordered by (virtual time, sequence number): the one clock of a run. */
+/** A binary heap ordered by (virtual time, sequence number). It is the only source of time in a run. */
 export class EventHeap {
   private readonly entries: Planned[] = [];
   private seq = 0;

@@ -17,7 +17,7 @@ import type { Rng } from "./prng.js";
 import type { Tip } from "./wal.js";
 import type { World } from "./world.js";
 
-/** A machine with its disk, its Postgres, and its sidecar, if one runs. */
+/** A simulated host with its disk, PostgreSQL and sidecar. */
 export class Machine {
   readonly id: string;
   readonly postgres: Postgres;
@@ -25,45 +25,47 @@ export class Machine {
   readonly clockOffsetUs: number;
   readonly clockPpm: number;
   readonly fuse: Fuse;
-  /** A witness keeps WAL and promises, and has no Postgres. */
+  /** A witness stores WAL and promises, and runs no PostgreSQL. */
   readonly witness: boolean;
   loop: Loop | null = null;
-  /** Number of the sidecar's start. Events that belong to an earlier start are ignored. */
+  /** Identifies the current sidecar process. Events for an earlier one are ignored. */
   boot = 0;
   powered = true;
   /** The state file; null before the first start. */
   disk: Durable | null = null;
-  /** The write of the state file under way. After a crash it may be on disk or not. */
+  /** The state file write in progress. It may or may not survive a crash. */
   writing: Durable | null = null;
   incarnations = 0;
   stateTorn = false;
-  /** Why the sidecar refuses to start: an operator would have to help. */
+  /** Why the sidecar refuses to start without operator intervention. */
   refused: string | null = null;
-  /** The machine has lost something for good. */
+  /** Whether the machine has suffered permanent damage. */
   damaged = false;
   snapshot: { readonly disk: Durable; readonly flushed: Tip } | null = null;
-  /** If the machine was restored from a snapshot: the promise that it has forgotten. */
+  /** The promise that was lost, if the machine was restored from a snapshot. */
   past: PromiseMade | null = null;
-  /** Copies that a fault beyond the policy has destroyed. */
+  /** WAL destroyed by a fault that the policy does not tolerate. */
   readonly formerCopies: { readonly incarnation: string; readonly tip: Tip }[] = [];
-  /** The sidecar restarts on purpose, and has left Postgres running. */
+  /** Whether the sidecar exited for a planned restart and left PostgreSQL running. */
   left = false;
   publishedUs = 0;
-  /** When its sidecar started last. */
+  /** When the sidecar last started. */
   startedUs = 0;
   downUntilUs = 0;
   diskHangsUntilUs = 0;
-  /** Beyond `diskHangsUntilUs`: no operation on Postgres proceeds, and its killed processes do not end. */
+  /** More severe than `diskHangsUntilUs`: PostgreSQL operations block, and killed processes do not exit. */
   storageHangsUntilUs = 0;
   diskFailsUntilUs = 0;
   slowUntilUs = 0;
   slowFactor = 1;
-  /** The sidecar dies after so many more effects, in the middle of a step; negative for never. */
+  /** The sidecar crashes mid-step after this many more effects. Negative means never. */
   effectsLeft = -1;
   dieAtEffect: () => void = () => {};
-  /** The whole machine stands still until then, its fuse included. */
+  /** The whole machine, including its watchdog, is frozen until this time. */
   frozenUntilUs = 0;
-  /** How far the clock is ahead of true time, without its drift: the jumps, minus the time lost in suspensions. */
+  /**
+   * The clock's offset from true time, excluding drift, is its jumps minus the time lost in suspensions (`laggedUs`).
+   */
   private jumpedUs = 0;
   private laggedUs = 0;
   private asleepUntilUs = 0;
@@ -85,7 +87,7 @@ export class Machine {
 
   durable(): Durable {
     if (this.loop !== null) return this.loop.state.durable;
-    if (this.disk === null) throw new Error(`${this.id} has no word yet`);
+    if (this.disk === null) throw new Error(`${this.id} has no state file yet`);
     return this.disk;
   }
 
@@ -96,12 +98,12 @@ export class Machine {
     return Math.floor(this.clockOffsetUs + nowUs + driftUs + this.jumpedUs - this.laggedUs) / 1000;
   }
 
-  /** Converts a time of the machine's clock to true microseconds. */
+  /** Converts a duration on the machine's clock to true microseconds. */
   realUs(ms: number): number {
     return Math.ceil((ms * 1000) / (1 + this.clockPpm / 1_000_000));
   }
 
-  /** The clock counts a suspension too, but may miss a bounded part of it. */
+  /** The clock advances during a suspension, but may miss a bounded part of it. */
   suspend(forUs: number): void {
     const { world } = this;
     const before = this.laggedUs;
@@ -111,12 +113,12 @@ export class Machine {
     this.freeze(forUs);
   }
 
-  /** Converts true microseconds to a time of the machine's clock. */
+  /** Converts true microseconds to a duration on the machine's clock. */
   ownMs(us: number): number {
     return (us * (1 + this.clockPpm / 1_000_000)) / 1000;
   }
 
-  /** The run is healed: all processes go on. */
+  /** Resumes all processes when the machine is repaired. */
   thaw(): void {
     this.frozenUntilUs = 0;
     this.fuse.check();
@@ -128,19 +130,19 @@ export class Machine {
     this.jumpedUs += byMs * 1000;
   }
 
-  /** Whether it knows the addresses of the others. */
+  /** Whether the sidecar can resolve the addresses of the others. */
   get resolves(): boolean {
     return this.world.network.resolves(this.startedUs);
   }
 
-  /** Sidecar, Postgres and fuse stand still. */
+  /** Freezes the sidecar, PostgreSQL and the watchdog. */
   freeze(forUs: number): void {
     this.frozenUntilUs = Math.max(this.frozenUntilUs, this.world.nowUs + forUs);
     this.pauseSidecar(forUs);
     this.postgres.pause(forUs);
   }
 
-  /** All storage of the machine stops responding. The sidecar's loop runs on until it must write its state file. */
+  /** All storage stops responding. The sidecar's event loop continues until it has to write the state file. */
   hangStorage(forUs: number): void {
     this.storageHangsUntilUs = Math.max(this.storageHangsUntilUs, this.world.nowUs + forUs);
     this.diskHangsUntilUs = Math.max(this.diskHangsUntilUs, this.storageHangsUntilUs);
@@ -159,17 +161,17 @@ export class Machine {
     const { loop } = this;
     if (loop === null) return;
     loop.deliver(event);
-    this.looked();
+    this.afterEvent();
   }
 
   /** Called after every event that the loop has handled. */
-  looked(): void {
+  afterEvent(): void {
     markLeasesHeld(this);
     markSettings(this);
     this.world.checker.look(this);
   }
 
-  /** Runs now, or when a frozen sidecar wakes: then everything that has arrived comes at once. */
+  /** Runs now, or when the frozen sidecar resumes and handles its whole backlog at once. */
   whenAwake(run: () => void): void {
     if (this.world.nowUs < this.asleepUntilUs) this.asleep.push(run);
     else run();
@@ -194,12 +196,14 @@ export class Machine {
     this.wake();
   }
 
-  /** Starts the sidecar. It adopts a Postgres that still runs if the core finds proof enough, or ends it first. */
+  /**
+   * Starts the sidecar. It reattaches to a running PostgreSQL if the core can prove that safe, and kills it otherwise.
+   */
   startSidecar(): void {
     const { world, postgres } = this;
     if (this.loop !== null || !this.powered || this.refused !== null) return;
     if (this.stateTorn) {
-      this.refused = "its state file is damaged";
+      this.refused = "the state file is corrupt";
       world.mark("start_refused_torn_state");
       return;
     }
@@ -216,7 +220,7 @@ export class Machine {
     const { hadData: held, founding, joining, adopting } = this.disk;
     const isKnown = held || founding !== 0n || joining !== 0n || adopting != null;
     if (postgres.hasData && postgres.before === null && !isKnown) {
-      this.refused = "it holds data that its state file knows nothing of";
+      this.refused = "the state file does not account for the data directory";
       world.mark("start_refused_foreign_data");
       return;
     }
@@ -234,7 +238,7 @@ export class Machine {
       postgresVersion: null,
       dataDir: "data",
       sidecarPid: this.boot,
-      // Each start has another wall clock, because nothing may depend on it.
+      // Each start gets a different wall clock, because nothing may depend on it.
       unixOffsetMs: world.config.leases ? this.rng.below(1_000_000_000) : 0,
       admitObservers: world.config.admitObservers,
       observers: world.config.observers,
@@ -250,16 +254,16 @@ export class Machine {
     world.streams.started(this);
     this.loop.start(found);
     const { leading, following } = this.loop.state.volatile;
-    // This must happen before the old sidecar's fuse is stopped.
+    // This must happen before the previous sidecar's watchdog is stopped.
     if (found !== null && leading === null && following === null) postgres.kill("it is not gone on with");
     if (leading !== null && world.config.leases)
       world.mark(this.left ? "leader_adopted_under_a_lease" : "killed_leader_adopted_under_its_lease");
     if (leading !== null && leading.number.subterm > 0) world.mark("leader_adopted_after_a_change");
     this.left = false;
-    this.looked();
+    this.afterEvent();
   }
 
-  /** The sidecar's process is gone. A write of the state file that was under way may have reached the disk. */
+  /** Ends the sidecar process. A state file write in progress may have reached the disk. */
   endSidecar(): void {
     if (this.loop === null) return;
     this.loop.end();
@@ -283,7 +287,7 @@ export class Machine {
     this.disk = durable;
   }
 
-  /** The supervisor starts the sidecar again after this time. */
+  /** The supervisor restarts the sidecar after this delay. */
   restartSidecarAfter(us: number): void {
     const until = this.world.nowUs + us;
     this.downUntilUs = Math.max(this.downUntilUs, until);
@@ -298,7 +302,7 @@ export class Machine {
     this.restartSidecarAfter(forUs);
   }
 
-  /** A power cut: sidecar and Postgres die together, without a word to the others. */
+  /** A power failure kills the sidecar and PostgreSQL without notifying the others. */
   dieMachine(forUs: number): void {
     const { world } = this;
     world.say(`${this.id} machine dies`);
@@ -314,7 +318,7 @@ export class Machine {
     });
   }
 
-  /** Takes a snapshot of the whole machine, state file and data, as a hypervisor does. */
+  /** Takes a snapshot of both the state file and the data, as a hypervisor does. */
   takeSnapshot(): void {
     const { flushed, hasData } = this.postgres;
     if (this.disk?.hadData === true && hasData && flushed !== null) this.snapshot = { disk: this.disk, flushed };

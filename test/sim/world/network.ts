@@ -4,12 +4,12 @@ import type { World } from "./world.js";
 export type Traffic = "wal" | "sidecars";
 
 /**
- * The links between machines, separate for each direction. A message on a cut link is lost. WAL and statuses, which go over a
- * connection, wait for the link instead, as with TCP.
+ * Directed links between machines. A message on a cut link is lost. WAL and statuses use connections, so they wait for
+ * the link to recover, as with TCP.
  */
 export class Network {
   private readonly rng: Rng;
-  /** Number of cuts on each link now, for each kind of traffic. */
+  /** Number of active cuts on each link, per kind of traffic. */
   private readonly cuts: Record<Traffic, number[]>;
   private readonly cloggedUntil: number[];
   private readonly waiting: Record<Traffic, (() => void)[][]>;
@@ -45,13 +45,13 @@ export class Network {
     this.namesLostUntilUs = Math.max(this.namesLostUntilUs, nowUs + forUs);
   }
 
-  /** Whether a sidecar can dial the others. One that has run since before the names were lost knows their addresses. */
+  /** Whether a sidecar can resolve the others. One that started before the DNS outage has cached their addresses. */
   resolves(sidecarStartedUs: number): boolean {
     const { nowUs } = this.world;
     return this.calm || nowUs >= this.namesLostUntilUs || sidecarStartedUs < this.namesLostFromUs;
   }
 
-  /** The latency of one message now. A clogged link holds it until it flows again. */
+  /** The latency of a message sent now. A clogged link delays it until the link clears. */
   latencyUs(from: number, to: number): number {
     const { latencyUs, spikes, spikeUs } = this.world.config;
     let us = this.rng.between(latencyUs[0], latencyUs[1]);
@@ -76,7 +76,7 @@ export class Network {
     return this.rng.below(2) === 0;
   }
 
-  /** Runs at once, or when the link is healed. */
+  /** Runs immediately, or when the link recovers. */
   whenPassing(from: number, to: number, traffic: Traffic, run: () => void): void {
     if (this.passes(from, to, traffic)) run();
     else this.waiting[traffic][from * this.nodes + to]?.push(run);
@@ -106,7 +106,7 @@ export class Network {
           this.cloggedUntil[i * this.nodes + j] = this.world.nowUs + forUs;
   }
 
-  /** Heals all links among the nodes of `mask`, and cuts all links between them and the others. */
+  /** Restores all links among the nodes in `mask`, and cuts all other links. */
   separate(mask: number): void {
     this.calm = true;
     for (let i = 0; i < this.nodes; i++) {

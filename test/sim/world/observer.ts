@@ -6,7 +6,9 @@ import { walFromOf } from "./witness_log.js";
 const IDLE_LOOK_US = 1_000_000;
 const UNANSWERED_US = 250_000;
 
-/** The adapter's observations of Postgres. One with the same result as the last is left out, but for a slow beat. */
+/**
+ * Simulates the adapter's polling of PostgreSQL. Polls with an unchanged result are skipped, except at a long interval.
+ */
 export class Observer {
   private atUs = 0;
   private planned = false;
@@ -30,10 +32,10 @@ export class Observer {
     this.planned = false;
   }
 
-  /** Postgres is frozen: it does not answer the next observation, and the adapter reports that. */
+  /** Called when PostgreSQL freezes. The next poll gets no response, which the adapter reports. */
   frozen(): void {
     const { machine, epoch } = this.postgres;
-    // Only leaders that watch their progress use this report.
+    // Only leaders that monitor their progress use this report.
     if (!machine.world.config.progress) return;
     const askedUs = Math.max(machine.world.nowUs, this.lookedUs + IDLE_LOOK_US);
     machine.world.after(askedUs + UNANSWERED_US - machine.world.nowUs, () => {
@@ -47,7 +49,7 @@ export class Observer {
     });
   }
 
-  /** An observation would have another result now. */
+  /** Called when a poll would return a different result. */
   changed(): void {
     if (this.as === "idle" || !this.postgres.running) return;
     this.plan(Math.max(this.postgres.machine.world.nowUs + 200, this.lookedUs + this.everyUs));
@@ -71,7 +73,7 @@ export class Observer {
     if (this.as === "idle" || machine.loop === null || !postgres.operations.watched) return;
     this.lookedUs = machine.world.nowUs;
     this.plan(this.lookedUs + Math.max(IDLE_LOOK_US, this.everyUs));
-    // The query for a leader fails on a standby, and the other way round.
+    // The leader's query fails on a standby, and vice versa.
     if ((this.as === "leader") !== (postgres.primary !== null)) return;
     const { boot } = machine;
     const observation = this.observation();
@@ -88,7 +90,7 @@ export class Observer {
       replayLsn: primary || postgres.replayed === null ? null : BigInt(lsnOf(postgres.replayed)),
       postmasterPid: postgres.epoch,
       streaming: !primary && postgres.replication.streams,
-      // Only a slow disk keeps a walreceiver busy for long enough to be seen.
+      // Only a slow disk keeps a walreceiver busy long enough to be observed.
       receiverBusy: !primary && postgres.machine.slow(1) > 1 && !sameTip(postgres.pending, postgres.flushed),
       syncStandbyNames: primary ? postgres.names.text : null,
       senders: primary ? postgres.replication.seen() : [],

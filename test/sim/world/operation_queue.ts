@@ -11,12 +11,12 @@ export interface Queued {
 export type Report = Extract<PostgresReport, { readonly op: OpId }>;
 export type WithoutOp<T> = T extends unknown ? Omit<T, "op"> : never;
 
-/** In microseconds, from and to. */
+/** Minimum and maximum, in microseconds. */
 export type Range = readonly [number, number];
 
 export const FOLLOW: Range = [1_000, 8_000];
 
-/** Runs one operation after another. Each may fail before or after it has done its work. */
+/** Runs operations sequentially. Each may fail before or after taking effect. */
 export abstract class OperationQueue {
   protected queue: Queued[] = [];
   protected current: Queued | null = null;
@@ -54,14 +54,14 @@ export abstract class OperationQueue {
     this.step(slow, () => this.begin(next.action));
   }
 
-  /** The next step of the operation under way. It happens only if the sidecar still lives. */
+  /** Schedules the next step of the current operation. It runs only if the sidecar is still alive. */
   protected step(us: number, run: () => void): void {
     const { machine } = this.postgres;
     const stuckUs = Math.max(0, machine.storageHangsUntilUs - this.world.nowUs);
     this.deadline(stuckUs + machine.slow(this.world.hurried ? us / 10 : us), run);
   }
 
-  /** The same for a timer, which does not take longer on a slow machine. */
+  /** Like `step`, but for a timer, which is not longer on a slow machine. */
   protected deadline(us: number, run: () => void): void {
     const operation = this.current;
     const { machine } = this.postgres;
@@ -77,7 +77,7 @@ export abstract class OperationQueue {
     this.step(this.postgres.machine.rng.between(range[0], range[1]), run);
   }
 
-  /** The same for a step that needs a running Postgres. */
+  /** Like `takeStep`, but fails unless PostgreSQL is running. */
   protected running(range: Range, run: () => void): void {
     this.takeStep(range, () => {
       const { postgres } = this;

@@ -8,9 +8,9 @@ import { FENCE, START, Standstill } from "./standstill.js";
 import type { Tip } from "./wal.js";
 import { Branch, historyOf, holds, lsnOf, positionOf, rulesetsOf } from "./wal.js";
 
-/** How long operations take, in microseconds, from and to: measured on real Postgres. */
+/** Ranges of operation durations in microseconds, measured on real PostgreSQL. */
 const NAMES: Range = [2_000, 25_000];
-/** Names that no follower has. */
+/** A synchronous_standby_names that matches no follower. */
 const GATE = parseNames('ANY 1 ("gate")');
 const RECOVERY: Range = [8_000, 40_000];
 const SWALLOWED: Range = [100_000, 2_000_000];
@@ -22,19 +22,19 @@ const FLUSH: Range = [2_000, 200_000];
 const NUDGE: Range = [500, 3_000];
 
 /**
- * The Postgres adapter as the core sees it: one queue of operations, and a clone beside it. Each operation takes time, may fail
- * before or after it has done its work, and stops halfway if its sidecar or its Postgres dies.
+ * The PostgreSQL adapter from the core's perspective: one operation queue and a concurrent clone. Each operation takes
+ * time, may fail before or after taking effect, and is interrupted if the sidecar or PostgreSQL dies.
  */
 export class Operations extends Standstill {
   private readonly clone = new CloneJob(this.postgres);
-  /** A swap renames two directories. After a crash in between, the next start finishes it. */
+  /** A swap renames two directories. After a crash between the renames, the next start completes it. */
   private halfSwapped = false;
   private permitted: OpId | null = null;
   private awaitingPermit: { readonly operation: Queued | null; readonly run: () => void } | null = null;
 
   perform(op: OpId, action: PostgresAction, boot: number): void {
     const { postgres } = this;
-    // The Postgres of another program is left alone, but for the standstill that takes it over.
+    // An unmanaged server is not modified, except by the revocation that takes it over.
     if (postgres.before !== null && action.kind !== "revoke" && action.kind !== "observe") return;
     switch (action.kind) {
       case "clone":
@@ -59,7 +59,7 @@ export class Operations extends Standstill {
         });
         return;
       case "checkpoint":
-        // A standby makes a restartpoint before it is stopped.
+        // A standby performs a restartpoint before it is stopped.
         if (postgres.primary === null)
           return this.take(FLUSH, () => postgres.report({ kind: "checkpointed", op }, boot));
         postgres.rewind.checkpointed(() => postgres.report({ kind: "checkpointed", op }, boot));
@@ -100,7 +100,7 @@ export class Operations extends Standstill {
     this.world.mark("swap_finished_after_crash");
   }
 
-  /** Ends each session when no commit of it waits. */
+  /** Terminates the sessions once no commit is waiting. */
   private drained(untilUs: number): void {
     const { postgres, world } = this;
     if (!postgres.running || world.nowUs >= untilUs) return this.fail("a session did not end");
@@ -151,7 +151,7 @@ export class Operations extends Standstill {
           this.finish({ kind: action.kind === "stop" ? "stopped" : "fenced" });
         });
       default:
-        throw new Error(`${action.kind} is not an operation of the queue`);
+        throw new Error(`${action.kind} is not a queued operation`);
     }
   }
 
@@ -204,7 +204,7 @@ export class Operations extends Standstill {
     if (waiting?.operation === this.current && this.current?.op === op) waiting.run();
   }
 
-  /** Runs once the state file says that this promotion begins. */
+  /** Runs once the state file records the start of this promotion. */
   private whenPermitted(run: () => void): void {
     const operation = this.current;
     if (operation?.op === this.permitted) return run();
@@ -212,11 +212,14 @@ export class Operations extends Standstill {
     this.awaitingPermit = { operation, run };
   }
 
-  /** Sets the names, shuts the door, ends the sessions, makes the slots, and then asks Postgres to promote itself. */
+  /**
+   * Sets synchronous_standby_names, closes client access, terminates sessions, creates slots, and requests the
+   * promotion.
+   */
   private askToPromote(action: Extract<PostgresAction, { kind: "promote" }>): void {
     const { postgres, world } = this;
     this.maybePrimary = true;
-    // Followers that are connected already have other names than later ones.
+    // Existing walsenders would use different synchronous_standby_names than new ones.
     if (postgres.names.text !== action.syncStandbyNames) postgres.replication.endSenders();
     postgres.names = parseNames(action.syncStandbyNames);
     postgres.door = "shut";
@@ -244,7 +247,8 @@ export class Operations extends Standstill {
       postgres.primary = action.term;
       postgres.pending = { branch, count: 0 };
       postgres.visible = tip;
-      // Sessions on a standby would become writable now (docs/development/postgres.md#trap-22), so they were ended before.
+      // Standby sessions would become writable here (docs/development/postgres.md#trap-22), so they were terminated
+      // earlier.
       postgres.insert(0, null, () => {});
       postgres.observer.changed();
     });
@@ -254,7 +258,7 @@ export class Operations extends Standstill {
         return this.fail("Postgres died in the middle of its promotion");
       if (postgres.primary === null) return this.step(5_000, poll);
       const { flushed } = postgres;
-      // Postgres has chosen the timeline itself: verify it when the first record is on disk.
+      // PostgreSQL chooses the timeline itself, so verify it once the first record is flushed.
       if (flushed === null || flushed.branch.timeline !== action.term) return this.step(2_000, poll);
       this.finish({ kind: "promoted", history: historyOf(flushed), systemIdentifier: postgres.system ?? "" });
     };
@@ -294,9 +298,10 @@ export class Operations extends Standstill {
           if (this.current === operation) loaded();
         });
       };
-      // No commit is released by a mixture of old and new names (docs/development/postgres.md#changing-synchronous_standby_names).
+      // No commit may be released by a mix of the old and new setting
+      // (docs/development/postgres.md#changing-synchronous_standby_names).
       put(GATE, () => {
-        // The sidecar writes a small record, which every follower reports.
+        // The sidecar writes a small record, which every follower acknowledges.
         put(parseNames(text), () => postgres.replication.askReplies());
         this.takeStep([1_000, 5_000], () => this.finish({ kind: "names_set" }));
       });
@@ -307,7 +312,7 @@ export class Operations extends Standstill {
     });
   }
 
-  /** Stops Postgres cleanly, and rewinds its directory (rewind_job.ts). */
+  /** Stops PostgreSQL cleanly and rewinds its data directory. */
   private rewind(leader: string): void {
     const { postgres, world } = this;
     this.takeStep(FENCE, () => {

@@ -14,21 +14,21 @@ import { Rng } from "./prng.js";
 import { drawRules } from "./rule_changes.js";
 import type { World } from "./world.js";
 
-/** An operator's request: the outcome that the operator knows, and the records that were written for it. */
+/** An operator's request, with its reported outcome and the records written for it. */
 interface Asked {
   outcome: "waiting" | ChangeResult["kind"];
   readonly written: RulesetRecord["state"][];
-  /** The number of the first ruleset that was written for it. */
+  /** The number of the first ruleset written for the request. */
   number: RulesetNumber | null;
   proposed: Ruleset | null;
 }
 
 /**
- * Operators who change the rules and keep a ledger. Each answer is a promise:
- * - *done*: the decided mark is durable, and every later leader has it;
- * - *refused*: nothing was written, and nothing will be;
+ * Operators who change the ruleset and keep a ledger. Each result is a guarantee:
+ * - *done*: the decided marker is durable, and every later leader has it;
+ * - *refused*: nothing was or will be written;
  * - *voided*: no leader ever decides the change;
- * - *unknown*: the change may be decided or void.
+ * - *unknown*: the change may become decided or void.
  */
 export class Operators {
   private readonly ledger = new Map<string, Asked>();
@@ -62,7 +62,7 @@ export class Operators {
     if (asked === undefined) return;
     world.mark(`change ${result.kind}`);
     world.say(`${machine.id} answers ${call}: ${result.kind}`);
-    if (asked.outcome !== "waiting") world.violate("ledger", `${call} was answered twice`);
+    if (asked.outcome !== "waiting") world.violate("ledger", `${call} received two responses`);
     asked.outcome = result.kind;
     switch (result.kind) {
       case "done":
@@ -73,37 +73,38 @@ export class Operators {
           world.violate("ledger", `${call} was refused after ${asked.written.join(", ")} was written for it`);
         return;
       case "voided":
-        if (asked.written.includes("decided")) world.violate("ledger", `${call} was voided after it was marked`);
-        if (asked.number === null) return world.violate("ledger", `${call} was voided, and nothing was written for it`);
+        if (asked.written.includes("decided"))
+          world.violate("ledger", `${call} was voided after it was marked decided`);
+        if (asked.number === null)
+          return world.violate("ledger", `${call} was voided, but no record was written for it`);
         return world.checker.changeVoided(machine, asked.number);
       case "planned":
-        if (asked.written.length > 0)
-          world.violate("ledger", `${call} was a dry run, and something was written for it`);
+        if (asked.written.length > 0) world.violate("ledger", `${call} was a dry run, but a record was written for it`);
         return;
       case "unknown":
         return;
     }
   }
 
-  /** A leader marks a ruleset decided: `number` itself, or `finished`, which an earlier leader had left undecided. */
+  /**
+   * Called when a leader marks ruleset `number` decided. `finished` is an earlier leader's undecided ruleset that this
+   * completes.
+   */
   decided(number: RulesetNumber, finished: Ruleset | undefined): void {
     for (const [call, asked] of this.ledger) {
       if (asked.outcome !== "voided" || asked.number === null) continue;
       const same = compareNumbers(asked.number, number) === 0;
       if (same || (asked.proposed !== null && asked.proposed === finished))
-        this.world.violate(
-          "ledger",
-          `${call} was voided, and (${number.term}, ${number.subterm}) decides it all the same`,
-        );
+        this.world.violate("ledger", `${call} was voided, but ruleset (${number.term}, ${number.subterm}) decided it`);
     }
   }
 
-  /** A leader writes a ruleset record. `cause` names the operator's call, if there was one. */
+  /** Called when a leader writes a ruleset record. `cause` identifies the operator's call, if any. */
   writes(cause: string, record: RulesetRecord): void {
     const asked = this.ledger.get(cause);
     if (asked === undefined) return;
     if (asked.outcome === "refused" || asked.outcome === "planned")
-      this.world.violate("ledger", `${cause} was ${asked.outcome}, and is written all the same`);
+      this.world.violate("ledger", `${cause} was ${asked.outcome}, but a record was written for it`);
     asked.written.push(record.state);
     asked.number ??= record.number;
     if (record.ruleset !== null) asked.proposed = record.ruleset;
@@ -175,7 +176,7 @@ function drawWanted(world: World, leader: Machine, now: Ruleset, { what, draw }:
   }
 }
 
-/** Sometimes the operator adds a member again: it may have been wiped. */
+/** Sometimes the operator re-adds a member, which may have been wiped. */
 function memberOf(world: World, id: string, rng: Rng): WishedMember {
   const again = rng.below(2) === 0;
   // The operator knows which machines are witnesses.
@@ -195,7 +196,7 @@ function anyPolicy(rng: Rng, nodes: number): Policy {
   return { at_least: rng.between(2, nodes) };
 }
 
-/** Keeps the policy if it fits the new cohort; now and then also if it does not. */
+/** May keep the policy if it fits the new members, and occasionally even if it does not. */
 function policyFor(rng: Rng, now: Policy, nodes: number): Policy | null {
   const fits = (copiesAlone(now) ?? 0) <= nodes || rng.below(8) === 0;
   return fits && rng.below(2) === 0 ? null : anyPolicy(rng, nodes);

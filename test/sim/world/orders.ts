@@ -10,7 +10,7 @@ const ORDERS = ["switchover", "switchover", "failover", "pause", "resume"] as co
 const ORDERS_MAX = 6;
 type Order = Extract<Action, { readonly kind: "order" }>;
 
-/** Draws restarts of single Postgres servers, in one seed of four. They have a generator of their own as well. */
+/** Generates PostgreSQL restarts for a quarter of the seeds, from a separate generator. */
 export function drawRestarts({ seed, chaosUs, nodes, detectMs }: SimConfig): Order[] {
   const rng = new Rng(seed, "restarts");
   if (rng.below(4) !== 0) return [];
@@ -24,7 +24,10 @@ export function drawRestarts({ seed, chaosUs, nodes, detectMs }: SimConfig): Ord
   }));
 }
 
-/** Draws orders in one seed of three. They have a generator of their own, so that the other seeds still draw the same runs. */
+/**
+ * Generates administrative requests for a third of the seeds. A separate generator keeps the other seeds' runs
+ * unchanged.
+ */
 export function drawOrders({ seed, chaosUs, nodes, detectMs }: SimConfig): Order[] {
   const rng = new Rng(seed, "orders");
   if (rng.below(3) !== 0) return [];
@@ -42,10 +45,10 @@ export function drawOrders({ seed, chaosUs, nodes, detectMs }: SimConfig): Order
   });
 }
 
-/** Operators who order another leader, a pause or a restart. Each order has one answer, and *done* must be true. */
+/** Operators who request a leader change, pause or restart. Each request gets one response, and *done* is verified. */
 export class Orders {
   private readonly asked = new Map<string, Order>();
-  /** For each restart the Postgres process that it had to end. */
+  /** The PostgreSQL process that each restart must replace. */
   private readonly ends = new Map<string, number>();
   private given = 0;
   private paused = false;
@@ -78,7 +81,7 @@ export class Orders {
     });
   }
 
-  /** The Postgres of this machine and its standbys are to become the cluster. */
+  /** Requests the adoption of this machine's PostgreSQL and its standbys. */
   adopt(machine: Machine): void {
     this.given++;
     const call = `order ${this.given}`;
@@ -97,12 +100,12 @@ export class Orders {
     const { world } = this;
     world.mark(`restart ${result.kind}`);
     world.say(`${machine.id} answers ${call}: ${result.kind}`);
-    if (!this.asked.delete(call)) return world.violate("ledger", `${call} was answered twice, or never given`);
+    if (!this.asked.delete(call)) return world.violate("ledger", `${call} received two responses, or was never sent`);
     if (result.kind === "refused") world.mark(`restart_refused ${result.refusal.code}`);
     if (result.kind !== "done") return;
     if (result.handedOver) world.mark("restarted_a_leader");
     if (this.ends.get(call) === machine.postgres.epoch)
-      world.violate("ledger", `${call}: the Postgres of ${machine.id} was never started again`);
+      world.violate("ledger", `${call}: PostgreSQL on ${machine.id} was not restarted`);
   }
 
   answered(machine: Machine, call: string, result: AdoptResult): void {
@@ -111,15 +114,15 @@ export class Orders {
     world.mark(`order ${result.kind}`);
     const why = result.kind === "refused" ? `: ${result.refusal.code}` : "";
     world.say(`${machine.id} answers ${call}: ${result.kind}${why}`);
-    if (order === undefined) return world.violate("ledger", `${call} was answered twice, or never given`);
+    if (order === undefined) return world.violate("ledger", `${call} received two responses, or was never sent`);
     this.asked.delete(call);
     if (result.kind === "refused") world.mark(`order_refused ${result.refusal.code}`);
     if (result.kind !== "done" && result.kind !== "failed") return;
     const { kind, leader, term } = result;
     const wanted = order.target === undefined || world.machine(order.target).id === leader;
-    if (kind === "done" && !wanted) world.violate("ledger", `${call}: ${leader} is not who was asked for`);
+    if (kind === "done" && !wanted) world.violate("ledger", `${call}: ${leader} is not the requested leader`);
     const { boot } = machine;
-    // Ask the checker after this event. A leader that dies between two effects of it would not be seen.
+    // Check after this event. The checker would miss a leader that crashes between two of the event's effects.
     world.after(0, () => {
       if (machine.id === leader && machine.boot !== boot) return;
       if (world.checker.established.get(term)?.machine.id !== leader)
@@ -127,7 +130,7 @@ export class Orders {
     });
   }
 
-  /** Resumes elections after the faults, on every machine that runs. The others hear of it. */
+  /** Resumes elections on every running machine after the fault phase. The change propagates to the others. */
   resume(): void {
     if (!this.paused) return;
     const { world } = this;

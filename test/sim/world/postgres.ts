@@ -27,10 +27,11 @@ export function parseNames(text: string): Names {
 }
 
 /**
- * A model of Postgres with its traps:
- * - Inserted, flushed and replayed WAL end at three different places. After a crash the unflushed end may be there or not.
- * - After a crash, commits that waited for a quorum are visible (docs/development/postgres.md#trap-14).
- * - It always starts as a standby behind a shut door (docs/development/postgres.md#safe-start), with exactly the WAL that it had flushed.
+ * A model of PostgreSQL, including its pitfalls:
+ * - The insert, flush and replay positions differ. Unflushed WAL may or may not survive a crash.
+ * - After a crash, commits that were waiting for a quorum are visible (docs/development/postgres.md#trap-14).
+ * - It always starts as a standby that rejects clients (docs/development/postgres.md#safe-start), with exactly its
+ *   flushed WAL.
  */
 export class Postgres {
   readonly operations: Operations;
@@ -42,34 +43,43 @@ export class Postgres {
   readonly astray: Astray;
   readonly witnessLog: WitnessLog;
   system: string | null = null;
-  /** What another program runs here, until the sidecar takes it over; null: nothing. */
+  /** The role of the unmanaged server until the sidecar takes it over, otherwise null. */
   before: "primary" | "standby" | null = null;
   hasData = false;
   previousDataKept = false;
   running = false;
-  /** Number of the process's start. */
+  /** Identifies the current server process. */
   epoch = 0;
   /** End of the flushed WAL, which survives a crash. */
   flushed: Tip | null = null;
   /** End of the WAL in memory: inserted by a primary, or received by a standby. */
   pending: Tip | null = null;
-  /** End of the replayed WAL. A standby's sessions see no more, and neither does a query for the rulesets (docs/development/protocol.md#h6). */
+  /**
+   * End of the replayed WAL, which limits what standby sessions and ruleset queries return
+   * (docs/development/protocol.md#h6).
+   */
   replayed: Tip | null = null;
-  /** The timeline it writes, when it is a primary. */
+  /** The timeline that the server writes, if it is a primary. */
   primary: bigint | null = null;
   names: Names = NO_NAMES;
   door: "shut" | "open" = "shut";
-  /** A primary's sessions see all WAL from before the promotion, and every commit released since. */
+  /** End of the WAL visible on a primary: everything before the promotion, and every commit released since. */
   visible: Tip | null = null;
-  /** A standby that has not streamed since its start may hold undecided commits (docs/development/postgres.md#trap-18). */
+  /**
+   * A standby that has not streamed since its start may contain undecided commits
+   * (docs/development/postgres.md#trap-18).
+   */
   streamedSinceStart = false;
   stalledUntilUs = 0;
-  /** Set for a standby that is to fall far behind in replay. */
+  /** Overrides the replay rate, to inject a large replay lag. */
   ownReplayUsPerByte: number | null = null;
   pausedUntilUs = 0;
-  /** End of its last freeze. */
+  /** When the server last resumed from a freeze. */
   thawedUs = Number.NEGATIVE_INFINITY;
-  /** The postmaster was killed and left sessions of this term behind, which still read (docs/development/postgres.md#process-management). */
+  /**
+   * The term of sessions that outlived a killed postmaster and can still read
+   * (docs/development/postgres.md#process-management).
+   */
   orphansOf: bigint | null = null;
   private flushing = false;
   private replaying = false;
@@ -85,12 +95,12 @@ export class Postgres {
     this.witnessLog = new WitnessLog(this);
   }
 
-  /** Runs later, if this process still runs then. If it is frozen, it runs after the thaw. */
+  /** Runs after a delay if this process is still alive. A frozen process runs it after resuming. */
   later(us: number, run: () => void): void {
     this.wait(this.machine.slow(us), run);
   }
 
-  /** The same for a timer, which does not take longer on a slow machine. */
+  /** Like `later`, but for a timer, which is not longer on a slow machine. */
   wait(us: number, run: () => void): void {
     const { epoch } = this;
     const fire = () => {
@@ -115,7 +125,7 @@ export class Postgres {
     });
   }
 
-  /** Kills the whole Postgres. Any part of the unflushed WAL may have reached the disk. */
+  /** Kills all server processes. Any prefix of the unflushed WAL may have reached the disk. */
   kill(reason: string): void {
     this.orphansOf = null;
     if (!this.running) return;
@@ -148,7 +158,7 @@ export class Postgres {
     }
   }
 
-  /** Kills the postmaster alone. Its backends end later, and the sidecar reports the end of the last one. */
+  /** Kills only the postmaster. The backends exit later, and the sidecar reports when the last one has. */
   killPostmaster(): void {
     const { machine, primary, door } = this;
     const { world } = machine;
@@ -170,7 +180,7 @@ export class Postgres {
     });
   }
 
-  /** Freezes Postgres for a while. It answers later requests after the thaw. */
+  /** Freezes the server temporarily. It handles requests after resuming. */
   pause(forUs: number): void {
     const { world } = this.machine;
     this.pausedUntilUs = Math.max(this.pausedUntilUs, world.nowUs + forUs);
@@ -181,7 +191,7 @@ export class Postgres {
     });
   }
 
-  /** As when its files are not readable: new sessions fail, those of the sidecar after a start too. */
+  /** Fails new sessions, as if the files were unreadable. This includes the sidecar's sessions after a restart. */
   refuseConnections(forUs: number): void {
     const { probes, machine } = this;
     probes.refusesUntilUs = Math.max(probes.refusesUntilUs, machine.world.nowUs + forUs);
@@ -195,10 +205,13 @@ export class Postgres {
     world.staleReads.look(this);
   }
 
-  /** The safe start: as a standby that receives nothing, behind a shut door. */
+  /** Starts as a standby that has no upstream and rejects clients. */
   start(): void {
     if (this.rewind.torn)
-      this.machine.world.violate("core", `${this.machine.id} starts what a rewind left, which is no log`);
+      this.machine.world.violate(
+        "core",
+        `${this.machine.id} started PostgreSQL on an incompletely rewound data directory`,
+      );
     this.running = true;
     this.epoch++;
     this.primary = null;
@@ -216,7 +229,7 @@ export class Postgres {
   }
 
   sidecarGone(): void {
-    // A witness receives its log by itself, and has no process that would go on.
+    // A witness receives WAL in the sidecar, so no process survives it.
     if (this.machine.witness) this.kill("its sidecar is gone");
     this.operations.sidecarGone();
     this.observer.idle();
@@ -234,7 +247,7 @@ export class Postgres {
     this.operations.forget();
   }
 
-  /** Restores its directory from a snapshot. */
+  /** Restores the data directory from a snapshot. */
   restore(flushed: Tip): void {
     this.operations.forget();
     this.rewind.replaced(flushed);
@@ -248,10 +261,10 @@ export class Postgres {
 
   // ---- WAL ----
 
-  /** A primary's session inserts a record. It waits for the disk, and a client's commit then for the quorum. */
+  /** Inserts a record on a primary, and calls `flushed` once it is on disk. */
   insert(write: number, ruleset: Tip["branch"]["records"][number]["ruleset"], flushed: (tip: Tip) => void): void {
     const at = this.pending;
-    if (this.primary === null || at === null) throw new Error(`${this.machine.id} is no primary`);
+    if (this.primary === null || at === null) throw new Error(`${this.machine.id} is not a primary`);
     const tip = at.branch.append(8 * this.machine.rng.between(1, 6), write, ruleset);
     this.pending = tip;
     this.afterFlush.push({ tip, run: flushed });
@@ -260,7 +273,7 @@ export class Postgres {
 
   private afterFlush: { tip: Tip; run: (tip: Tip) => void }[] = [];
 
-  /** WAL came in over a connection. */
+  /** Receives WAL from a replication connection. */
   receive(tip: Tip): void {
     this.pending = tip;
     this.flush();
@@ -300,7 +313,7 @@ export class Postgres {
     let us = byRecord ? this.replayUsUpTo(target) : machine.rng.between(replayUs[0], replayUs[1]);
     if (!world.network.calm && machine.rng.chance(replayStalls)) us += machine.rng.below(detectMs * 2000);
     us = Math.max(us, this.stalledUntilUs - world.nowUs);
-    // A rate for each byte stands for the speed of the machine already.
+    // The per-byte rate already reflects the machine's speed.
     this.wait(byRecord ? us : machine.slow(us), () => {
       this.replaying = false;
       this.replayed = target;
@@ -309,12 +322,12 @@ export class Postgres {
     });
   }
 
-  /** Whether replay takes time in proportion to WAL. A witness replays nothing. */
+  /** Whether replay time is proportional to the amount of WAL. A witness replays nothing. */
   get replaysSlowly(): boolean {
     return this.machine.world.config.replayUsPerByte > 0 && !this.machine.witness;
   }
 
-  /** How long replay takes from where it is. Half of the machines are thirty times as quick as the others. */
+  /** The time needed to replay up to `tip`. Half of the machines are 30 times faster than the others. */
   replayUsUpTo(tip: Tip | null): number {
     const { replayed, machine } = this;
     const { replayUsPerByte, seed } = machine.world.config;
@@ -328,7 +341,7 @@ export class Postgres {
     return sameTip(this.replayed, this.flushed) && sameTip(this.pending, this.flushed);
   }
 
-  /** Drops all work of the process before. */
+  /** Discards the previous process's pending work. */
   private stopWorking(): void {
     this.afterFlush = [];
     this.flushing = false;

@@ -1,6 +1,6 @@
 /**
- * sfc32 by Chris Doty-Humphrey. It uses 32-bit integers only, so every machine draws the same numbers. Each concern has a
- * generator of its own, so that a new kind of fault does not change what the network draws.
+ * sfc32 by Chris Doty-Humphrey. It uses only 32-bit integers, so results are the same on every machine. Each concern
+ * has its own generator, so that adding a kind of fault does not change, for example, the network's random numbers.
  */
 export class Rng {
   private a: number;
@@ -36,7 +36,7 @@ export class Rng {
     return low + this.below(high - low + 1);
   }
 
-  /** True in `per` of a million draws. */
+  /** True with a probability of `perMillion` in a million. */
   chance(perMillion: number): boolean {
     return perMillion > 0 && this.below(1_000_000) < perMillion;
   }

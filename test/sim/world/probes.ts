@@ -16,11 +16,11 @@ const OK: ProbeResult = { kind: "ok" };
 
 /** The adapter's health probes. Successful probes change nothing, so they are simulated only during and after a fault. */
 export class Probes {
-  /** The server accepts no new connection until then. Open sessions and replication go on. */
+  /** The server refuses new connections until this time. Existing sessions and replication continue. */
   refusesUntilUs = 0;
   private readonly rng: Rng;
   private ticking = false;
-  /** The start of the sidecar whose probe of this kind hangs. */
+  /** For each hanging probe, the boot number of the sidecar that started it. */
   private readonly hanging = new Map<ProbeKind, number>();
 
   constructor(private readonly postgres: Postgres) {
@@ -31,7 +31,7 @@ export class Probes {
     return this.postgres.machine.world.nowUs < this.refusesUntilUs;
   }
 
-  /** A fault begins, at any phase of the probes' timer. */
+  /** Called when a fault starts. The probe timer starts at a random phase. */
   disturbed(): void {
     const { world } = this.postgres.machine;
     if (this.ticking || !world.config.progress) return;
@@ -63,7 +63,7 @@ export class Probes {
     if (this.ticking) machine.world.after(PROBE_EVERY_MS * 1000, () => this.tick());
   }
 
-  /** Reports the result, again and again while it is pending. */
+  /** Reports the probe's result, repeatedly while it is pending. */
   private run(probe: ProbeKind, afterMs: number, resultNow: () => ProbeResult): void {
     const { postgres } = this;
     const { machine, epoch } = postgres;

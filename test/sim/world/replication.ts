@@ -11,13 +11,13 @@ import { holds, lsnOf, sameTip } from "./wal.js";
 const RETRY_US = 100_000;
 const RETRY_SLOW_US = 500_000;
 const RETRIES_QUICK = 10;
-/** wal_sender_timeout, as the sidecar sets it. After this time a leader notices that a follower's machine has lost power. */
+/** The sidecar's wal_sender_timeout, after which a leader detects that a follower has lost power. */
 const WAL_SENDER_TIMEOUT_US = 5_000_000;
 const STATUS_INTERVAL_US = 1_000_000;
 
-/** The replication connections of one Postgres: to the server that it streams from, and to those that stream from it. */
+/** The upstream and downstream replication connections of one server. */
 export class Replication {
-  /** primary_conninfo: the server to dial, and the application name. */
+  /** primary_conninfo: the upstream server and the application name. */
   private target: { readonly leader: Machine; readonly name: string } | null = null;
   private up: Connection | null = null;
   private senders: Connection[] = [];
@@ -25,7 +25,9 @@ export class Replication {
   private pids = 0;
   private dials = 0;
   private dialling = 0;
-  /** The sidecar receives, and not a walreceiver (docs/development/protocol.md#replay-lag). */
+  /**
+   * Whether the sidecar's interim receiver is used instead of a walreceiver (docs/development/protocol.md#replay-lag).
+   */
   isInterim = false;
 
   constructor(private readonly self: Postgres) {
@@ -46,7 +48,7 @@ export class Replication {
     this.dialling++;
   }
 
-  /** The leader whose WAL comes in, and the term in the name; null without a connection, or during a catch-up. */
+  /** The upstream leader and the term in the application name. Null without a connection or during a catch-up. */
   followed(): { readonly leader: string; readonly term: bigint } | null {
     const { target, up } = this;
     const name = /^[^@]+@(\d+)$/.exec(target?.name ?? "");
@@ -54,7 +56,7 @@ export class Replication {
     return { leader: target.leader.id, term: BigInt(name[1] ?? 0) };
   }
 
-  /** The process died. The other ends notice it by a reset, or when they next send. */
+  /** Called when the server dies. Peers detect this through a connection reset, or when they next send. */
   ended(powered: boolean): void {
     this.target = null;
     this.dialling++;
@@ -82,7 +84,7 @@ export class Replication {
     this.tell(down.machine.index, () => down.replication.loseUp(connection));
   }
 
-  /** Tells the other machine of the end of a connection, as soon as the link is healed. */
+  /** Notifies the other machine of a closed connection as soon as the link is up. */
   private tell(there: number, run: () => void): void {
     const { world, index } = this.machine;
     const { network } = world;
@@ -105,7 +107,7 @@ export class Replication {
     this.redial(RETRY_US);
   }
 
-  /** Ends the connections of silent machines by the timeout, at both ends. */
+  /** Times out the connections to unresponsive machines, in both directions. */
   timeOut(silent: (other: Machine) => boolean): void {
     const { world } = this.machine;
     const { up } = this;
@@ -114,7 +116,10 @@ export class Replication {
       if (silent(connection.down.machine)) world.after(WAL_SENDER_TIMEOUT_US, () => this.dropSender(connection));
   }
 
-  /** Ends the walreceiver for good. It still flushes and reports its last bytes (docs/development/postgres.md#stopping-replication). */
+  /**
+   * Stops the walreceiver permanently. Its last bytes are still flushed and reported
+   * (docs/development/postgres.md#stopping-replication).
+   */
   stopReceiving(): void {
     this.target = null;
     this.isInterim = false;
@@ -165,7 +170,7 @@ export class Replication {
     if (!this.machine.resolves) return again();
     // PostgreSQL starts no walreceiver before it has replayed its local WAL.
     if (this.self.replaysSlowly && !this.isInterim && !this.self.replayedAll) return again();
-    // Over a cut link Postgres dials again and again. Only the attempt that succeeds is simulated.
+    // PostgreSQL retries while the link is cut. Only the successful attempt is simulated.
     world.network.whenPassing(index, there, "wal", () =>
       world.network.whenPassing(there, index, "wal", () =>
         this.self.later(world.network.latencyUs(index, there), () => {
@@ -189,7 +194,7 @@ export class Replication {
     if (self.flushed === null || !mayDial(self, this.slots, down, name)) return null;
     const held = this.senders.find((c) => c.down.machine.id === id);
     if (held !== undefined && !world.config.slotless) {
-      // The old walsender still holds the slot. The refused attempt makes it notice that its follower is gone.
+      // The old walsender still holds the slot. The refused attempt makes it detect that its follower is gone.
       world.mark("slot_busy");
       self.later(this.machine.rng.between(1_000, 50_000), () => this.dropSender(held));
       return null;
@@ -255,7 +260,7 @@ export class Replication {
     connection.sending = true;
     world.network.whenPassing(index, there, "wal", () =>
       world.after(world.network.latencyUs(index, there), () => {
-        // After the run is healed, nothing arrives from frozen machines, not even WAL that was on its way.
+        // In the last phase nothing arrives from frozen machines, not even WAL in flight.
         if (world.network.calm && !world.network.passes(index, there, "wal")) return;
         connection.sending = false;
         connection.sent = target;
@@ -278,7 +283,7 @@ export class Replication {
     self.astray.connected(connection.up);
   }
 
-  /** The follower reports its flushed position. The walsender that gets it releases commits. */
+  /** The follower reports its flush position, and the receiving walsender releases commits. */
   private reply(connection: Connection): void {
     if (this.up !== connection || this.self.flushed === null) return;
     const { world, index } = this.machine;
@@ -300,25 +305,28 @@ export class Replication {
     this.releaseBy(connection);
   }
 
-  /** Releases commits by `ANY k (names)`, as this walsender has loaded it. Postgres counts walsenders, not names. */
+  /**
+   * Releases commits according to the `ANY k (...)` that this walsender has loaded. PostgreSQL counts walsenders, not
+   * names.
+   */
   private releaseBy(connection: Connection): void {
     const { self } = this;
     if (self.primary === null || !self.commits.wait) return;
     const { names } = connection;
     if (!names.listed.has(connection.name)) return;
-    // It counts each walsender that takes itself for listed, by the names that that one has loaded.
+    // Each walsender determines from its own copy of the setting whether it is synchronous.
     const reported = this.senders.filter((c) => c.names.listed.has(c.name)).map((c) => c.reported);
     if (reported.length < names.need || names.need < 1) return;
     const lsn = reported.sort((a, b) => b - a)[names.need - 1] ?? 0;
     self.commits.release(lsn, connection);
   }
 
-  /** The status interval has passed: every follower reports again. */
+  /** Makes every follower send a status update, as when the status interval elapses. */
   askReplies(): void {
     for (const connection of this.senders) connection.down.replication.reply(connection);
   }
 
-  /** Each walsender loads the names of that moment, each at another one. Calls `loaded` after the last one. */
+  /** Each walsender reloads synchronous_standby_names at a different time. Calls `loaded` after the last one. */
   reload(lateUs: number, loaded: () => void): void {
     const loading = new Set(this.senders);
     if (loading.size === 0) return loaded();
@@ -332,7 +340,7 @@ export class Replication {
     }
   }
 
-  /** A walsender reads the names, and goes by them a little later. Only then it hears that there are newer ones. */
+  /** A walsender reads the setting and applies it slightly later. Only then does it process another reload. */
   private load(connection: Connection, us: number, asleep: () => void): void {
     if (connection.loading !== null) {
       connection.loading.push(() => this.load(connection, us, asleep));
@@ -350,11 +358,13 @@ export class Replication {
   }
 
   loseSlot(id: string): void {
-    // A slot in use holds its WAL back.
+    // An active slot retains its WAL.
     if (!this.senders.some((c) => c.down.machine.id === id)) this.slots.lose(id);
   }
 
-  /** Keeps slots and connections of these incarnations alone, and ends all others, also under the same name. */
+  /**
+   * Keeps only the slots and connections of these incarnations, and drops all others, even those with the same name.
+   */
   serve(liveIncarnations: readonly NodeIdentity[]): void {
     this.slots.seat(liveIncarnations);
     for (const connection of [...this.senders]) {
@@ -365,7 +375,7 @@ export class Replication {
     }
   }
 
-  /** Ends all connections that stream from here; the followers dial again. */
+  /** Closes all downstream connections. The followers reconnect. */
   endSenders(): void {
     for (const connection of [...this.senders]) {
       this.dropSender(connection);

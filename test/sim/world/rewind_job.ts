@@ -4,21 +4,24 @@ import type { Rng } from "./prng.js";
 import type { Tip } from "./wal.js";
 import { holds, lastShared, positionOf, recordsBetween } from "./wal.js";
 
-/** Time for the comparison of both sides, and for the least that is copied (docs/development/postgres.md#pg_rewind). */
+/**
+ * Base duration of a rewind: comparing source and target, and the minimum copy
+ * (docs/development/postgres.md#pg_rewind).
+ */
 const LEAST_US = [50_000, 1_500_000] as const;
 const RECORD_US = 4_000;
 const LOOK_US = 50_000;
 
 /**
  * A model of `pg_rewind`, which compares checkpoints (docs/development/postgres.md#trap-8):
- * - If the source has made none on its own timeline, it says that no rewind is required, and changes nothing.
- * - If the target's checkpoint is of an older timeline than its log, it fails.
- * - While it works, and after a crash until a clone replaces it, the directory is no log.
+ * - If the source has no checkpoint on its own timeline, it reports that no rewind is required and changes nothing.
+ * - If the target's checkpoint is on an older timeline than its WAL, it fails.
+ * - The data directory is unusable during the rewind, and after a crash until a clone replaces it.
  */
 export class RewindJob {
-  /** A rewind has begun and not ended, as a marker on disk says. */
+  /** Whether the on-disk marker of an incomplete rewind exists. */
   torn = false;
-  /** The timeline of the newest checkpoint in its log. */
+  /** The timeline of the newest checkpoint in the WAL. */
   checkpointTimeline = 0n;
   private readonly rng: Rng;
   private readonly installed: boolean;
@@ -39,7 +42,7 @@ export class RewindJob {
     return { bytes: dataBytes, noRewind: this.installed ? null : "there is no pg_rewind" };
   }
 
-  /** Reports the checkpoint, only in runs with rewinds: it costs one more message. */
+  /** Reports the checkpoint. This costs an extra message, so only runs with rewinds do it. */
   checkpointed(done: () => void): void {
     const { postgres, world } = this;
     if (world.config.dataBytes === 0) return;
@@ -50,13 +53,16 @@ export class RewindJob {
     });
   }
 
-  /** A checkpoint of its source has come in with the log. */
+  /** Received WAL includes the source's checkpoint. */
   received(from: Postgres): void {
     const { checkpointTimeline } = from.rewind;
     if (checkpointTimeline > this.checkpointTimeline) this.checkpointTimeline = checkpointTimeline;
   }
 
-  /** Rewinds the directory of a stopped Postgres. `step` goes on only while the sidecar lives. `end` gets null, or the fault. */
+  /**
+   * Rewinds a stopped server. `step` continues only while the sidecar is alive. `end` receives the error, or null on
+   * success.
+   */
   run(source: Postgres, step: (us: number, run: () => void) => void, end: (fault: string | null) => void): void {
     const { postgres, world, rng } = this;
     const before = postgres.flushed;
@@ -77,7 +83,7 @@ export class RewindJob {
     this.torn = true;
     const fork = lastShared(before, there);
     const records = fork === null ? 0 : recordsBetween(fork, before) + recordsBetween(fork, there);
-    // From now on the old data is being overwritten.
+    // From here on, the old data is being overwritten.
     postgres.flushed = null;
     const look = (leftUs: number) => {
       step(Math.min(leftUs, LOOK_US), () => {
@@ -101,7 +107,7 @@ export class RewindJob {
     this.torn = false;
   }
 
-  /** A clone, initdb or a snapshot has replaced the directory; each has a checkpoint of its own. */
+  /** Called when a clone, initdb or snapshot replaces the data directory. Each includes its own checkpoint. */
   replaced(by: Tip | null): void {
     this.torn = false;
     this.checkpointTimeline = positionOf(by).timeline;

@@ -5,7 +5,7 @@ import type { RULE_KINDS } from "../schedule/action.js";
 import { labelsIn, NO_ZONE } from "../schedule/rules.js";
 import type { Rng } from "./prng.js";
 
-/** What an operator asks for who changes policy, labels or priorities. Some of it is nothing to live by, and refused. */
+/** Generates a change of policy, labels or priorities. Some of the results are unusable and will be refused. */
 export function drawRules(rng: Rng, now: Ruleset, what: (typeof RULE_KINDS)[number]): Wish {
   const relabels = what === "labels" || rng.below(3) === 0;
   const cohort = now.cohort.map(

@@ -2,15 +2,18 @@ import type { NodeIdentity } from "../../../src/core/ruleset/members.js";
 import type { Postgres } from "./postgres.js";
 import { lsnOf } from "./wal.js";
 
-/** The sidecar makes a lost slot again after so long. */
+/** Delay until the sidecar recreates a lost slot. */
 const UPKEEP_US = 1_000_000;
 
-/** The physical slots of one Postgres. A follower without one is refused (docs/development/postgres.md#trap-17). */
+/**
+ * The physical replication slots of one server. A follower without one is refused
+ * (docs/development/postgres.md#trap-17).
+ */
 export class Slots {
   private readonly slots = new Map<string, string>();
-  /** The followers that are to have a slot, each with its incarnation. */
+  /** The followers that should have a slot, with their incarnations. */
   private seats = new Map<string, string>();
-  /** Followers whose WAL is gone here: they need a clone that begins beyond it. */
+  /** The LSN below which each follower's WAL has been removed. A follower behind it needs a new clone. */
   private readonly walGone = new Map<string, number>();
 
   constructor(private readonly self: Postgres) {}
@@ -45,7 +48,7 @@ export class Slots {
     for (const { id, incarnation } of liveIncarnations) this.slots.set(id, incarnation);
   }
 
-  /** Makes slots. A new slot keeps WAL only from now on: earlier WAL may be gone. */
+  /** Creates and drops slots to match. A new slot retains only future WAL, so earlier WAL may be gone. */
   seat(liveIncarnations: readonly NodeIdentity[]): void {
     const { self } = this;
     const before = this.seats;

@@ -9,12 +9,12 @@ import { parseNames } from "./postgres.js";
 import { holds, lsnOf, sameTip } from "./wal.js";
 import { walFromOf } from "./witness_log.js";
 
-/** How long a fence takes, in microseconds, from and to. */
+/** Duration of fencing, in microseconds. */
 export const FENCE: Range = [5_000, 150_000];
 export const START: Range = [20_000, 150_000];
 const REVOKE: Range = [4_000, 30_000];
 const KILL: Range = [1_000, 20_000];
-/** Operations that use a session, which ends with its Postgres. */
+/** Operations that use a session, and so fail when PostgreSQL exits. */
 const SESSIONS: ReadonlySet<string> = new Set(["write_record", "set_door", "set_names", "set_followers"]);
 
 type Revocation = Extract<PostgresAction, { kind: "revoke" }>;
@@ -24,16 +24,16 @@ function meansOf(postgres: Postgres) {
   return means === undefined ? {} : { rejoinOptions: means };
 }
 
-/** The operations that end with a Postgres that stands still or is gone: revocation, catch-up, fence. */
+/** Operations that end with replication stopped or PostgreSQL terminated: revocation, catch-up and fencing. */
 export abstract class Standstill extends OperationQueue {
   private waitingReplay: (() => void)[] = [];
   /** Reports the end of a replay that a revocation did not wait for. */
   private replayEnded: (() => void) | null = null;
-  /** End of the emergency fence. Postgres does not start before. */
+  /** When emergency fencing completes. PostgreSQL does not start earlier. */
   private fencedAtUs = 0;
-  /** True from the request for a promotion on: Postgres may be a primary. */
+  /** True once a promotion has been requested. */
   protected maybePrimary = false;
-  /** The sidecar has an open session, so it notices the end of Postgres. */
+  /** Whether the sidecar has an open session, through which it detects that PostgreSQL exited. */
   watched = false;
 
   sidecarGone(): void {
@@ -60,8 +60,8 @@ export abstract class Standstill extends OperationQueue {
   }
 
   /**
-   * Sends SIGKILL at once. An operation that talks to Postgres fails, because its session ends. On a busy machine the fence may
-   * take all the time that the lease leaves. Only a fence that begins at the end of the lease is certainly quick.
+   * Sends SIGKILL immediately, which fails any operation that uses a session. On a busy machine, fencing may take the
+   * whole remaining lease. It is guaranteed to be fast only when it starts at the end of the lease.
    */
   protected emergencyFence(boot: number): void {
     const { postgres, world } = this;
@@ -126,7 +126,7 @@ export abstract class Standstill extends OperationQueue {
     else this.whenReplayed(() => this.finish(this.revoked()));
   }
 
-  /** The position is that of the flushed WAL. The rulesets are those that it has replayed (docs/development/protocol.md#h6). */
+  /** Reports the flush position, but only the rulesets replayed so far (docs/development/protocol.md#h6). */
   private revoked() {
     const { postgres } = this;
     return {
@@ -165,7 +165,7 @@ export abstract class Standstill extends OperationQueue {
     this.waitingReplay.push(() => {
       if (this.current === operation && postgres.epoch === epoch) run();
     });
-    // Fails if Postgres dies meanwhile.
+    // Fail if PostgreSQL dies meanwhile.
     this.watchDeath(epoch);
   }
 
@@ -176,7 +176,9 @@ export abstract class Standstill extends OperationQueue {
     });
   }
 
-  /** Streams from another standby that stands still, up to its position, and then stands still again. */
+  /**
+   * Streams from another standby whose replication is stopped, up to its position, and then stops replication again.
+   */
   protected catchUp(action: Extract<PostgresAction, { kind: "catch_up" }>): void {
     const { postgres, world } = this;
     this.running(FOLLOW, () => {

@@ -5,12 +5,12 @@ import { statusOf } from "../../../src/core/status/status.js";
 import type { Machine } from "./machine.js";
 import { Rng } from "./prng.js";
 
-/** Every object of JavaScript has something under some of these names. */
+/** Most of these are properties that every JavaScript object inherits. */
 const NAMES = ["stranger", "constructor", "__proto__", "toString", "hasOwnProperty"] as const;
 
 /**
- * A node that has a certificate, and that no ruleset names, sends one message: a status or a call, with the highest term there
- * is, one that is far too high, or a likely one, and with whatever it has overheard.
+ * An unknown node with a valid certificate sends one status or call. Its term is the maximum, far too high, or
+ * plausible, and the other fields are copied from the receiver's state.
  */
 export function strangerSpeaks(machine: Machine, draw: number): void {
   const { loop } = machine;

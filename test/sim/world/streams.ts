@@ -10,7 +10,7 @@ interface Stream {
   readonly writer: Machine;
   open: boolean;
   told: boolean;
-  /** Raised when the stream is closed: statuses that were on their way are lost. */
+  /** Incremented when the stream closes, which drops the statuses in flight. */
   epoch: number;
   writing: boolean;
   waiting: boolean;
@@ -23,8 +23,8 @@ const REOPEN_MIN_US = 50_000;
 const REOPEN_MAX_US = 250_000;
 
 /**
- * Statuses travel over streams, in order. A status is lost only with its stream. A stream is lost after a silence of `detect`, or
- * when its other end dies. The reader hears of that once, and the stream is opened again and again.
+ * Statuses are delivered in order over streams, and are lost only with their stream. A stream is lost after `detect`
+ * without a message, or when its writer dies. The reader is notified once and keeps trying to reopen it.
  */
 export class Streams {
   private readonly all: Stream[] = [];
@@ -55,7 +55,7 @@ export class Streams {
     for (const reader of this.world.machines) if (reader !== writer) this.push(this.of(reader, writer));
   }
 
-  /** A sidecar has started: it subscribes to all others, and they to it. */
+  /** A starting sidecar subscribes to all others, and they subscribe to it. */
   started(machine: Machine): void {
     this.newest[machine.index] = null;
     for (const other of this.world.machines) {
@@ -63,7 +63,7 @@ export class Streams {
       const own = this.of(machine, other);
       Object.assign(own, CLOSED, { epoch: own.epoch + 1 });
       this.reopen(own);
-      // A stream to the process before this one is reset by the first thing sent on it.
+      // A stream to the previous process is reset by the next message on it.
       const theirs = this.of(other, machine);
       if (theirs.open) this.lose(theirs, "connection reset");
       else this.reopen(theirs);
@@ -71,7 +71,7 @@ export class Streams {
     this.beat(machine, machine.boot);
   }
 
-  /** A sidecar's process is gone. If its machine still runs, it resets the connections to all that it reaches. */
+  /** Called when a sidecar exits. If the machine is still up, it resets the connections to all reachable peers. */
   ended(machine: Machine): void {
     const { world } = this;
     for (const reader of world.machines) {
@@ -133,7 +133,7 @@ export class Streams {
     this.watch(stream);
   }
 
-  /** Watches a stream for silence, with one timer at a time. */
+  /** Monitors a stream for inactivity, with one timer at a time. */
   private watch(stream: Stream): void {
     if (stream.watched) return;
     stream.watched = true;
@@ -162,12 +162,12 @@ export class Streams {
     const { reader, writer } = stream;
     const { network } = this.world;
     stream.reopening = true;
-    // The reader dials again and again. Only the attempt that succeeds is simulated.
+    // The reader keeps retrying. Only the successful attempt is simulated.
     network.whenPassing(reader.index, writer.index, "sidecars", () =>
       network.whenPassing(writer.index, reader.index, "sidecars", () =>
         this.world.after(this.rng.between(REOPEN_MIN_US, REOPEN_MAX_US), () => {
           stream.reopening = false;
-          // If either end is down, its start opens the stream.
+          // If either end is down, the stream is opened when it starts.
           if (stream.open || reader.loop === null || writer.loop === null) return;
           if (!reader.resolves || !network.bothWays(reader.index, writer.index, "sidecars")) return this.reopen(stream);
           stream.open = true;

@@ -11,14 +11,14 @@ export interface WalRecord {
 }
 
 /**
- * One timeline as one promotion wrote it: the records after the point where it left its parent. Nodes share these objects: a
- * node's log is a place in a branch, and everything before it.
+ * One timeline as written by one promotion: the records after the fork from its parent. Nodes share these objects, and
+ * a node's WAL is a position in a branch plus everything before it.
  */
 export class Branch {
   readonly records: WalRecord[] = [];
-  /** Indices of the ruleset records, to read them without reading everything. */
+  /** Indexes of the ruleset records, to avoid scanning all records. */
   readonly rulesets: number[] = [];
-  /** For each number of ruleset records of this branch, the rulesets of the whole log. */
+  /** Caches the ruleset records of the whole WAL, indexed by how many of them are in this branch. */
   readonly rulesetLists: (readonly RulesetRecord[])[] = [];
   readonly startLsn: number;
 
@@ -39,7 +39,7 @@ export class Branch {
   }
 }
 
-/** A place in the log: the first `count` records of the branch, and the log before the branch. */
+/** A WAL position: the first `count` records of the branch, and everything before the branch. */
 export interface Tip {
   readonly branch: Branch;
   readonly count: number;
@@ -49,7 +49,10 @@ export function lsnOf({ branch, count }: Tip): number {
   return count === 0 ? branch.startLsn : (branch.records[count - 1]?.end ?? branch.startLsn);
 }
 
-/** The position of the last record. A timeline without a record raises no position (docs/development/protocol.md#terms-and-timelines). */
+/**
+ * The position of the last record. An empty timeline does not raise it
+ * (docs/development/protocol.md#terms-and-timelines).
+ */
 export function positionOf(tip: Tip | null): Position {
   let at = tip;
   while (at !== null && at.count === 0 && at.branch.parent !== null) at = at.branch.parent;
@@ -57,7 +60,7 @@ export function positionOf(tip: Tip | null): Position {
   return { timeline: at.branch.timeline, lsn: BigInt(lsnOf(at)) };
 }
 
-/** Whether `inner` is a part of `outer`: the same records, or fewer of them. */
+/** Whether `inner` is a prefix of `outer`, or equal to it. */
 export function holds(outer: Tip | null, inner: Tip | null): boolean {
   if (inner === null) return true;
   for (let at = outer; at !== null; at = at.branch.parent) {
@@ -71,7 +74,7 @@ export function sameTip(a: Tip | null, b: Tip | null): boolean {
   return a === b || (a !== null && b !== null && a.branch === b.branch && a.count === b.count);
 }
 
-/** How many records `to` has beyond `from`, which is a part of it. */
+/** The number of records in `to` after its prefix `from`. */
 export function recordsBetween(from: Tip, to: Tip): number {
   let records = 0;
   for (let at: Tip | null = to; at !== null; at = at.branch.parent) {
@@ -81,7 +84,7 @@ export function recordsBetween(from: Tip, to: Tip): number {
   return records;
 }
 
-/** `from` and `records` more on the way to `to`. */
+/** Advances `from` by `records` records toward `to`. */
 export function towards(from: Tip, to: Tip, records: number): Tip {
   const beyond = recordsBetween(from, to) - records;
   if (beyond <= 0) return to;
@@ -96,7 +99,7 @@ export function towards(from: Tip, to: Tip, records: number): Tip {
 
 const NO_RULESETS: readonly RulesetRecord[] = [];
 
-/** Ruleset records up to this place, oldest first. The list is cached, because all nodes ask for it often. */
+/** Ruleset records up to this position, oldest first. Cached, because all nodes read it often. */
 export function rulesetsOf(tip: Tip | null): readonly RulesetRecord[] {
   if (tip === null) return NO_RULESETS;
   const { branch, count } = tip;
@@ -136,7 +139,7 @@ export function sayTip(tip: Tip | null): string {
   return tip === null ? "nothing" : `${tip.branch.timeline}:${lsnOf(tip)}`;
 }
 
-/** The part of a log up to an LSN of one of its timelines. */
+/** Truncates a WAL at an LSN on one of its timelines. */
 export function cutAt(tip: Tip | null, lsn: bigint, timeline: bigint): Tip | null {
   let at = tip;
   while (at !== null && at.branch.timeline > timeline) at = at.branch.parent;
@@ -146,7 +149,7 @@ export function cutAt(tip: Tip | null, lsn: bigint, timeline: bigint): Tip | nul
   return { branch: at.branch, count };
 }
 
-/** The place of a record in a log; null if the log does not contain it. */
+/** The position of a record, or null if the WAL does not contain it. */
 export function placeOf(tip: Tip, record: RulesetRecord): Tip | null {
   for (let at: Tip | null = tip; at !== null; at = at.branch.parent) {
     for (const index of at.branch.rulesets) {
@@ -157,7 +160,7 @@ export function placeOf(tip: Tip, record: RulesetRecord): Tip | null {
   return null;
 }
 
-/** The last place that two logs have in common; null if there is none. */
+/** The last position common to two WALs, or null if there is none. */
 export function lastShared(one: Tip, other: Tip): Tip | null {
   for (let a: Tip | null = one; a !== null; a = a.branch.parent) {
     for (let b: Tip | null = other; b !== null; b = b.branch.parent)

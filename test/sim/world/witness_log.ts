@@ -5,16 +5,18 @@ import type { Postgres } from "./postgres.js";
 import { Rng } from "./prng.js";
 import { lsnOf } from "./wal.js";
 
-/** In so many of a million looks the disk of a witness has no room for what a node lacks that is away. */
+/** Probability per million polls that a witness has no disk space for the WAL that an unreachable node needs. */
 const NO_ROOM_PPM = 20_000;
 
 /**
- * A witness keeps the end of the log alone: what the data node lacks that is furthest behind. It has no table of rulesets, and knows
- * those that a leader has told by the log (docs/development/postgres.md#rulesets-on-witnesses).
+ * A witness retains only the recent WAL that the most lagging data node needs. It has no ruleset table, only the
+ * rulesets that a leader sent through the WAL (docs/development/postgres.md#rulesets-on-witnesses).
  */
 export class WitnessLog {
   private from = 0;
-  /** How many records the log had when this node began it: it was told what was in force then. */
+  /**
+   * The number of ruleset records when this witness's WAL was initialized. It received those in effect at that time.
+   */
   private begunWith = 0;
   private readonly rng: Rng;
 
@@ -23,7 +25,7 @@ export class WitnessLog {
     this.rng = new Rng(machine.world.config.seed, `log of ${machine.id}`);
   }
 
-  /** Where it begins now; null: this is no witness. */
+  /** Removes WAL that is no longer retained and returns the new start LSN. Null if this is not a witness. */
   shortened(): number | null {
     const { machine, flushed } = this.postgres;
     if (!machine.witness || flushed === null) return null;
@@ -35,23 +37,23 @@ export class WitnessLog {
     return this.from;
   }
 
-  /** This log was begun anew. */
+  /** Called when the WAL is reinitialized. */
   begun(rulesets: readonly RulesetRecord[]): void {
     this.begunWith = rulesets.length;
   }
 
-  /** What the node knows of the rules whose log has these records. */
+  /** The subset of these ruleset records that the node has. */
   known(rulesets: readonly RulesetRecord[]): readonly RulesetRecord[] {
     return this.postgres.machine.witness ? told(rulesets, this.begunWith) : rulesets;
   }
 
-  /** Whether a node with this log finds here what it lacks. */
+  /** Whether the WAL from `lsn` on is still available. */
   covers(lsn: number): boolean {
     return !this.postgres.machine.witness || lsn >= this.from;
   }
 }
 
-/** The same list gives the very same result, as a node that reads its table gets it. */
+/** Memoized, so that the same list yields the identical object, as when a node reads its table. */
 const toldBefore = new WeakMap<readonly RulesetRecord[], Map<number, readonly RulesetRecord[]>>();
 
 function told(records: readonly RulesetRecord[], begunWith: number): readonly RulesetRecord[] {
@@ -62,7 +64,7 @@ function told(records: readonly RulesetRecord[], begunWith: number): readonly Ru
   return known;
 }
 
-/** A leader tells the records in force with each one that it writes, if they name a witness. */
+/** With each record that it writes, a leader sends the records in effect if they include a witness. */
 function lastTold(records: readonly RulesetRecord[], begunWith: number): readonly RulesetRecord[] {
   for (let written = records.length; written > begunWith; written--) {
     const message = [...recordsInForce(records.slice(0, written - 1)), ...records.slice(written - 1, written)];
@@ -71,7 +73,7 @@ function lastTold(records: readonly RulesetRecord[], begunWith: number): readonl
   return recordsInForce(records.slice(0, begunWith));
 }
 
-/** As a report says it. */
+/** The `walFrom` field of a report. */
 export function walFromOf(postgres: Postgres): { readonly walFrom?: bigint } {
   const from = postgres.witnessLog.shortened();
   return from === null ? {} : { walFrom: BigInt(from) };

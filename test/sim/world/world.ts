@@ -18,14 +18,14 @@ import { Orders } from "./orders.js";
 import { Rng, textHash } from "./prng.js";
 import { Streams } from "./streams.js";
 
-/** A run with so many events must be in an endless loop. */
+/** A run with more events than this is assumed to be in an endless loop. */
 const EVENTS_MAX = 2_000_000;
 
-/** Machines, a network and clients in virtual time. One seed decides everything. */
+/** Machines, a network and clients in virtual time, fully determined by one seed. */
 export class World {
   nowUs = 0;
   events = 0;
-  /** True during a founding without faults: Postgres then needs a tenth of the time. */
+  /** True during a bootstrap without faults, when PostgreSQL operations take a tenth of the time. */
   hurried = false;
   readonly machines: Machine[] = [];
   readonly network: Network;
@@ -39,11 +39,11 @@ export class World {
   readonly orders: Orders;
   readonly initial: InitialRuleset;
   readonly marks = new Map<string, number>();
-  /** The trace as lines; null if it is not wanted. */
+  /** The trace lines, or null if tracing is off. */
   readonly trace: string[] | null;
   /** When the faults begin. */
   chaosFromUs = Number.POSITIVE_INFINITY;
-  /** Makes the recorder of a loop that starts. */
+  /** Creates the recorder for a starting event loop. */
   recorderOf: (initial: State) => Recorder | null = () => null;
   private readonly heap = new EventHeap();
   private readonly markHashes = new Map<string, number>();
@@ -84,7 +84,10 @@ export class World {
     return loweredDetectMs > 0 && this.nowUs >= this.chaosFromUs + loweredAfterUs ? loweredDetectMs : detectMs;
   }
 
-  /** The configuration of a sidecar that starts now. In half of the seeds it has `founded: true` after the founding. */
+  /**
+   * The initial ruleset configured for a sidecar that starts now. Half of the seeds set `founded: true` after
+   * bootstrap.
+   */
   get fileNow(): InitialRuleset {
     const told = this.config.founded && this.nowUs >= this.chaosFromUs && this.rng("told").below(2) === 0;
     return told ? { ...this.initial, founded: true } : this.initial;
@@ -96,7 +99,7 @@ export class World {
 
   machine(index: number): Machine {
     const machine = this.machines[index];
-    if (machine === undefined) throw new RangeError(`there is no machine ${index}`);
+    if (machine === undefined) throw new RangeError(`unknown machine ${index}`);
     return machine;
   }
 
@@ -127,7 +130,7 @@ export class World {
     }
   }
 
-  /** Counts a state that the run has reached. It is part of the trace hash. */
+  /** Counts a state that the run has reached. The name is part of the trace hash. */
   mark(name: string): void {
     this.marks.set(name, (this.marks.get(name) ?? 0) + 1);
     let hash = this.markHashes.get(name);
@@ -138,7 +141,7 @@ export class World {
     this.stir(hash);
   }
 
-  /** The same for a state that lasts: it counts once. */
+  /** Like `mark`, but counts a persistent state only once. */
   markOnce(name: string): void {
     if (!this.marks.has(name)) this.mark(name);
   }
@@ -153,7 +156,7 @@ export class World {
     throw new Violation(invariant, what, this.nowUs);
   }
 
-  /** A hash of everything that has happened. Two runs of one seed must have the same. */
+  /** A hash of all events and marks. Two runs of one seed must produce the same hash. */
   traceHash(): string {
     return (this.hash >>> 0).toString(16).padStart(8, "0");
   }
