@@ -9,7 +9,7 @@ export interface Dice {
 
 const ZONE = "zone";
 
-/** A policy of any shape, over the names and zones of these members. */
+/** Draws an arbitrary policy over the names and zones of these members. */
 export function drawPolicy(dice: Dice, cohort: readonly Member[]): Policy {
   if (dice.below(8) !== 0) return drawRule(dice, cohort, 2);
   const some = cohort.filter(() => dice.below(4) !== 0);
@@ -17,7 +17,7 @@ export function drawPolicy(dice: Dice, cohort: readonly Member[]): Policy {
   return { leaders: Object.fromEntries(leaders.map(({ id }) => [id, drawRule(dice, cohort, 1)])) };
 }
 
-/** One that each member that may lead can live by: all copies are enough, and its own alone is not. */
+/** Draws a policy that, for each eligible member, is satisfied by all members but not by that member alone. */
 export function drawLivablePolicy(dice: Dice, cohort: readonly Member[]): Policy {
   for (let tries = 0; tries < 20; tries++) {
     const policy = drawPolicy(dice, cohort);

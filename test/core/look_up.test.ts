@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { lookUp, withEntry } from "../../src/core/look_up.js";
 
-it("a copy with an entry holds any name, also one that every object inherits, and leaves the record as it was", () => {
+it("withEntry accepts any key, including inherited property names, and does not modify its input", () => {
   for (const name of ["n1", "constructor", "__proto__"]) {
     const once = withEntry({ n2: 1 }, name, 2);
     const twice = withEntry(once, name, 3);

@@ -1,7 +1,7 @@
 import type { Policy, Rule, Selector } from "../../src/core/ruleset/policy.js";
 import type { Member } from "../../src/core/ruleset/ruleset.js";
 
-/** What a policy means, once more and without the core's maths: whether these members' copies are enough for this leader. */
+/** Whether the acks of these members satisfy the policy for this leader. Implemented independently of the core. */
 export function isEnough(policy: Policy, leader: Member, held: readonly Member[], cohort: readonly Member[]): boolean {
   if (typeof policy === "object" && "leaders" in policy) {
     const own = Object.entries(policy.leaders).find(([id]) => id === leader.id);
@@ -10,7 +10,7 @@ export function isEnough(policy: Policy, leader: Member, held: readonly Member[]
   return worth(policy, leader, held, cohort) >= 1;
 }
 
-/** The part of the copies asked for that are there: 1 or more if they are enough. */
+/** The fraction of the required acks that is present; 1 or more satisfies the rule. */
 function worth(rule: Rule, leader: Member, held: readonly Member[], cohort: readonly Member[]): number {
   if (rule === "majority") return held.length / (Math.floor(cohort.length / 2) + 1);
   if (rule === "all") return held.length / cohort.length;
@@ -37,7 +37,7 @@ function isMeant(selector: Selector, member: Member, leader: Member): boolean {
   return valuesOf(member, key)[0] === value;
 }
 
-/** A policy that lists the quorums of each leader: sets of followers of which all must have a copy. */
+/** Builds a policy that lists the quorums of each leader, as sets of followers that must all acknowledge. */
 export function perLeader(quorums: Readonly<Record<string, readonly (readonly string[])[]>>): Policy {
   const leaders = Object.entries(quorums).map(([leader, sets]) => [
     leader,

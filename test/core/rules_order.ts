@@ -3,24 +3,24 @@ import type { Policy } from "../../src/core/ruleset/policy.js";
 import type { Ruleset } from "../../src/core/ruleset/ruleset.js";
 import type { State } from "../../src/core/state/state.js";
 
-/** The rules that somebody wants. What is null stays as it is. */
+/** The target of a ruleset change. Null fields stay unchanged. */
 export interface Wish {
   readonly policy: Policy | null;
   readonly cohort: readonly WishedMember[] | null;
 }
 
 export interface WishedMember extends MemberOrder {
-  /** A member that was wiped is to be one again, under its new incarnation. */
+  /** Whether a wiped member rejoins under its new incarnation. */
   readonly again: boolean;
 }
 
-/** The rules that this node shows to whoever asks it. */
+/** The ruleset that this node reports in its status. */
 export function rulesShown({ volatile }: State): Ruleset | undefined {
   const own = volatile.leading?.ruleset;
   return own ?? volatile.postgres.rulesets.findLast(({ ruleset }) => ruleset !== null)?.ruleset ?? undefined;
 }
 
-/** The order that an operator gives for them, who sees the present rules in `quorate status`. */
+/** Builds the request that an operator would send, given the current ruleset in `quorate status`. */
 export function orderFor(now: Ruleset | undefined, { policy, cohort }: Wish): Omit<RulesOrder, "waitMs" | "cause"> {
   const present = now?.cohort.map(({ id }) => id) ?? [];
   const wanted = cohort ?? [];

@@ -3,7 +3,7 @@ import type { Policy } from "../../src/core/ruleset/policy.js";
 import type { Member, Ruleset } from "../../src/core/ruleset/ruleset.js";
 import { isEnough, perLeader } from "./policy_oracle.js";
 
-/** Cohorts of up to six, every counting policy, every mix of eligibility: small enough to try them all. */
+/** Every counting policy and mix of eligibility for this number of members. Feasible for up to six members. */
 export function everyRuleset(size: number, eligibilities: "all" | "mixed" = "mixed", first = 0): Ruleset[] {
   const policies: Policy[] = ["majority"];
   for (let copies = 1; copies <= size; copies++) policies.push({ at_least: copies });
@@ -25,7 +25,7 @@ export function everySubset<T>(items: readonly T[]): T[][] {
 
 export const ids = (ruleset: Ruleset) => ruleset.cohort.map((m) => m.id);
 
-/** A ruleset over some of n0 to n6, with any policy over its cohort. */
+/** A ruleset over a subset of n0 to n6, with an arbitrary policy. */
 export const anyRuleset: fc.Arbitrary<Ruleset> = fc
   .tuple(
     fc.uniqueArray(fc.nat(6), { minLength: 1, maxLength: 5 }),
@@ -50,14 +50,14 @@ function policyOver(members: readonly string[], copies: number, draws: Iterator<
   return perLeader(Object.fromEntries(quorums));
 }
 
-/** The plain oracle: whether these holders are enough copies for the policy, by counting. */
+/** Oracle: whether the acks of these nodes satisfy the policy. */
 export function enough({ policy, cohort }: Ruleset, holders: readonly string[], leader: string): boolean {
   const own = cohort.find((m) => m.id === leader);
   const held = cohort.filter((m) => holders.includes(m.id));
   return own !== undefined && isEnough(policy, own, held, cohort);
 }
 
-/** The plain oracle: whether these holders satisfy the ruleset for this leader. */
+/** Oracle: whether the acks of these nodes satisfy the ruleset for this leader. */
 export function holdsCopy(ruleset: Ruleset, leader: string, holders: readonly string[]): boolean {
   const eligible = ruleset.cohort.filter((m) => m.eligible).map((m) => m.id);
   if (eligible.includes(leader)) return holders.includes(leader) && enough(ruleset, holders, leader);

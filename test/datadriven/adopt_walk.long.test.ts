@@ -4,8 +4,9 @@ import { Script } from "./script.js";
 import { WALK_SIZE } from "./walk_size.js";
 
 /**
- * A random walk around an adoption: sidecars and machines die, links are cut, messages are late. No commit of the Postgres
- * that ran before may be missing on any leader, and nothing but a standstill may touch it. In the end it leads.
+ * A random walk around an adoption, with sidecar and host crashes, partitions and delayed messages. No leader may lack
+ * a commit of the original primary, and the only action allowed on that server is stopping replication. A leader must
+ * be established at the end.
  */
 const NODES = ["n1", "n2", "n3"] as const;
 const id = fc.constantFrom(...NODES);
@@ -32,7 +33,7 @@ const command = fc.oneof(
   { weight: 2, arbitrary: fc.nat(400).map((k) => `replay ${k}`) },
 );
 
-/** @param second what n3 is before: another standby, or empty. */
+/** @param second the command that sets up n3, as another standby or as an empty node. */
 function walk(second: string, commands: readonly string[]): { complaints: string[]; trace: string[]; led: boolean } {
   const script = new Script();
   const trace: string[] = [];
@@ -62,7 +63,7 @@ function walk(second: string, commands: readonly string[]): { complaints: string
   return { complaints, trace, led: trace.slice(-4).some((line) => line.includes("(established)")) };
 }
 
-it("an adoption loses no commit, touches nothing too early, and ends with a leader", () => {
+it("an adoption loses no commit, modifies no server early, and ends with a leader", () => {
   fc.assert(
     fc.property(
       fc.constantFrom("craft n3 foreign=standby log=1 a b c", "configure n3 n1 n2 n3"),

@@ -11,10 +11,13 @@ export interface Call {
   readonly request: Request;
 }
 
-/** A copy of the last request `kind/term`, with another term, nonce, leader, position or awaited lease: no sidecar sends it. */
+/**
+ * Copies the last request `kind/term` with another term, nonce, leader, position or awaited lease, as no sidecar would
+ * send it.
+ */
 export function altered(calls: readonly Call[], which: string, change: Readonly<Record<string, string>>): Call {
   const asked = calls.findLast((c) => `${c.kind}/${c.request.term}` === which);
-  if (asked === undefined) throw new Error(`there was no request ${which}`);
+  if (asked === undefined) throw new Error(`no request ${which} was sent`);
   const { attempt } = asked.request;
   const request = {
     ...asked.request,
@@ -31,10 +34,10 @@ export function altered(calls: readonly Call[], which: string, change: Readonly<
   return { ...asked, request: request as Request };
 }
 
-/** The first waiting operation of this Postgres fails. */
+/** Fails the first pending operation of this PostgreSQL server. */
 export function failOperation(world: World, { id, operations, postgres, loop }: Machine): void {
   const operation = operations.shift();
-  if (operation === undefined) throw new Error(`${id} has no operation under way`);
+  if (operation === undefined) throw new Error(`${id} has no pending operation`);
   world.say(`${id} postgres ${actionText(operation.action)} FAILED`);
   const { data } = postgres;
   const report = { kind: "failed" as const, op: operation.op, reason: "failed by the script", data };

@@ -7,9 +7,9 @@ import { policyFrom } from "./craft.js";
 import { refusalText } from "./order_text.js";
 
 /**
- * Reads an operator's change: `[majority | at_least K | n1:n2+n3 n4:n5|n6] [{n1 n2! n3= n4/zone:a}] [wait MS]`. `!` marks a
- * node that may not lead, `+` one that may lead again, `=` one that was wiped and joins again, `/` a label. All else stays as
- * it is, and nodes that are not named go.
+ * Parses a ruleset change: `[majority | at_least K | n1:n2+n3 n4:n5|n6] [{n1 n2! n3= n4/zone:a}] [wait MS]`. `!` makes
+ * a node ineligible, `+` makes it eligible, `=` rejoins a wiped node, and `/` sets a label. Members that are not listed
+ * are removed. Everything else is unchanged.
  */
 export function changeFrom(text: string, now: Ruleset | undefined): RulesOrder {
   const cohort = /\{([^}]*)\}/.exec(text)?.[1];
@@ -31,7 +31,7 @@ export function changeFrom(text: string, now: Ruleset | undefined): RulesOrder {
   };
 }
 
-/** Reads an order to add and remove members: `+n4 -n3 [wait MS]`. */
+/** Parses a request to add and remove members: `+n4 -n3 [wait MS]`. */
 export function cohortFrom(words: readonly string[]): CohortOrder {
   const named = (sign: string) => words.filter((word) => word.startsWith(sign)).map((word) => word.slice(1));
   const wait = words.indexOf("wait");
@@ -39,7 +39,7 @@ export function cohortFrom(words: readonly string[]): CohortOrder {
   return { join: named("+"), remove: named("-"), waitMs, cause: "the script asks" };
 }
 
-/** Reads an order for other rules: `[JSON of a policy] [+n4] [-n3] [n2/zone:b] [n2!] [n2^3] [dry] [wait MS]`. */
+/** Parses a ruleset change request: `[JSON of a policy] [+n4] [-n3] [n2/zone:b] [n2!] [n2^3] [dry] [wait MS]`. */
 export function rulesFrom(words: readonly string[]): RulesOrder {
   const json = words.find((word) => word.startsWith("{") || word.startsWith('"'));
   const read = json === undefined ? null : readPolicy(JSON.parse(json));

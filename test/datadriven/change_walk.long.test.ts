@@ -4,9 +4,10 @@ import { Script } from "./script.js";
 import { WALK_SIZE } from "./walk_size.js";
 
 /**
- * A random walk with changes of the rules among all other commands. Members and policies are asymmetric, the leader may be no
- * member, and disks are lost. After every command the judge looks for a lost write and for two leaders of one term. A broken
- * invariant in the core ends in FATAL. At the end all faults are healed, and a leader must be established.
+ * A random walk that mixes ruleset changes with all other commands. Memberships and policies are asymmetric, the leader
+ * may be a non-member, and disks are lost. After every command it checks for lost writes and for two leaders in one
+ * term. An invariant violation in the core prints FATAL. At the end all faults are repaired, and a leader must be
+ * established.
  */
 const NODES = ["n1", "n2", "n3", "n4", "n5"] as const;
 const id = fc.constantFrom(...NODES);
@@ -21,7 +22,7 @@ const change = fc
   .tuple(fc.constantFrom("leader", "leader", "leader", "n1"), policy, cohort, fc.constantFrom(0, 4000))
   .map(([n, p, c, wait]) => `change ${n} ${p} ${c} wait ${wait}`);
 
-/** A change that stops at its k-th record, and then a fault of its leader. */
+/** A change that stops at its k-th record, followed by a fault of the leader. */
 const interrupted = fc
   .tuple(fc.nat(3), fc.constantFrom("crash", "depose", "nothing"), policy, cohort)
   .map(([finished, fault, p, c]) => `interrupted ${finished} ${fault} ${p} ${c}`);
@@ -55,7 +56,7 @@ const command = fc.oneof(
   { weight: 1, arbitrary: fc.constant("wipe n2") },
 );
 
-/** Commands for walks with leases. They hold back no fence for ever: no lease would allow for that. */
+/** Commands for walks with leases. They never delay fencing indefinitely, which no lease could tolerate. */
 const leaseCommand = fc.oneof(
   { weight: 20, arbitrary: command.filter((line) => !/^(hold pg|interrupted)/.test(line)) },
   { weight: 1, arbitrary: id.map((n) => `freeze ${n}`) },
@@ -105,7 +106,7 @@ function walk(commands: readonly string[], leases = ""): { complaints: string[];
   return { complaints, trace, led: trace.slice(-NODES.length).some((line) => line.includes("(established)")) };
 }
 
-/** The walks must have reached these states, or they test nothing. */
+/** States that the walks must reach to be meaningful. */
 const SEEN = [
   /: decided /,
   /: change_(voiding|given_up) /,
@@ -115,8 +116,8 @@ const SEEN = [
   /: stepped_down .*code=not_eligible/,
 ];
 
-describe("a random walk with changes of the rules", () => {
-  it("loses no acknowledged write, breaks no invariant, and ends with a leader", () => {
+describe("a random walk with ruleset changes", () => {
+  it("loses no acknowledged write, violates no invariant, and ends with a leader", () => {
     const seen = SEEN.map(() => 0);
     let walks = 0;
     fc.assert(
@@ -127,7 +128,7 @@ describe("a random walk with changes of the rules", () => {
           if (trace.some((line) => mark.test(line))) seen[i] = (seen[i] ?? 0) + 1;
         });
         expect(complaints, trace.join("\n")).toEqual([]);
-        // Without that disk there may be no leader: one copy was on it, and one on a node that was removed.
+        // After the wipe an election may be impossible, if the only other ack came from a removed node.
         if (!commands.includes("wipe n2")) expect(led, trace.join("\n")).toBe(true);
       }),
       WALK_SIZE,
@@ -138,7 +139,7 @@ describe("a random walk with changes of the rules", () => {
       );
   });
 
-  it("with leases serves no read from an old leader either", () =>
+  it("serves no stale read from an old leader when leases are enabled", () =>
     fc.assert(
       fc.property(fc.array(leaseCommand, { minLength: 8, maxLength: 45 }), (commands) => {
         const { complaints, trace, led } = walk(commands, "leases");

@@ -4,7 +4,7 @@ import type { Machine } from "./machine.js";
 import type { PostgresTable } from "./postgres_table.js";
 import type { World } from "./world.js";
 
-/** A client commits at this node. The commit waits until enough followers under the names in force have it. */
+/** Commits a client write on this node. The commit waits for the acks that `synchronous_standby_names` requires. */
 export function writeAt(world: World, { id, postgres }: Machine, write: string, bytes?: string): void {
   if (postgres.primary === null || postgres.door === "shut") return world.say(`${id} refuses ${write}`);
   const lsn = postgres.append(postgres.primary, { write, ...(bytes === undefined ? {} : { bytes: BigInt(bytes) }) });
@@ -13,12 +13,12 @@ export function writeAt(world: World, { id, postgres }: Machine, write: string, 
   if (ownCopyIn(postgres.names) !== null) releaseCommits(world, postgres);
 }
 
-/** Releases commits as Postgres does: when enough connections under the names in force have them. */
+/** Releases commits as PostgreSQL does, once enough standbys in `synchronous_standby_names` have flushed them. */
 export function releaseCommits(world: World, leader: PostgresTable): void {
   const listed = [...leader.names.matchAll(/"([^"]+)"/g)].map((m) => m[1]);
   const { senders } = leader.observation();
   for (const [write, waits] of world.unacknowledged) {
-    // The sessions of an earlier term ended with it.
+    // The sessions of an earlier term were terminated with it.
     if (waits.leader !== leader.id || waits.term !== leader.primary) continue;
     const holding = listed.flatMap((name) =>
       senders.filter((s) => s.name === name && s.streaming && s.flushLsn >= waits.lsn),
@@ -32,11 +32,11 @@ export function releaseCommits(world: World, leader: PostgresTable): void {
   }
 }
 
-/** An acknowledgement that a follower sent before it stopped reaches the leader now (docs/development/protocol.md#h10). */
+/** Delivers an ack that a follower sent before it stopped (docs/development/protocol.md#h10). */
 export function deliverAck(world: World, link: string): void {
   const [from = "", to = ""] = link.split("->");
   const lsn: Lsn | undefined = world.acksInFlight.get(link);
-  if (lsn === undefined) throw new Error(`nothing is in flight on ${link}`);
+  if (lsn === undefined) throw new Error(`no ack is in flight on ${link}`);
   world.acksInFlight.delete(link);
   const leader = world.machine(to).postgres;
   if (leader.primary === null) return world.say(`${to} leads no more: the acknowledgement of ${from} is nobody's`);

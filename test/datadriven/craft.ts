@@ -3,15 +3,15 @@ import type { Ruleset, RulesetRecord } from "../../src/core/ruleset/ruleset.js";
 import { perLeader } from "../core/policy_oracle.js";
 import type { World } from "./world.js";
 
-/** The zone of a node is written as `n1/a`. */
+/** Parses the zone of a node, written as `n1/a`. */
 export function zoneIn(word: string): Readonly<Record<string, string>> {
   const [, zone] = word.split("/");
   return zone === undefined ? {} : { zone };
 }
 
 /**
- * Reads `majority`, `at_least K`, `zones K`, `other_zone`, or quorums for each leader: in `n1:n2+n3 n4:n5|n6`, n4 needs
- * n5 or n6.
+ * Parses `majority`, `at_least K`, `zones K`, `other_zone`, or per-leader quorums: in `n1:n2+n3 n4:n5|n6`, n4 needs n5
+ * or n6.
  */
 export function policyFrom(words: readonly string[]): Policy {
   const quorumsOf = words.filter((word) => /^n\d:/.test(word)).map((word) => word.split(":"));
@@ -27,11 +27,13 @@ export function policyFrom(words: readonly string[]): Policy {
 }
 
 /**
- * Sets the disk of a machine before it starts: `n1 promise=3 log=2 proposed(2,0){n1 n2!} x decided(2,0) 3 y`.
- * A number begins a timeline, any other word is a write. `!` marks a member that may not lead, `(2,1)@n1` names the writer of the
- * record, `acked=` the acknowledged writes, `system=` the system of the data. With `held=no` the node's state file does not say
- * that it holds data. With `foreign=primary|standby|stopped_primary` no sidecar has taken the Postgres over, and `objects=CODE`
- * says why it cannot be adopted. With `adopting=yes` it was taken over, and its log has no ruleset yet.
+ * Sets up the disk of a machine before it starts: `n1 promise=3 log=2 proposed(2,0){n1 n2!} x decided(2,0) 3 y`.
+ *
+ * A number starts a timeline, and any other word is a write. `!` marks an ineligible member, `(2,1)@n1` names the
+ * writer of the record, `acked=` lists the acknowledged writes, and `system=` sets the system identifier. With
+ * `held=no` the state file does not record that the node has data. With `foreign=primary|standby|stopped_primary` the
+ * server is unmanaged, and `objects=CODE` blocks its adoption. With `adopting=yes` it is being adopted and its WAL has
+ * no ruleset yet.
  */
 export function craft(world: World, line: string): void {
   const [, id = "", rest = ""] = /^(\S+)\s*(.*)$/.exec(line) ?? [];
@@ -47,7 +49,7 @@ export function craft(world: World, line: string): void {
     else if (word.includes("(")) postgres.append(timeline, { record: recordFrom(word) });
     else postgres.append(timeline, { write: word });
     before += ` ${word}`;
-    // Logs that begin alike share their first records as objects.
+    // Nodes with a common WAL prefix share the same record objects.
     const last = postgres.log.at(-1);
     if (last === undefined || /^\d+$/.test(word)) continue;
     const shared = world.crafted.get(before) ?? last;
@@ -70,7 +72,7 @@ export function craft(world: World, line: string): void {
   machine.disk = {
     ...word,
     promise: { term: promise, attempt: promise === 0n ? null : { node: "n9", nonce: "crafted" } },
-    // Others remember only promises that this node made in an earlier start.
+    // Peers remember only promises that this node made in an earlier sidecar run.
     promises:
       word.promise.term === promise ? word.promises : [0n, promise].map((term) => ({ term, sidecarStart: "crafted" })),
     ...(held ? { hadData: true, systemIdentifier: system } : {}),

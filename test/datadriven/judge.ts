@@ -2,7 +2,7 @@ import type { RulesetRecord } from "../../src/core/ruleset/ruleset.js";
 import type { Machine } from "./machine.js";
 import type { World } from "./world.js";
 
-/** Checks I1: one line for each acknowledged write that the newest established leader lacks. */
+/** Checks I1. Returns one line for each acknowledged write that is missing on the newest established leader. */
 export function durableLoss(world: World): string[] {
   const newest = establishedLeaders(world)[0];
   if (newest === undefined) return [];
@@ -12,10 +12,10 @@ export function durableLoss(world: World): string[] {
     .map((write) => `LOST: ${write} was acknowledged and ${newest.id}, leader of term ${termOf(newest)}, lacks it`);
 }
 
-/** The newest established leader, which a client would find. */
+/** The newest established leader, to which a client would connect. */
 export function newestLeader(world: World): Machine {
   const newest = establishedLeaders(world)[0];
-  if (newest === undefined) throw new Error("nobody leads");
+  if (newest === undefined) throw new Error("no leader is established");
   return newest;
 }
 
@@ -24,7 +24,7 @@ export function establishedLeaders(world: World): Machine[] {
   return leaders.sort((a, b) => Number(termOf(b) - termOf(a)));
 }
 
-/** Commits that only nodes had which are given up now may be lost, and no others. */
+/** Exempts from I1 the commits that existed only on the force-removed nodes. */
 export function forgiveLosses(world: World, { givenUp }: RulesetRecord): void {
   if (givenUp === undefined) return;
   const isLeft = (machine: Machine) => !givenUp.some((n) => n.incarnation === world.durableOf(machine).incarnation);
@@ -36,15 +36,16 @@ export function forgiveLosses(world: World, { givenUp }: RulesetRecord): void {
   }
 }
 
-/** Checks I3: one line for each term with two leaders. */
+/** Checks I3. Returns one line for each term with two leaders. */
 export function rogueTerms(world: World): string[] {
   const terms = [...world.machines.values()].map(termOf).filter((t) => t > 0n);
   return terms.filter((t, i) => terms.indexOf(t) !== i).map((t) => `ROGUE: two leaders of term ${t}`);
 }
 
 /**
- * Checks I8: with leases, no leader serves reads after a later one is established. Not judged are frozen processes, which serve
- * nothing, and a Postgres without its sidecar: the fuse would end it, and scripts have no fuse.
+ * Checks I8: with leases, no leader serves reads after a later one is established. Frozen processes are exempt because
+ * they serve nothing. So is a server without its sidecar: the fencing watchdog would stop it, but scripts have no
+ * watchdog.
  */
 export function staleReaders(world: World): string[] {
   const newest = establishedLeaders(world)[0];

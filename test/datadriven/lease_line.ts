@@ -1,7 +1,7 @@
 import { mustFenceWithinMs } from "../../src/core/term/lease_limits.js";
 import type { Machine } from "./machine.js";
 
-/** The leases of one node in one line, in ms from now by its own clock. */
+/** Formats the leases of a node in one line, in ms from now by its own clock. */
 export function leaseLine({ id, loop }: Machine): string {
   if (loop === null) return `${id} is down`;
   const { lease, nowMs, leading } = loop.state.volatile;

@@ -4,7 +4,10 @@ import { mustFenceWithinMs } from "../../src/core/term/lease_limits.js";
 import type { Machine } from "./machine.js";
 import type { World } from "./world.js";
 
-/** Restarts a sidecar on purpose, as the real one does: it tells the core, waits for its answer, and leaves or ends Postgres. */
+/**
+ * Performs a planned sidecar restart as the real sidecar does: notifies the core, waits for its decision, and then
+ * detaches from PostgreSQL or stops it.
+ */
 export function leave(world: World, machine: Machine, backWithinMs: number): void {
   const { loop, clockRate } = machine;
   if (loop === null) throw new Error(`${machine.id} is down`);

@@ -28,37 +28,37 @@ export interface Waiting {
 interface Operation {
   readonly op: number;
   readonly action: PostgresAction;
-  /** The report of an operation that is done, and that the sidecar has not heard yet. */
+  /** The report of a completed operation that the sidecar has not received yet. */
   readonly report?: PostgresReport;
 }
 
-/** A machine: its disk and the data of its Postgres, which survive a crash, and its sidecar, if one runs. */
+/** A host: its state file and PostgreSQL data, which survive a crash, and its sidecar, if running. */
 export interface Machine {
   readonly id: NodeId;
   readonly postgres: PostgresTable;
   initial: InitialRuleset;
   leases: boolean;
-  /** Whether its sidecar, as a leader, watches the progress of its quorum. */
+  /** Whether the sidecar monitors quorum progress while it is the leader. */
   progress: boolean;
   incarnations: number;
   boots: number;
   disk: Durable | null;
   loop: Loop | null;
   diskHangs: boolean;
-  /** Sidecar and Postgres stand still, while time goes on. */
+  /** The sidecar and PostgreSQL are suspended while time advances. */
   frozen: boolean;
   /** `detect` in ms. The sidecar reads it when it starts. */
   detectMs: number;
-  /** The speed of its clock. */
+  /** The rate of the machine's clock. */
   clockRate: number;
   waitingPersist: (() => void) | null;
-  /** The record that the fuse would write for the next sidecar if this one ended now. */
+  /** The record that the fencing watchdog would write for the next sidecar if this one exited now. */
   left: RestartRecord | null;
   fuseDeaf: boolean;
   operations: Operation[];
   lastSeen: string;
-  /** Where its `data_dir` lies. */
+  /** The location of `data_dir`. */
   place: string;
-  /** Its sidecar is of a version that takes plain names alone. */
+  /** The sidecar is an older version that accepts only simple node names. */
   earlier?: true;
 }

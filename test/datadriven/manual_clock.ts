@@ -4,13 +4,16 @@ interface Timer {
   readonly fire: () => void;
 }
 
-/** A clock that goes on only when a script says so. */
+/** A clock that only scripts advance. */
 export class Clock {
   nowMs = 1000;
   private readonly timers = new Map<number, Timer>();
   private next = 1;
 
-  /** The clock of one sidecar. Its timers end with the sidecar, and wait while it is frozen. `rate` is its speed. */
+  /**
+   * The clock of one sidecar, running at `rate`. Its timers are dropped when the sidecar exits and delayed while it is
+   * frozen.
+   */
   of(alive: () => boolean, frozen: () => boolean, rate: number) {
     return {
       nowMs: () => this.nowMs * rate,

@@ -2,7 +2,7 @@ import { formatPosition } from "../../src/core/log/position.js";
 import { statusOf } from "../../src/core/status/status.js";
 import type { Machine } from "./machine.js";
 
-/** The state of a node in one line, for the command `show`. */
+/** Formats the state of a node in one line, for the `show` command. */
 export function nodeLine({ id, loop, postgres }: Machine): string {
   const log =
     postgres.data === "absent" ? "no data" : `${formatPosition(postgres.position)} [${logText(postgres.log)}]`;
@@ -27,9 +27,9 @@ export function nodeLine({ id, loop, postgres }: Machine): string {
   return `${id} ${role}, promised ${durable.promise.term}${rest}; ${log}`;
 }
 
-/** Whether a node votes, and the fields that explain why not, for the command `vote`. */
+/** Formats whether a node is a voter and, if not, the fields that explain why, for the `vote` command. */
 export function voteLine({ id, loop }: Machine): string {
-  if (loop === null) throw new Error(`${id} does not run`);
+  if (loop === null) throw new Error(`${id} is not running`);
   if (statusOf(loop.state).voter) return `${id} votes`;
   const { data, clone, clonesFailed, walDamage } = loop.state.volatile.postgres;
   const fields = [

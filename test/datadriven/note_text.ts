@@ -1,9 +1,9 @@
 import type { Note } from "../../src/core/messages/effects.js";
 
-/** The fields of log events that hold sentences. Traces must not change when a message is reworded. */
+/** Log event fields that contain prose. They are omitted so that rewording a message does not change traces. */
 const PROSE_FIELDS = ["reason", "cause"];
 
-/** A log event in a trace: its name and its fields, as in `stepped_down term=2 code=lease_expired`. */
+/** Formats a log event for a trace, as in `stepped_down term=2 code=lease_expired`. */
 export function noteText({ mark, data }: Note): string {
   const fields = Object.entries(data).filter(([key]) => !PROSE_FIELDS.includes(key));
   return [mark, ...fields.map(([key, value]) => `${key}=${valueText(value)}`)].join(" ");

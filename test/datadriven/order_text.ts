@@ -11,8 +11,8 @@ import type { State } from "../../src/core/state/state.js";
 import { policyFrom } from "./craft.js";
 
 /**
- * Reads an order: `CALL [to n2] [deadline MS]`, for a restart `CALL [force] [pending] [deadline MS]`, to give up nodes
- * `CALL n2 n3 [policy POLICY] [deadline MS]`. Default: ten seconds.
+ * Parses an administrative request: `CALL [to n2] [deadline MS]`, for a restart `CALL [force] [pending] [deadline MS]`,
+ * and for a force-removal `CALL n2 n3 [policy POLICY] [deadline MS]`. The default deadline is ten seconds.
  */
 export function orderFrom(verb: string, [call = "", ...words]: readonly string[]): Event {
   if (verb === "pause" || verb === "resume") return { kind: "set_pause", call, paused: verb === "pause" };
@@ -34,7 +34,7 @@ export function orderFrom(verb: string, [call = "", ...words]: readonly string[]
   return { kind: verb === "failover" ? "failover" : "switchover", call, request };
 }
 
-/** Reads `CALL [dry] [unlogged] [clones] [deadline MS]`. Default: ten seconds. */
+/** Parses `CALL [dry] [unlogged] [clones] [deadline MS]`. The default deadline is ten seconds. */
 export function adoptFrom([call = "", ...words]: readonly string[]): Event {
   const at = words.indexOf("deadline");
   const deadlineMs = at < 0 ? 10_000 : Number(words[at + 1]);
@@ -83,7 +83,7 @@ export function pauseText({ paused, number, by }: Pause): string {
   return `${paused ? "paused" : "not paused"} (${number} by ${by === "" ? "nobody" : by})`;
 }
 
-/** The answer has no code for a request that cannot be cancelled any more, so the trace shows the stages of the operations. */
+/** The response has no code for a request that can no longer be cancelled, so the trace shows the operation stages. */
 export function cancelText({ orders }: CancelResult, state: State | undefined): string {
   const { leading, leaderTransfer, restart } = state?.volatile ?? {};
   const stages = Object.entries({ change: leading?.change, handover: leaderTransfer, restart })

@@ -3,8 +3,8 @@ import { routeOf } from "../../src/core/view/route.js";
 import type { Machine } from "./machine.js";
 
 /**
- * Reads what the agents of poolers have answered: `app1 app2:holds app3:runs`. Without a word the agent is silent; `held` is an
- * answer to an older question.
+ * Delivers the responses of pooler agents: `app1 app2:holds app3:runs`. An agent without a suffix has not responded,
+ * and `held` is a response to an older request.
  */
 export function poolersSay({ loop }: Machine, words: readonly string[]): void {
   const askedMs = (loop === null ? null : routeOf(loop.state).askedMs) ?? 0;
@@ -17,7 +17,7 @@ export function poolersSay({ loop }: Machine, words: readonly string[]): void {
   loop?.deliver({ kind: "poolers", poolers });
 }
 
-/** What the agents hear of a node. */
+/** Formats the route that a node publishes to the agents. */
 export function routeLine({ id, loop }: Machine): string {
   if (loop === null) return `${id} is off`;
   const { state, term, askedMs } = routeOf(loop.state);

@@ -16,7 +16,7 @@ import { followerName } from "../../src/core/quorum/sync_standby_names.js";
 import type { Incarnation, NodeId, RulesetRecord } from "../../src/core/ruleset/ruleset.js";
 import { compareNumbers } from "../../src/core/ruleset/ruleset.js";
 
-/** One WAL record: a ruleset record, a client's write, or the one that opens a timeline. */
+/** One WAL record: a ruleset record, a client write, or the first record of a timeline. */
 export interface Entry {
   readonly timeline: Term;
   readonly lsn: Lsn;
@@ -25,76 +25,78 @@ export interface Entry {
 }
 
 const RECORD_BYTES = 16n;
-/** What a Postgres may be asked that no sidecar has taken over: the standstill takes it over. */
+/** The actions allowed on an unmanaged server. Stopping replication makes it managed. */
 const HARMLESS: readonly PostgresAction["kind"][] = ["revoke", "observe"];
-/** This write drops the table of rulesets. It is in the WAL like any other. */
+/** A write that drops the ruleset table. It is replicated like any other write. */
 export const RULESETS_DROPPED = "rulesets-dropped";
 
-/** A Postgres that no sidecar has taken over. */
+/** A PostgreSQL server that no sidecar manages yet. */
 export interface Foreign {
   readonly primary: boolean;
   readonly running: boolean;
   readonly objections: readonly Objection[];
 }
 
-/** A simple model of Postgres: its log, its connections and its settings. Operations take no time, and it knows no quorum. */
+/**
+ * A simple model of PostgreSQL: WAL, connections and settings. Operations take no time, and there is no quorum logic.
+ */
 export class PostgresTable {
   readonly id: NodeId;
   data: "absent" | "present" = "absent";
   system: string | null = null;
   log: readonly Entry[] = [];
-  /** The record behind the log, of which a part is there that fills its segment. */
+  /** A partially received record after the end of the WAL. The received part fills its segment. */
   partOf: Entry | null = null;
-  /** Whatever the sidecar does, the part is there again. */
+  /** The partial record reappears whatever the sidecar does. */
   keepsPart = false;
-  /** Replay is stopped after so many records of the log; null: all are replayed. */
+  /** The number of records after which replay is paused, or null if all are replayed. */
   replayed: number | null = null;
-  /** The sidecar receives, and not a walreceiver. */
+  /** WAL is received by the sidecar's interim receiver instead of a walreceiver. */
   isInterim = false;
-  /** The timeline that it has taken over without a record. */
+  /** A timeline that the server has switched to without receiving a record of it. */
   emptyTimeline: Term | null = null;
   running = false;
-  /** Number of its starts, from which its process id is made. */
+  /** The number of starts, used as the process id. */
   starts = 1;
-  /** The term under which it is a primary. */
+  /** The term in which the server is a primary. */
   primary: Term | null = null;
   receiver: { readonly leader: NodeId; readonly term: Term } | null = null;
   streaming = false;
   door: "open" | "shut" = "shut";
   names = "";
-  /** The record that a sidecar has left for the next one, with the end of its lease. */
+  /** The restart record that a sidecar left for its successor, with the lease expiry. */
   left: RestartRecord | null = null;
-  /** Whether the leader's small WAL record was written. Only scripts that need it show it. */
+  /** Whether the leader writes WAL heartbeat records. Enabled only in scripts that need them. */
   nudged = false;
-  /** The names that another program has set, without the sidecar. */
+  /** A `synchronous_standby_names` value that was set outside the sidecar. */
   foreignNames: string | null = null;
-  /** Set while it runs as it did before Quorate, or is stopped as another program left it. */
+  /** Set while the server is unmanaged, whether running or stopped. */
   foreign: Foreign | null = null;
   wasAdopted = false;
-  /** A rewind has begun and not ended. */
+  /** A rewind has started and not finished. */
   torn = false;
-  /** Postgres does not start. */
+  /** PostgreSQL fails to start. */
   walDamaged = false;
-  /** Data with damaged WAL that a clone has replaced is still there. */
+  /** The data directory with damaged WAL that a clone replaced still exists. */
   keepsDamaged = false;
-  /** The reported size of its data; null if Postgres has no pg_rewind. */
+  /** The reported data size, or null if pg_rewind is unavailable. */
   bytes: number | null = null;
   noRewind: string | null = null;
   noClone: string | null = null;
   hasCorruptPages = false;
-  /** Where the log of a witness begins that does not hold the whole of it. */
+  /** The first LSN of a witness that has removed older WAL. */
   private walFrom: Lsn | null = null;
   cannotWrite = false;
   rewindsNothing = false;
-  /** The timeline of its last checkpoint (docs/development/postgres.md#trap-8). */
+  /** The timeline of the last checkpoint (docs/development/postgres.md#trap-8). */
   checkpointed: Term = 1n;
   clone: { readonly log: readonly Entry[]; readonly system: string } | null = null;
   receiverBusy = false;
-  /** Connections that the script has added. */
+  /** Replication connections added by the script. */
   readonly strangers: SenderSeen[] = [];
   /** A false report about the next clone, set by the script. */
   cloneSaid: { readonly position: Position; readonly systemIdentifier: string } | null = null;
-  /** Application names and flushed LSNs of the standbys that stream from it. */
+  /** Application names and flushed LSNs of the streaming standbys. */
   readonly senders = new Map<NodeId, Lsn>();
   /** The followers that have a slot, each with its incarnation. */
   private slots = new Map<NodeId, Incarnation>();
@@ -114,7 +116,7 @@ export class PostgresTable {
     return replayed.slice(dropped + 1).flatMap((e) => (e.record === null ? [] : [e.record]));
   }
 
-  /** Null: it has replayed its whole log. */
+  /** Null if all WAL is replayed. */
   private get replayLsn(): Lsn | null {
     const { replayed, log } = this;
     return replayed === null || replayed >= log.length ? null : (log[replayed - 1]?.lsn ?? 0n);
@@ -157,7 +159,10 @@ export class PostgresTable {
     this.torn = false;
   }
 
-  /** Whether it starts no walreceiver yet, or asks for WAL that this leader does not have (docs/development/postgres.md#trap-26). */
+  /**
+   * Whether the server starts no walreceiver yet, or requests WAL that this leader does not have
+   * (docs/development/postgres.md#trap-26).
+   */
   asksInVain(leader: PostgresTable): boolean {
     const { partOf, emptyTimeline } = this;
     if (this.replayLsn !== null && !this.streaming && !this.isInterim) return true;
@@ -165,12 +170,12 @@ export class PostgresTable {
     return emptyTimeline !== null && !leader.log.some(({ timeline }) => timeline === emptyTimeline);
   }
 
-  /** Nothing is left of what was behind the old one. */
+  /** Also discards a partial record and an empty timeline. */
   private replaceLog(log: readonly Entry[]): void {
     Object.assign(this, { log, partOf: null, emptyTimeline: null });
   }
 
-  /** Receives all WAL that the leader has beyond this log. False if this log is no part of the leader's. */
+  /** Receives all further WAL of the leader. Returns false if the local WAL is not a prefix of the leader's. */
   streamFrom(leader: PostgresTable): boolean {
     const prefix = this.log.every((entry, i) => leader.log[i] === entry);
     if (prefix && this.log !== leader.log) this.replaceLog(leader.log);
@@ -214,7 +219,7 @@ export class PostgresTable {
     };
   }
 
-  /** The report of a starting sidecar about this Postgres; null if none runs, or if it cannot be adopted. */
+  /** What a starting sidecar detects about this server. Null if it is not running or cannot be reattached. */
   found(): FoundPostgres | null {
     const { position, receiver, primary, door, rulesets, system, left } = this;
     this.left = null;
@@ -228,7 +233,7 @@ export class PostgresTable {
     return { ...common, systemIdentifier: system ?? "?", as };
   }
 
-  /** Carries out an action at once. Returns its report; undefined for actions without one. */
+  /** Executes an action immediately. Returns its report, or undefined for actions without one. */
   carryOut(op: number, action: PostgresAction, leaderOf: (id: NodeId) => PostgresTable): PostgresReport | undefined {
     if (this.foreign !== null && !HARMLESS.includes(action.kind))
       return {
@@ -335,7 +340,7 @@ export class PostgresTable {
     return { kind: "revoked", op, position, rulesets, systemIdentifier: this.system ?? "?", door, ...beyond, ...means };
   }
 
-  /** A rewind begins: Postgres stops, and its directory is no log until the rewind is done. */
+  /** Stops PostgreSQL. The data directory is unusable until the rewind finishes. */
   beginRewind(): void {
     this.stop();
     this.torn = true;
@@ -349,7 +354,10 @@ export class PostgresTable {
     return { kind: "rewound", op };
   }
 
-  /** Streams from a standby that stands still, up to a position. Fails if this log is no part of the source's. */
+  /**
+   * Streams up to a position from a standby that has stopped replication. Fails if the local WAL is not a prefix of the
+   * source's.
+   */
   private catchUp(op: number, source: PostgresTable, to: Position): PostgresReport {
     if (!source.running || !this.log.every((entry, i) => source.log[i] === entry))
       return { kind: "failed", op, reason: `${this.id} cannot stream from ${source.id}`, data: this.data };

@@ -1,10 +1,10 @@
 import { PROBE_PENDING_MS, type ProbeReport } from "../../src/core/messages/probes.js";
 
-/** Reads `connect|flush ok|hangs|fails ERROR`. */
+/** Parses `connect|flush ok|hangs|fails ERROR`. */
 export function probeFrom([probe, outcome, ...error]: readonly string[]): ProbeReport {
   if (probe !== "connect" && probe !== "flush") throw new Error(`unknown probe ${probe}`);
   if (outcome === "ok") return { kind: "probed", probe, result: { kind: "ok" } };
   if (outcome === "hangs") return { kind: "probed", probe, result: { kind: "pending", ms: PROBE_PENDING_MS } };
   if (outcome === "fails") return { kind: "probed", probe, result: { kind: "failed", error: error.join(" ") } };
-  throw new Error(`unknown outcome of a probe: ${outcome}`);
+  throw new Error(`unknown probe outcome ${outcome}`);
 }

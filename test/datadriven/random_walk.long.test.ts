@@ -4,8 +4,8 @@ import { Script } from "./script.js";
 import { WALK_SIZE } from "./walk_size.js";
 
 /**
- * A random walk with the commands of the scripts, smaller than a run of the simulator. After every command the judge looks for
- * a lost write and for two leaders of one term. At the end all faults are healed, and a leader must be established.
+ * A random walk over script commands, smaller than a simulator run. After every command it checks for lost writes and
+ * for two leaders in one term. At the end all faults are repaired, and a leader must be established.
  */
 const id = fc.constantFrom("n1", "n2", "n3");
 const link = fc.constantFrom("n1->n2", "n2->n1", "n1->n3", "n3->n1", "n2->n3", "n3->n2");
@@ -33,13 +33,16 @@ const command = fc.oneof(
   { weight: 2, arbitrary: fc.constant("release") },
   { weight: 1, arbitrary: id.map((n) => `fail ${n}`) },
   { weight: 2, arbitrary: fc.nat(400).map((k) => `replay ${k}`) },
-  // The sidecar dies, and its Postgres goes on, perhaps as a primary.
+  // The sidecar crashes while PostgreSQL keeps running, possibly as a primary.
   { weight: 1, arbitrary: id.map((n) => `orphan ${n}`) },
-  // Only this one disk is ever lost: with more of them, acknowledged writes may be gone.
+  // Only this disk is ever lost, because losing more could lose acknowledged writes.
   { weight: 1, arbitrary: fc.constant("wipe n1") },
 );
 
-/** Commands for walks with leases: more time, and more deaths of Postgres. They hold back no fence for ever. */
+/**
+ * Commands for walks with leases, with more timing faults and PostgreSQL crashes. They never delay fencing
+ * indefinitely.
+ */
 const leaseCommand = fc.oneof(
   { weight: 20, arbitrary: command.filter((line) => !/pg n\d revoke/.test(line)) },
   { weight: 2, arbitrary: id.map((n) => `freeze ${n}`) },
@@ -50,7 +53,7 @@ const leaseCommand = fc.oneof(
 
 const POLICIES = ["majority", "at_least 2", "at_least 3"];
 
-/** Runs the commands; returns the complaints of the judge and the loop, and the whole trace. */
+/** Runs the commands, and returns the invariant violations and the whole trace. */
 function walk(policy: string, commands: readonly string[]): { complaints: string[]; trace: string[]; led: boolean } {
   const script = new Script();
   const trace: string[] = [];
@@ -91,7 +94,7 @@ function holdsUp(policies: readonly string[], commands: typeof command): void {
     fc.property(fc.constantFrom(...policies), fc.array(commands, { minLength: 5, maxLength: 40 }), (policy, lines) => {
       const { complaints, trace, led } = walk(policy, lines);
       expect(complaints, trace.join("\n")).toEqual([]);
-      // A wiped node does not become a member again here, so there may be no leader.
+      // This walk does not add a wiped node back as a member, so there may be no leader.
       if (!lines.includes("wipe n1")) expect(led, trace.join("\n")).toBe(true);
     }),
     WALK_SIZE,
@@ -99,9 +102,9 @@ function holdsUp(policies: readonly string[], commands: typeof command): void {
 }
 
 describe("a random walk over three nodes", () => {
-  it("loses no acknowledged write, has one leader a term, and ends with a leader", () => holdsUp(POLICIES, command));
+  it("loses no acknowledged write, has one leader per term, and ends with a leader", () => holdsUp(POLICIES, command));
 
-  it("with leases, and with leaders that watch their quorum, serves no read from an old leader either", () =>
+  it("serves no stale read from an old leader with leases and quorum progress monitoring", () =>
     holdsUp(
       POLICIES.map((policy) => `${policy} leases progress`),
       leaseCommand,

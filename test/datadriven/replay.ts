@@ -1,14 +1,14 @@
 import { Script } from "./script.js";
 
-/** The lines of a trace that report a broken invariant or a failed step. No script may expect one. */
+/** Matches trace lines that report an invariant violation or a failed step. No script may expect one. */
 export const BROKEN = /^(LOST|ROGUE|STALE)|FATAL|VIOLATION/m;
 
-/** Runs a script, and returns its text with the real trace after each block of commands. */
+/** Runs a script and returns its text with the actual trace after each block of commands. */
 export function replay(text: string): string {
   return `${Array.from(replayBlocks(text), ({ actual }) => actual).join("\n\n")}\n`;
 }
 
-/** Runs a script block by block, and yields each block as it is written and with its real trace. */
+/** Runs a script block by block, and yields each block with its expected and its actual trace. */
 export function* replayBlocks(text: string): Generator<{ readonly expected: string; readonly actual: string }> {
   const script = new Script();
   for (const expected of text.trimEnd().split(/\n{2,}/)) yield { expected, actual: replayBlock(script, expected) };

@@ -20,83 +20,94 @@ import { keptText } from "./witness.js";
 import { World } from "./world.js";
 
 /**
- * A script consists of blocks: commands, a line of dashes, and the trace that they must give. The commands:
+ * A script consists of blocks: commands, a line of dashes, and the expected trace. The commands are:
  *
- *   cluster n1 n2/b n3! [POLICY] [leases] [progress]   machines with this configuration, none started; `!`: its file says that it
- *                                              never leads, `*`: a witness, `/`: its zone. POLICY is `majority`, or else: craft.ts
- *   spare n4 of n1 n2 n3 [majority | ..] [leases]   machines that are no part of that configuration
- *   start N... · crash N... · restart N...     power on, power off (sidecar and Postgres), both
- *   dies-within-record N                       power off, while N writes a record of which its followers have a part
- *   replay-lags N on|after K|off               its replay stops now, or after K records; it reaches the end of the log
- *   keeps-part N                               N cannot get rid of such a part
- *   sidecar-dies N [with-its-fuse] · kill-postgres N   one of the two; the fuse leaves a record for the next sidecar
- *   fuse-deaf N                                the fuse gets no more news: its record stays as it is
- *   leave N MS                                 the sidecar restarts on purpose, and says that it is back within MS
- *   rulesets-gone N                            the leader looks for its ruleset records, and they are gone
- *   drop-rulesets N                            another program drops the table of rulesets: a record in the WAL
- *   wipe N · wipe-data N                       state file and data are lost, or the data alone
- *   move N PLACE · old-machine N [untold]      while N is down: its `data_dir` is copied to another place; the old copy is
- *                                              there instead of the new one, on a file system that does not say where
- *   only-copy N                                while N is down: an operator says that no other copy of it will run
- *   configure N n1 n2.. [policy] [founded]     another configuration file on this machine; `founded: true` in it
- *   disk-hangs N · disk-works N                writes of the state file wait
- *   freeze N · thaw N · clock N RATE           sidecar and Postgres stand still; how fast its clock runs (before `start`)
- *   detect N MS                                `detect` in the configuration of its next start
- *   unanswered N MS                            its Postgres has not answered an observation for so long
- *   probe N connect|flush ok|hangs|fails ERROR   the result of a health probe of N
- *   gone N                                     the last process of a killed Postgres has ended
- *   cut A-B · cut A->B · heal                  silence, in both directions or one
+ *   cluster n1 n2/b n3! [POLICY] [leases] [progress]
+ *                                              create stopped machines with this configuration. `!` is ineligible, `*`
+ *                                              a witness, `/` sets the zone. POLICY defaults to `majority` (craft.ts)
+ *   spare n4 of n1 n2 n3 [majority | ..] [leases]
+ *                                              create machines that are not in that configuration
+ *   start N... · crash N... · restart N...     power on; power off (sidecar and PostgreSQL); both
+ *   dies-within-record N                       power off N while its followers have only part of a record
+ *   replay-lags N on|after K|off               pause replay now or after K records; replay to the end
+ *   keeps-part N                               N cannot discard a partial record
+ *   sidecar-dies N [with-its-fuse]             crash the sidecar; the fencing watchdog leaves a restart record
+ *   kill-postgres N                            crash PostgreSQL
+ *   fuse-deaf N                                stop updating the fencing watchdog's restart record
+ *   leave N MS                                 planned sidecar restart, announced to take at most MS
+ *   rulesets-gone N                            the leader finds its ruleset records missing
+ *   drop-rulesets N                            drop the ruleset table externally, which writes a WAL record
+ *   wipe N · wipe-data N                       lose the state file and the data; lose only the data
+ *   move N PLACE                               while N is down: copy its `data_dir` to another location
+ *   old-machine N [untold]                     while N is down: switch to the other copy; with `untold`, on a file
+ *                                              system that reports no location
+ *   only-copy N                                while N is down: declare that no other instance will run
+ *   configure N n1 n2.. [policy] [founded]     replace the configuration file, optionally with `founded: true`
+ *   disk-hangs N · disk-works N                block or unblock state file writes
+ *   freeze N · thaw N                          suspend or resume the sidecar and PostgreSQL
+ *   clock N RATE                               set the clock rate (before `start`)
+ *   detect N MS                                set `detect` for the next start
+ *   unanswered N MS                            PostgreSQL has not responded to a poll for MS
+ *   probe N connect|flush ok|hangs|fails ERROR
+ *                                              report the result of a health probe
+ *   gone N                                     the last process of a killed PostgreSQL server has exited
+ *   cut A-B · cut A->B · heal                  partition in both directions or in one; remove all partitions
  *   hold KIND A->B · release [KIND A->B]       KIND: recruit promote catch_up follow answer any status ack, wal (no
- *                                              connection), lag (nothing new through it); `pg N ACTION`, `report N ACTION`
- *   deliver M · drop M · repeat M              a held message; `repeat` keeps it
- *   send KIND/TERM A->B [KEY=VALUE..]          the last such request again, to another node or altered
- *   replay K                                   the K-th message that was delivered, once more
- *   finish N · fail N                          the held operation of a Postgres
- *   names N TEXT                               another program sets synchronous_standby_names; without TEXT it empties them
- *   standby N NAME LSN [waiting]               a connection of this name to N's Postgres has flushed so much; with `waiting` it
- *                                              does not stream
- *   standby N NAME gone                        the connections of this name end
- *   data-size BYTES                            the size of the data on every node: from 2 GiB on it is rewound
- *   damaged-wal N on|off                       while N is down: its Postgres does not start; an operator restores the WAL
- *   remove-damaged N                           an operator removes the damaged data that a clone has replaced
- *   other-system N                             while N is down: its data directory is that of another system
- *   vote N                                     whether N votes, and why not
- *   no-rewind N REASON                         why N cannot be rewound
- *   no-clone N REASON                          why N has no room for a clone; without REASON it has
- *   rewind-does-nothing N                      the next rewind changes nothing, and reports success
- *   clone-said N TIMELINE LSN SYSTEM           a false report about N's next clone
- *   settle · advance MS                        everything happens that needs no time; time passes
- *   write N NAME [BYTES]                       a client's commit; N may be `leader`, the newest established one
- *   afresh                                     a new world
- *   change N CALL [policy] [{n1 n2! n3=n3-b}] [wait MS]  an operator asks N to change the rules (change_text.ts)
- *   switchover|failover N CALL [to n2] [force] [deadline MS] · pause|resume N CALL   an operator orders N (order_text.ts)
- *   give-up N CALL n2 n3 [policy POLICY] [deadline MS]   an operator gives up n2 and n3
- *   poolers N app1 app2:holds app3:runs        the agents of poolers that listen to N, and their answers (poolers.ts)
- *   route                                      what these agents hear of each node
- *   look                                       the sidecars look again at each Postgres that is not adopted
- *   write-before N NAME                        a client's commit, if N has the primary that is not adopted yet
- *   adopt N CALL [dry] [unlogged] [clones] [deadline MS]   an operator adopts the Postgres of N
- *   restart-postgres N CALL [force] [pending] [deadline MS]   an operator asks N to restart its Postgres
- *   short-log N                                a witness keeps no more than the end of its log from now on
- *   keeps N                                    for which nodes a witness keeps WAL
- *   cannot-write N on|off                      the disk of a witness takes no WAL
- *   free N MB                                  so much room is left on the disks of N; below 32 it lacks room
- *   cannot-follow N A B                        N finds that the Postgres of A and B does not let it in
- *   setting N NAME FROM TO                     a setting of N needs a restart; without NAME none does
- *   earlier-version N...                       before the start: their sidecars take the names and rules of the first versions
- *   takes N A                                  the held catch-up of N gets one more record from A
- *   busy N on|off                              its Postgres takes no WAL, since it is busy with its disk (`hold lag` as well)
- *   new-password N                             other passwords are in force on N than before
- *   cohort N CALL +n4 -n3 [wait MS]            an operator asks N to add and remove members
- *   rules N CALL WORDS                         an operator asks N for other rules (change_text.ts)
- *   had-promised A TERM                        while A is down: its state file has this promise, which a stranger got
- *   admit-observers [asked]                    before the start: leaders serve spare nodes as observers, or only those that
- *                                              an order names; and wiped nodes become members again
- *   ack A->B                                   acknowledgements that `hold ack A->B` held back arrive at B now
- *   craft N [promise=T] [log=WORDS]             the disk of a machine before it starts (craft.ts)
- *   show · lease                               the state, or the leases, of each node in one line
- *   quietly COMMAND                            runs a command without its trace
- *   simulate K                                 the lines below it are a run of the simulator (simulate.ts)
+ *                                              connection), lag (no new WAL); or `pg N ACTION`, `report N ACTION`
+ *   deliver M · drop M · repeat M              act on a held message; `repeat` delivers it and keeps it
+ *   send KIND/TERM A->B [KEY=VALUE..]          resend the last such request, to another node or modified
+ *   replay K                                   deliver the K-th delivered message again
+ *   finish N · fail N                          complete or fail the held PostgreSQL operation
+ *   names N TEXT                               set synchronous_standby_names externally; empty without TEXT
+ *   standby N NAME LSN [waiting]               add a connection to N that has flushed LSN; `waiting`: not streaming
+ *   standby N NAME gone                        close the connections of this name
+ *   data-size BYTES                            set the data size of every node; 2 GiB or more is rewound
+ *   damaged-wal N on|off                       while N is down: damage its WAL so that it cannot start; restore it
+ *   remove-damaged N                           remove the damaged data that a clone has replaced
+ *   other-system N                             while N is down: give its data another system identifier
+ *   vote N                                     print whether N is a voter, and if not, why
+ *   no-rewind N REASON                         N cannot be rewound
+ *   no-clone N REASON                          N has no disk space for a clone; reset without REASON
+ *   rewind-does-nothing N                      the next rewind changes nothing and reports success
+ *   clone-said N TIMELINE LSN SYSTEM           falsify the report about the next clone of N
+ *   settle · advance MS                        process everything that needs no time; advance the clock
+ *   write N NAME [BYTES]                       commit a write; N may be `leader`, the newest established one
+ *   afresh                                     reset the simulation
+ *   change N CALL [policy] [{n1 n2! n3=n3-b}] [wait MS]
+ *                                              request a ruleset change (change_text.ts)
+ *   switchover|failover N CALL [to n2] [force] [deadline MS]
+ *                                              request a switchover or failover (order_text.ts)
+ *   pause|resume N CALL                        pause or resume elections
+ *   give-up N CALL n2 n3 [policy POLICY] [deadline MS]
+ *                                              force-remove n2 and n3
+ *   poolers N app1 app2:holds app3:runs        set the pooler agents of N and their responses (poolers.ts)
+ *   route                                      print the route that each node publishes to the agents
+ *   look                                       inspect each unmanaged server again
+ *   write-before N NAME                        commit a write if N has the unmanaged primary
+ *   adopt N CALL [dry] [unlogged] [clones] [deadline MS]
+ *                                              adopt the PostgreSQL server of N
+ *   restart-postgres N CALL [force] [pending] [deadline MS]
+ *                                              request a PostgreSQL restart
+ *   short-log N                                a witness removes the WAL before its current position
+ *   keeps N                                    print the WAL retention of a witness
+ *   cannot-write N on|off                      a witness cannot write WAL to its disk
+ *   free N MB                                  set the free disk space; less than 32 MB is insufficient
+ *   cannot-follow N A B                        N reports that the servers of A and B reject its connections
+ *   setting N NAME FROM TO                     a setting of N requires a restart; none does without NAME
+ *   earlier-version N...                       before `start`: accept only the names and rulesets of old versions
+ *   takes N A                                  the held catch-up of N receives one more record from A
+ *   busy N on|off                              disk I/O keeps N from receiving WAL (use with `hold lag`)
+ *   new-password N                             the passwords on N have changed
+ *   cohort N CALL +n4 -n3 [wait MS]            request to add and remove members
+ *   rules N CALL WORDS                         request a ruleset change (change_text.ts)
+ *   had-promised A TERM                        while A is down: store a promise to an unknown node in its state file
+ *   admit-observers [asked]                    before `start`: serve spare nodes (or only requested ones) as observers,
+ *                                              and let wiped nodes rejoin
+ *   ack A->B                                   deliver the acks that `hold ack A->B` delayed
+ *   craft N [promise=T] [log=WORDS]            set up the disk of a machine before it starts (craft.ts)
+ *   show · lease                               print the state, or the leases, of each node in one line
+ *   quietly COMMAND                            run a command without its trace
+ *   simulate K                                 run the following lines as a simulator scenario (simulate.ts)
  */
 export class Script {
   private world: World;
@@ -184,7 +195,7 @@ export class Script {
         return this.world.settle();
       case "drop-rulesets": {
         const { postgres } = first();
-        if (postgres.primary === null) throw new Error(`${postgres.id} is no primary`);
+        if (postgres.primary === null) throw new Error(`${postgres.id} is not a primary`);
         postgres.append(postgres.primary, { write: RULESETS_DROPPED });
         return this.world.settle();
       }
@@ -479,7 +490,7 @@ function links(args: readonly string[]): string[] {
   });
 }
 
-/** What a mark behind a name says of the node. */
+/** The node attributes that a suffix of its name sets. */
 const MARKS: Readonly<Record<string, { readonly lead?: false; readonly witness?: true }>> = {
   "!": { lead: false },
   "*": { witness: true },

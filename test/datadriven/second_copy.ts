@@ -2,19 +2,19 @@ import type { Durable } from "../../src/core/state/durable.js";
 import type { Machine } from "./machine.js";
 import type { PostgresTable } from "./postgres_table.js";
 
-/** What lies in a `data_dir`, to be used in two places. */
+/** The contents of a `data_dir`, for use in two locations. */
 interface Contents {
   readonly disk: Durable | null;
   readonly postgres: Partial<PostgresTable>;
   readonly place: string;
 }
 
-/** A machine with such a file system has no place. */
+/** The location of a machine whose file system does not report one. */
 export const UNTOLD = "untold";
 
 const kept = new WeakMap<Machine, Contents>();
 
-/** A machine that is down moves with a copy of its `data_dir`. The old one stays where it is. */
+/** Relocates a stopped machine with a copy of its `data_dir`. The original stays in place. */
 export function moveTo(machine: Machine, place: string): void {
   const { disk, postgres } = machine;
   kept.set(machine, { disk, postgres: { ...postgres }, place: machine.place });
@@ -22,12 +22,12 @@ export function moveTo(machine: Machine, place: string): void {
 }
 
 /**
- * The machine with the other copy is switched on in the place of this one, which is down. Again: the first one.
- * @param isUntold its file system does not say where the copy lies.
+ * Replaces this stopped machine with the one that has the other copy. A second call switches back.
+ * @param isUntold whether its file system reports no location.
  */
 export function switchOnOld(machine: Machine, isUntold: boolean): void {
   const old = kept.get(machine);
-  if (old === undefined) throw new Error(`${machine.id} has not moved`);
+  if (old === undefined) throw new Error(`${machine.id} has not been relocated`);
   const { disk, postgres, place } = machine;
   kept.set(machine, { disk, postgres: { ...postgres }, place });
   machine.disk = old.disk;
@@ -35,7 +35,7 @@ export function switchOnOld(machine: Machine, isUntold: boolean): void {
   Object.assign(machine.postgres, old.postgres);
 }
 
-/** An operator says that no other copy will run, by a file that the next start of the sidecar reads. */
+/** An operator declares that no other instance will run, in a file that the sidecar reads at its next start. */
 export function sayOnlyCopy(machine: Machine): void {
   if (machine.disk !== null) machine.disk = { ...machine.disk, place: machine.place };
 }

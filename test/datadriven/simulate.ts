@@ -1,13 +1,13 @@
 import { runSeed } from "../sim/running/run_seed.js";
 import { parseScenario } from "../sim/schedule/scenario_text.js";
 
-/** The distance between the seeds of two draws: so large that no two scripts draw the same. */
+/** The distance between the seeds of two draws, large enough that no two scripts share a seed. */
 const NEXT_DRAW = 1_000_003;
 
 /**
- * Plays `simulate K`, followed by a run of the simulator in the form of `scenario_text.ts`. It returns the whole trace, and
- * whether an invariant was broken. The schedule runs under K - 1 other random draws as well, because a change of the world
- * changes every latency of a kept run. Of those runs only broken invariants are reported.
+ * Runs `simulate K`, followed by a simulator scenario in the format of `scenario_text.ts`. Returns the whole trace and
+ * whether an invariant was violated. The schedule also runs with K - 1 other seeds, because any change to the simulator
+ * changes every latency of a saved run. For those runs only violations are reported.
  */
 export function simulate([command = "", ...lines]: readonly string[]): string[] {
   const draws = Number(command.split(/\s+/)[1] ?? 1);

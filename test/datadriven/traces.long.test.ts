@@ -6,12 +6,12 @@ import { BROKEN, replay } from "./replay.js";
 const FOLDER = fileURLToPath(new URL("./scripts/", import.meta.url));
 const scripts = readdirSync(FOLDER).filter((name) => name.endsWith(".txt"));
 
-describe("scripts: commands, and the whole trace that they must give (rewrite with -u)", () => {
+describe("each script produces its expected trace (update with -u)", () => {
   for (const name of scripts) {
     it(name.replace(/\.txt$/, "").replaceAll("_", " "), async () => {
       const text = readFileSync(`${FOLDER}${name}`, "utf8");
       const trace = replay(text);
-      // Rewriting the scripts must not turn a broken invariant into the expected trace.
+      // Updating the snapshots must not turn an invariant violation into the expected trace.
       expect(trace).not.toMatch(BROKEN);
       await expect(trace).toMatchFileSnapshot(`./scripts/${name}`);
     });

@@ -4,7 +4,7 @@ import type { Machine } from "./machine.js";
 import type { PostgresTable } from "./postgres_table.js";
 import type { World } from "./world.js";
 
-/** What the sidecar tells of a Postgres that no sidecar has taken over; nothing if there is none. */
+/** The sidecar's report about an unmanaged server. Empty if there is none. */
 export function unadoptedIn(
   postgres: PostgresTable,
   compared: Unadopted["compared"] = [],
@@ -25,7 +25,9 @@ export function unadoptedIn(
   };
 }
 
-/** Each sidecar looks again at such a Postgres, and that of a primary compares the logs of the others with its own. */
+/**
+ * Each sidecar inspects its unmanaged server again. The primary's sidecar compares the WAL of the others with its own.
+ */
 export function lookAgain(world: World): void {
   const machines = [...world.machines.values()];
   for (const { postgres, loop } of machines) {
@@ -44,7 +46,7 @@ export function lookAgain(world: World): void {
   world.settle();
 }
 
-/** A Postgres that is not adopted yet acknowledges a commit as soon as it has it. */
+/** An unmanaged primary acknowledges a commit without waiting for standbys. */
 export function writeBefore(world: World, { postgres }: Machine, name: string): void {
   if (postgres.foreign?.primary !== true) return;
   world.acknowledged.set(name, postgres.append(1n, { write: name }));

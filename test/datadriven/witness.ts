@@ -2,9 +2,9 @@ import { formatLsn } from "../../src/core/log/lsn.js";
 import { lowestCopy, streamingCopies } from "../../src/core/view/lowest_copy.js";
 import type { Machine } from "./machine.js";
 
-/** What the core tells the log of a witness, which removes old WAL by it. */
+/** Formats the WAL retention limits that the core gives a witness. */
 export function keptText({ id, loop }: Machine): string {
-  if (loop === null) throw new Error(`${id} does not run`);
+  if (loop === null) throw new Error(`${id} is not running`);
   const lowest = lowestCopy(loop.state);
   const streaming = [...new Set(streamingCopies(loop.state).map(formatLsn))];
   const kept = lowest === null ? "all WAL" : `WAL from ${formatLsn(lowest)} on`;

@@ -25,10 +25,12 @@ import { portsOf } from "./sidecar_ports.js";
 import { unadoptedIn } from "./unadopted.js";
 
 const STEPS_MAX = 20_000;
-/** Operations that get no line in the trace. */
+/** Operations that are omitted from the trace. */
 const SILENT = ["observe", "write_wal_heartbeat", "checkpoint"];
 
-/** Machines with the real loop, a network and clients. A script decides what happens, and when. */
+/**
+ * Simulated machines that run the real loop, with a network and clients. A script controls all events and their timing.
+ */
 export class World {
   readonly clock = new Clock();
   readonly machines = new Map<NodeId, Machine>();
@@ -41,11 +43,14 @@ export class World {
   readonly crafted = new Map<string, Entry>();
   readonly acknowledged = new Map<string, Lsn>();
   readonly unacknowledged = new Map<string, Waiting>();
-  /** Makes the recorder of a loop that starts. */
+  /** Creates the recorder for a starting loop. */
   recorderOf: (initial: State) => Recorder | null = () => null;
   /** Acknowledgements that have not reached the leader, while `ack A->B` is held. */
   readonly acksInFlight = new Map<string, Lsn>();
-  /** Which observers leaders serve, the spare nodes or those that an operator asked for; not null: wiped nodes come back too. */
+  /**
+   * Which observers leaders serve: the spare nodes, or those that an operator requested. If not null, wiped nodes also
+   * rejoin.
+   */
   admitObservers: "spares" | "asked" | null = null;
   private readonly calls = new Map<string, Call>();
   private readonly statusKeys = new Map<string, string>();
@@ -54,7 +59,7 @@ export class World {
 
   machine(id: NodeId): Machine {
     const found = this.machines.get(id);
-    if (found === undefined) throw new Error(`there is no node ${id}`);
+    if (found === undefined) throw new Error(`unknown node ${id}`);
     return found;
   }
 
@@ -87,9 +92,9 @@ export class World {
   }
 
   start(machine: Machine): void {
-    if (machine.loop !== null) throw new Error(`${machine.id} runs already`);
+    if (machine.loop !== null) throw new Error(`${machine.id} is already running`);
     machine.boots++;
-    // Before the first step the adapter looks at a Postgres that still runs, or ends it.
+    // Before the first step, the adapter inspects a running server or stops it.
     const foreign = machine.postgres.foreign !== null;
     const found = foreign ? null : machine.postgres.found();
     if (found === null && !foreign) machine.postgres.stop();
@@ -98,7 +103,7 @@ export class World {
       present: machine.postgres.data === "present",
       previousDataKept: false,
       rewindIncomplete: torn,
-      // Once it is taken over, the state file knows of it.
+      // After the adoption, the state file records the data.
       ...(this.durableOf(machine).hadData ? {} : unadoptedIn(machine.postgres)),
     };
     const spares = [...this.machines.keys()].filter((id) => !machine.initial.nodes.some((node) => node.id === id));
@@ -113,7 +118,7 @@ export class World {
     machine.loop.start(found);
   }
 
-  /** The sidecar dies; with `power` its Postgres as well. A write that has not reached the disk is lost. */
+  /** Crashes the sidecar, and with `power` also PostgreSQL. An unfinished state file write is lost. */
   crash(machine: Machine, power: boolean): void {
     machine.loop?.end();
     machine.loop = null;
@@ -130,10 +135,13 @@ export class World {
     }
   }
 
-  /** It has written the whole record. Each node that streams from it has a part, which fills its segment. */
+  /**
+   * Crashes a primary after it has written a whole record. Each streaming standby has received a part that fills its
+   * segment.
+   */
   dieWithinRecord(machine: Machine): void {
     const { postgres } = machine;
-    if (postgres.primary === null) throw new Error(`${machine.id} is no primary`);
+    if (postgres.primary === null) throw new Error(`${machine.id} is not a primary`);
     postgres.append(postgres.primary, { write: "half-sent" });
     for (const { postgres: other } of this.machines.values())
       if (other.streaming && other.receiver?.leader === machine.id) other.partOf = postgres.log.at(-1) ?? null;
@@ -172,7 +180,7 @@ export class World {
     return !this.cuts.has(`${from}->${to}`);
   }
 
-  /** Delivers a message. If the node is down, or the link is cut, the sender learns only that no answer came. */
+  /** Delivers a message. If the node is down or the link is cut, the sender only gets an unreachable result. */
   handOver(message: Message): void {
     const { from, to, text } = message;
     const receiver = this.machine(to).loop;
@@ -189,7 +197,7 @@ export class World {
     this.machine(from).loop?.deliver(event);
   }
 
-  /** Everything that can happen without time passing happens, in a fixed order. */
+  /** Processes, in a fixed order, everything that needs no time to pass. */
   settle(): void {
     for (let steps = 0; steps < STEPS_MAX; steps++) {
       for (const line of staleReaders(this)) this.complain(line);
@@ -200,14 +208,14 @@ export class World {
         this.handOver(message);
       } else if (![...this.machines.values()].some((m) => this.goOn(m))) return;
     }
-    throw new Error("this world never comes to rest");
+    throw new Error("the simulation did not reach a stable state");
   }
 
   private goOn(machine: Machine): boolean {
     return !machine.frozen && (this.work(machine) || this.stream(machine) || this.observe(machine));
   }
 
-  /** Reports a broken invariant, once. */
+  /** Reports an invariant violation once. */
   private complain(line: string): void {
     if (this.complaints.has(line)) return;
     this.complaints.add(line);
@@ -215,8 +223,8 @@ export class World {
   }
 
   /**
-   * A frozen machine goes on. Its timers fire before the messages that wait in its sockets. Reads in the moment before its
-   * fence are not judged: the protocol does not exclude them (docs/development/protocol.md#postgresql-limitations).
+   * Resumes a frozen machine. Its timers fire before the messages queued in its sockets. Reads just before it is fenced
+   * are not checked, because the protocol does not prevent them (docs/development/protocol.md#postgresql-limitations).
    */
   thaw(machine: Machine): void {
     machine.frozen = false;
@@ -267,7 +275,7 @@ export class World {
     return spread;
   }
 
-  /** One operation of the local Postgres, unless the script holds it. */
+  /** Executes one operation of the local PostgreSQL server, unless the script holds it. */
   work(machine: Machine, evenHeld = false): boolean {
     const { id, postgres } = machine;
     const held = (what: string, { action }: { action: PostgresAction }) =>
@@ -296,7 +304,7 @@ export class World {
     return true;
   }
 
-  /** WAL flows from a primary to the followers of its term. */
+  /** Streams WAL from a primary to a follower of its term. */
   private stream(machine: Machine): boolean {
     const { postgres, id } = machine;
     const { receiver } = postgres;
@@ -317,7 +325,7 @@ export class World {
     postgres.streaming = flows;
     if (!flows || leader === undefined) return streamed;
     const before = postgres.position.lsn;
-    // While `lag` is held, the connection lasts, but no new WAL comes through it. The history of the timeline came first.
+    // While `lag` is held, the connection stays open but carries no new WAL. The timeline history was already received.
     const lags = this.holds.has(`lag ${leader.id}->${id}`);
     if (lags && !postgres.log.some((e) => e.timeline === leader.primary)) postgres.emptyTimeline = leader.primary;
     if (!lags && !postgres.streamFrom(leader)) {
@@ -351,7 +359,7 @@ export class World {
       leading?.change?.stage,
       ...order,
       ...seen,
-      // A witness says so again and again.
+      // A witness reports this repeatedly.
       postgres.cannotWrite ? this.clock.nowMs : 0,
     ].join();
     if (key === machine.lastSeen) return false;
@@ -360,7 +368,7 @@ export class World {
     return true;
   }
 
-  /** Sends the last request `kind/term` again, to another node or altered. */
+  /** Sends the last request `kind/term` again, to another node or modified. */
   sendAltered(which: string, link: string, change: Readonly<Record<string, string>>): void {
     const [from = "", to = ""] = link.split("->");
     const { kind, request } = altered([...this.calls.values()], which, change);

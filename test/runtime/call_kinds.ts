@@ -1,4 +1,4 @@
-/** The call that each request and each answer between sidecars belongs to. */
+/** Maps each request and response between sidecars to its RPC. */
 export const CALL_OF = {
   send_recruit: "recruit",
   answer_recruit: "recruit",

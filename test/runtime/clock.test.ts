@@ -7,7 +7,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-test("a wall clock that is set back or forward by an hour moves no deadline", () => {
+test("is not affected by setting the wall clock back or forward by an hour", () => {
   const clock = new SystemClock();
   const wall = Date.now.bind(Date);
   let beforeMs = clock.nowMs();
@@ -16,13 +16,13 @@ test("a wall clock that is set back or forward by an hour moves no deadline", ()
     const askedMs = performance.now();
     const nowMs = clock.nowMs();
     expect(nowMs).toBeGreaterThanOrEqual(beforeMs);
-    // A machine that hesitates between the two calls of this test is no jump.
+    // Allow for a scheduling delay between the two calls.
     expect(nowMs - beforeMs).toBeLessThan(performance.now() - askedMs + 5_000);
     beforeMs = nowMs;
   }
 });
 
-test("a timer never ends early, also after a fraction of a millisecond", async () => {
+test("never fires a timer early, even for a fractional number of milliseconds", async () => {
   const clock = new SystemClock();
   const early = Array.from({ length: 40 }, async (_, index) => {
     const ms = index / 7;

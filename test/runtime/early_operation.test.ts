@@ -17,18 +17,18 @@ const promotion = (founding: boolean): PostgresAction => ({
 const effects = (...actions: PostgresAction[]): Effect[] =>
   actions.map((action, op) => ({ kind: "postgres", op, action }));
 
-describe("what begins while the state file is written", () => {
+describe("operations that start while the state file is being written", () => {
   test.each([
-    ["a standstill", effects({ kind: "cancel_clone" }, REVOKE), 1],
-    ["the preparation of a promotion", effects(promotion(false)), 0],
-    ["not a founding, which replaces the data directory", effects(promotion(true)), undefined],
-    ["not a standstill behind a fence", effects({ kind: "emergency_fence" }, REVOKE), undefined],
-    ["nothing that gives power", effects({ kind: "set_door", open: true }), undefined],
+    ["include stopping replication", effects({ kind: "cancel_clone" }, REVOKE), 1],
+    ["include preparing a promotion", effects(promotion(false)), 0],
+    ["exclude a bootstrap, which replaces the data directory", effects(promotion(true)), undefined],
+    ["exclude stopping replication after a fence", effects({ kind: "emergency_fence" }, REVOKE), undefined],
+    ["exclude opening client access", effects({ kind: "set_door", open: true }), undefined],
   ] as const)("%s", (_, after, op) => {
     expect(earlyOperation(DURABLE, after)?.op).toBe(op);
   });
 
-  test("not the standstill that takes over the Postgres of another program", () => {
+  test("exclude stopping replication on a server that is being adopted", () => {
     expect(earlyOperation({ ...DURABLE, adopting: { systemIdentifier: "7" } }, effects(REVOKE))).toBeUndefined();
   });
 });

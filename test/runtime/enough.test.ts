@@ -22,37 +22,37 @@ function rulesOf(policies: readonly Policy[], size: number): InForce {
     ruleset: { policy, cohort },
   }));
   const rules = inForce(records);
-  if (rules === undefined) throw new Error("a ruleset was given");
+  if (rules === undefined) throw new Error("expected an effective ruleset");
   return rules;
 }
 
 const atLeast = (copies: number): Policy => ({ at_least: copies });
 
-describe("what would be enough", () => {
+describe("the nodes needed to unblock the cluster", () => {
   const three = rulesOf(["majority"], 3);
   const five = rulesOf(["majority"], 5);
 
-  test("a leader that waits for its followers needs the fewest that complete its quorum", () => {
+  test("are the smallest sets that complete the quorum of a waiting leader", () => {
     const waits = { blocked: blocked("no_quorum"), leader: "n1" };
     expect(enoughToGoOn({ ...waits, rules: three, there: new Set(["n1"]) })).toEqual([["n2"], ["n3"]]);
     expect(enoughToGoOn({ ...waits, rules: five, there: new Set(["n1"]) })).toHaveLength(6);
     expect(enoughToGoOn({ ...waits, rules: five, there: new Set(["n1", "n4"]) })).toEqual([["n2"], ["n3"], ["n5"]]);
   });
 
-  test("under joint rules each ruleset must have its quorum", () => {
+  test("complete a quorum of each ruleset during a joint change", () => {
     const joint = rulesOf(["majority", atLeast(3)], 3);
     const waits = { blocked: blocked("no_quorum"), leader: "n1", rules: joint, there: new Set(["n1"]) };
     expect(enoughToGoOn(waits)).toEqual([["n2", "n3"]]);
   });
 
-  test("an election needs revocation as well: more than a quorum, if the policy is small", () => {
+  test("also cover revocation for an election, which needs more than a quorum under a weak policy", () => {
     const cannot = { blocked: blocked("not_enough"), leader: null };
     expect(enoughToGoOn({ ...cannot, rules: three, there: new Set(["n3"]) })).toEqual([["n1"], ["n2"]]);
     const small = rulesOf([atLeast(2)], 4);
     expect(enoughToGoOn({ ...cannot, rules: small, there: new Set(["n1", "n2"]) })).toEqual([["n3"], ["n4"]]);
   });
 
-  test("before the cluster exists all missing nodes; for a reason other than missing nodes none", () => {
+  test("are all missing nodes before bootstrap, and none if the cause is not a missing node", () => {
     const founding = { blocked: blocked("founding_incomplete", ["n2", "n3"]), rules: undefined, leader: null };
     expect(enoughToGoOn({ ...founding, there: new Set() })).toEqual([["n2", "n3"]]);
     const other = { blocked: blocked("mixed_clusters"), leader: null, there: new Set<string>() };
@@ -61,7 +61,7 @@ describe("what would be enough", () => {
   });
 });
 
-describe("followers that a leader can spare", () => {
+describe("followers that a leader can lose", () => {
   test.each([
     [["n1", "n2", "n3"], atLeast(2), [["n2"], ["n3"]]],
     [["n1", "n2"], atLeast(2), []],
@@ -72,23 +72,23 @@ describe("followers that a leader can spare", () => {
   });
 });
 
-describe("a node without room on its disk is no spare", () => {
+describe("a node without free disk space", () => {
   const three = rulesOf(["majority"], 3);
   const all = ["n1", "n2", "n3"];
   const survives = (full: readonly string[], stays = "") =>
     survivable(three.rulesInForce, all, (id) => id === stays, new Set(full));
 
-  test("it can be lost itself, and no other one with it", () => {
+  test("is the only node whose loss is tolerated", () => {
     expect(survives([])).toEqual([["n1"], ["n2"], ["n3"]]);
     expect(survives(["n2"])).toEqual([["n2"]]);
     expect(survives(["n2", "n3"])).toEqual([]);
   });
 
-  test("a leader that nobody replaces cannot be lost, full or not", () => {
+  test("cannot be lost if it is a leader that would not be replaced", () => {
     expect(survives(["n1"], "n1")).toEqual([]);
   });
 
-  test("the other followers are then needed for commits", () => {
+  test("makes the other followers necessary for commits", () => {
     expect(spareFollowers(three, "n1", all, new Set(["n3"]))).toEqual([["n3"]]);
     expect(spareFollowers(three, "n1", all, new Set(["n2", "n3"]))).toEqual([]);
   });

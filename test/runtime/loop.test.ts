@@ -7,8 +7,8 @@ import { DETECT_MS, freshState, recruit, Scripted } from "./scripted_ports.js";
 
 const effects = (ports: Scripted) => ports.take().filter((line) => !/^note|^postgres observe/.test(line));
 
-describe("what must be on disk first", () => {
-  it("is on disk before any effect of the step", () => {
+describe("persisting the state", () => {
+  it("finishes before any effect of the step", () => {
     const ports = new Scripted();
     ports.loop.deliver(recruit(3n));
     expect(ports.take()).toEqual(["persist promise 3"]);
@@ -16,7 +16,7 @@ describe("what must be on disk first", () => {
     expect(effects(ports)).toEqual(["answer call 3 yes", "publish promise 3"]);
   });
 
-  it("holds up every later event, and they keep their order", () => {
+  it("delays all later events and preserves their order", () => {
     const ports = new Scripted();
     ports.loop.deliver(recruit(3n));
     ports.loop.deliver(recruit(2n));
@@ -34,13 +34,13 @@ describe("what must be on disk first", () => {
     expect(effects(ports)).toEqual(["answer call 5 yes", "answer call 4 stale_term"]);
   });
 
-  it("is the state that this very step asked for", () => {
+  it("writes the state that the current step produced", () => {
     const ports = new Scripted();
     ports.loop.deliver(recruit(3n, "x-7"));
     expect(ports.writes[0]?.durable.promise).toEqual({ term: 3n, attempt: { node: "n2", nonce: "x-7" } });
   });
 
-  it("is not written again if nothing changed: a repeated request is answered at once", () => {
+  it("is skipped if nothing changed, so a repeated request is answered immediately", () => {
     const ports = new Scripted();
     ports.autoPersist = true;
     ports.loop.deliver(recruit(3n));
@@ -50,7 +50,7 @@ describe("what must be on disk first", () => {
     expect(effects(ports)).toEqual(["answer again yes", "answer other promised_to_another"]);
   });
 
-  it("works the same with a disk that calls back at once, also for many events", () => {
+  it("works with a store that calls back synchronously, even for many events", () => {
     const ports = new Scripted();
     ports.autoPersist = true;
     for (let term = 2n; term < 500n; term++) ports.loop.deliver(recruit(term));
@@ -58,7 +58,7 @@ describe("what must be on disk first", () => {
   });
 });
 
-describe("the fuse", () => {
+describe("the fencing watchdog", () => {
   it("is updated after each step, before the state file is written and before any effect", () => {
     const ports = new Scripted();
     ports.loop.deliver(recruit(3n));
@@ -67,22 +67,22 @@ describe("the fuse", () => {
   });
 });
 
-describe("a disk that does not keep up", () => {
-  /** Its last primary is not proven to be gone. */
+describe("a slow or failing disk", () => {
+  /** A node whose last primary is not known to have stopped. */
   const hasLed = () => {
     const state = freshState();
     const promise = { term: 2n, attempt: { node: "n1", nonce: "x-0" } };
     return { ...state, durable: { ...state.durable, promise, promotionStarted: 2n } };
   };
 
-  it("leaves a Postgres alone that no client has as a primary", () => {
+  it("does not fence a server that cannot be serving clients as a primary", () => {
     const ports = new Scripted();
     ports.loop.deliver(recruit(3n));
     ports.pass(DETECT_MS);
     expect(ports.take()).toEqual(["persist promise 3"]);
   });
 
-  it("fences when the write misses its deadline, and goes on when it is done after all", () => {
+  it("fences when the write misses its deadline, and continues once it completes", () => {
     const ports = new Scripted(hasLed());
     ports.loop.deliver(recruit(3n));
     ports.pass(DETECT_MS / 4 - 1);
@@ -93,7 +93,7 @@ describe("a disk that does not keep up", () => {
     expect(effects(ports)).toContain("answer call 3 yes");
   });
 
-  it("does not fence when the write was in time", () => {
+  it("does not fence when the write completes in time", () => {
     const ports = new Scripted();
     ports.loop.deliver(recruit(3n));
     ports.finishWrite();
@@ -102,7 +102,7 @@ describe("a disk that does not keep up", () => {
     expect(ports.take()).not.toContain("emergency_fence");
   });
 
-  it("ends when the write fails: fence first, no effect, no further event", () => {
+  it("fences and stops the loop without further effects when the write fails", () => {
     const ports = new Scripted();
     ports.loop.deliver(recruit(3n));
     ports.loop.deliver(recruit(4n));
@@ -114,7 +114,7 @@ describe("a disk that does not keep up", () => {
     expect(ports.take()).toEqual([]);
   });
 
-  it("ends the loop when too many events wait", () => {
+  it("stops the loop when too many events are queued", () => {
     const ports = new Scripted();
     ports.loop.deliver(recruit(3n));
     ports.take();
@@ -122,7 +122,7 @@ describe("a disk that does not keep up", () => {
     expect(ports.take()[0]).toBe("emergency_fence");
   });
 
-  it("does nothing for a write that finishes after the end", () => {
+  it("ignores a write that completes after the loop has stopped", () => {
     const ports = new Scripted();
     ports.loop.deliver(recruit(3n));
     ports.loop.end();
@@ -132,8 +132,8 @@ describe("a disk that does not keep up", () => {
   });
 });
 
-describe("one event at a time", () => {
-  it("an event that an effect causes waits until all effects of the step are done", () => {
+describe("event serialization", () => {
+  it("queues an event caused by an effect until all effects of the step have run", () => {
     const ports = new Scripted();
     ports.autoPersist = true;
     let once = true;
@@ -152,7 +152,7 @@ describe("one event at a time", () => {
     ]);
   });
 
-  it("also after a write that took its time", () => {
+  it("also queues such an event after an asynchronous write", () => {
     const ports = new Scripted();
     ports.reenter = (effect) => {
       if (effect === "answer call 3 yes") ports.loop.deliver(recruit(4n));
@@ -168,19 +168,19 @@ describe("one event at a time", () => {
   });
 });
 
-/** All nodes are heard, empty, and have the same configuration: n1, the first by name, begins to found the cluster. */
+/** Makes all nodes reachable, empty and identically configured, so that n1, the first by name, starts the bootstrap. */
 function everybodyIsThere(ports: Scripted): void {
   for (const peer of ["n2", "n3"]) {
     let status: Extract<Event, { kind: "peer_status" }>["status"] | null = null;
     const other = step(freshState(peer), { kind: "tick" }, { nowMs: 0, jitter: 0 });
     for (const effect of other.output.after) if (effect.kind === "publish") status = effect.status;
-    if (status === null) throw new Error("a first step publishes");
+    if (status === null) throw new Error("expected the first step to publish a status");
     ports.loop.deliver({ kind: "peer_status", peer, status });
   }
 }
 
 describe("a node that recruits itself", () => {
-  it("does so through the mailbox, and so after its promise is on disk", () => {
+  it("uses the mailbox, and so responds only after its promise is persisted", () => {
     const ports = new Scripted();
     everybodyIsThere(ports);
     ports.pass(DETECT_MS);
@@ -193,11 +193,11 @@ describe("a node that recruits itself", () => {
     expect(lines.some((line) => line === "recruit 2 to n1")).toBe(false);
   });
 
-  it("counts its own answer only for the attempt that asked for it", () => {
+  it("counts its own response only for the attempt that requested it", () => {
     const ports = new Scripted();
     everybodyIsThere(ports);
     ports.pass(DETECT_MS);
-    // Another attempt outbids this one while the node's own promise is being written: its answer comes too late.
+    // A higher term supersedes this attempt while the node's own promise is being written, so its response is too late.
     ports.loop.deliver(recruit(9n));
     ports.finishWrite();
     ports.finishWrite();
@@ -206,10 +206,10 @@ describe("a node that recruits itself", () => {
   });
 });
 
-describe("a broken invariant", () => {
-  it("fences first, then ends the sidecar", () => {
+describe("an invariant violation", () => {
+  it("fences PostgreSQL, then stops the sidecar", () => {
     const state = freshState();
-    // A promotion that began above the promise: no sequence of events leads to this state.
+    // A promotion in a term above the promise. No sequence of events leads to this state.
     const ports = new Scripted({ ...state, durable: { ...state.durable, promotionStarted: 7n } });
     ports.loop.start();
     const [first, second, ...rest] = ports.take();
@@ -220,8 +220,8 @@ describe("a broken invariant", () => {
   });
 });
 
-describe("a message from outside whose step fails", () => {
-  it("counts as lost: nothing of it happened, and the sidecar goes on", () => {
+describe("an external message whose step fails", () => {
+  it("is dropped without any effect, and the sidecar continues", () => {
     const ports = new Scripted();
     ports.autoPersist = true;
     ports.loop.start();
@@ -234,7 +234,7 @@ describe("a message from outside whose step fails", () => {
     expect(effects(ports)).toContain("answer call 3 yes");
   });
 
-  it("is no excuse for a node that cannot go on by itself: its own next step fences", () => {
+  it("does not hide an invalid local state: the next internal step fences", () => {
     const state = freshState();
     const ports = new Scripted({ ...state, durable: { ...state.durable, promotionStarted: 7n } });
     ports.loop.deliver(recruit(3n));
@@ -244,8 +244,8 @@ describe("a message from outside whose step fails", () => {
   });
 });
 
-describe("time", () => {
-  it("the loop wakes itself, with a pause each time", () => {
+describe("timers", () => {
+  it("wake the loop repeatedly without busy-waiting", () => {
     const ports = new Scripted();
     ports.autoPersist = true;
     ports.loop.start();
@@ -261,7 +261,7 @@ describe("time", () => {
     expect(nextTickMs(ports.loop.state)).toBeGreaterThan(ports.loop.state.volatile.nowMs);
   });
 
-  it("an accepted candidate that takes long is not asked about every millisecond", () => {
+  it("do not poll a slow accepted candidate every millisecond", () => {
     let state = freshState();
     state = {
       ...state,
@@ -300,8 +300,8 @@ describe("time", () => {
   });
 });
 
-describe("a run can be recorded and replayed", () => {
-  it("state, events and effects survive JSON, and the replay decides the same", () => {
+describe("recording and replay", () => {
+  it("state, events and effects survive a JSON round trip and give the same decisions", () => {
     const roundTrip = <T>(value: T): T => decodeBigintJson(encodeBigintJson(value)) as T;
     const run = (through: <T>(value: T) => T) => {
       let state = freshState();

@@ -28,7 +28,7 @@ async function until(condition: () => unknown): Promise<void> {
   while (!(await condition())) await new Promise((done) => setTimeout(done, 5));
 }
 
-/** Runs steps as a loop does whose disk is always done at once. */
+/** Runs steps like a loop whose state file writes complete immediately. */
 function run(record: RecordFile, before: State, events: readonly Event[]): State {
   let state = before;
   for (const event of events) {
@@ -41,8 +41,8 @@ function run(record: RecordFile, before: State, events: readonly Event[]): State
   return state;
 }
 
-describe("a record on disk", () => {
-  it("is replayed, and only its owner can read it", async () => {
+describe("a record file", () => {
+  it("can be replayed and is readable only by its owner", async () => {
     const record = await open(freshState());
     run(record, freshState(), [{ kind: "tick" }, recruit(3n), STATUS_LOST, STATUS_LOST, { kind: "tick" }]);
     await record.close();
@@ -51,7 +51,7 @@ describe("a record on disk", () => {
     expect(warnings).toEqual([]);
   });
 
-  it("shortens an event that a heartbeat repeats", async () => {
+  it("abbreviates an event that a heartbeat repeats", async () => {
     const record = await open(freshState());
     run(record, freshState(), [STATUS_LOST, STATUS_LOST, STATUS_LOST]);
     await record.close();
@@ -59,7 +59,7 @@ describe("a record on disk", () => {
     expect(await replayFiles([path])).toMatchObject({ steps: 3, problems: [] });
   });
 
-  it("goes on behind the record of a killed sidecar, even if its last line is cut off", async () => {
+  it("is appended to after a sidecar was killed, even if its last line is truncated", async () => {
     const first = await open(freshState());
     const left = run(first, freshState(), [{ kind: "tick" }, recruit(3n), recruit(4n)]);
     await first.close();
@@ -72,7 +72,7 @@ describe("a record on disk", () => {
     expect(await replayFiles([path])).toMatchObject({ runs: 2, cut: 1, torn: 1, problems: [] });
   });
 
-  it("shows a promise that a restart has forgotten", async () => {
+  it("reveals a promise that was lost in a restart", async () => {
     const first = await open(freshState());
     run(first, freshState(), [recruit(3n)]);
     await first.close();
@@ -82,7 +82,7 @@ describe("a record on disk", () => {
     expect((await replayFiles([path])).problems.join()).toMatch(/run 2: I5: /);
   });
 
-  it("begins a new file when one is full, and keeps the one before", async () => {
+  it("is rotated when full, keeping the previous file", async () => {
     let state = freshState();
     const record = await open(state, 20_000);
     const full = async (file: string) => (await stat(file).catch(() => ({ size: 0 }))).size > 15_000;
@@ -100,7 +100,7 @@ describe("a record on disk", () => {
     expect(await replayFiles([path])).toMatchObject({ runs: 1, problems: [] });
   });
 
-  it("begins no new file for its end, even if the last lines fill this one", async () => {
+  it("is not rotated on close, even if the last lines exceed the limit", async () => {
     const record = await open(freshState(), 1_000);
     let state = freshState();
     for (let term = 2n; term < 12n; term++) state = run(record, state, [recruit(term), { kind: "tick" }]);
@@ -109,9 +109,9 @@ describe("a record on disk", () => {
     expect(await replayFiles([path])).toMatchObject({ files: 1, runs: 1, cut: 0, problems: [] });
   });
 
-  it("ends with a warning when the disk fails; the sidecar goes on", async () => {
+  it("stops with a warning on a disk error while the sidecar continues", async () => {
     const record = await open(freshState(), 10);
-    // A directory where the full file is to be renamed to.
+    // A directory at the rotation target makes the rename fail.
     await mkdir(`${path}.1`);
     const state = run(record, freshState(), [{ kind: "tick" }]);
     await until(() => warnings.length > 0);

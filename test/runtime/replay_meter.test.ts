@@ -22,7 +22,7 @@ test("measures the rate of a node that replays a backlog, and keeps it afterward
   expect(rateAfter([0, 250, 0], [1, 250, 100], [2, 250, 200], [3, 250, 250], [60, 251, 251])).toBe(100);
 });
 
-test("does not take the write rate of the primary for a replay rate", () => {
+test("does not mistake the primary's write rate for the replay rate", () => {
   expect(rateAfter([0, 1, 0], [1, 6, 5], [2, 11, 10], [3, 16, 15])).toBeNull();
 });
 
@@ -30,11 +30,11 @@ test("does not count the time for which replay was paused", () => {
   expect(rateAfter([0, 100, 0], [19, 900, 0], [20, 900, 30], [21, 900, 130])).toBe(100);
 });
 
-test("a repeated report does not shorten the interval", () => {
+test("does not shorten the interval for a repeated report", () => {
   expect(rateAfter([0, 900, 0], [0.9, 900, 0], [1, 900, 100])).toBe(100);
 });
 
-test("needs more than an instant of replay", () => {
+test("requires a minimum duration of replay", () => {
   expect(rateAfter([0, 900, 0], [0.1, 900, 50])).toBeNull();
 });
 
@@ -48,7 +48,7 @@ test("follows a rate that changes", () => {
   expect(rateAfter([0, 9000, 0], [1, 9000, 500], ...slow)).toBe(10);
 });
 
-test("progress counts from the last WAL that arrived", () => {
+test("counts progress from the last time that WAL arrived", () => {
   const meter = meterAfter([0, 500, 0], [1, 900, 100], [2, 900, 200], [3, 900, 300]);
   expect(meter.replayedBytes("n2")).toBe(200 * MB);
   expect(meter.replayedBytes("n3")).toBe(0);

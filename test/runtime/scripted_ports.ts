@@ -10,7 +10,7 @@ import { CALL_OF } from "./call_kinds.js";
 
 export const DETECT_MS = 2000;
 
-/** A node of a cluster of three, before anything happened. */
+/** The initial state of a node in a three-node cluster. */
 export function freshState(self = "n1", boot = "boot1"): State {
   const nodes = ["n1", "n2", "n3"].map((id) => ({ id, labels: {} }));
   return initialState(
@@ -40,16 +40,16 @@ function said(result: Reply["result"]): string {
   return "kind" in result ? result.kind : result.ok ? "yes" : result.refusal.code;
 }
 
-/** Ports that write down what the loop asks of them, with a disk and a clock that the test controls. */
+/** Ports that record the loop's calls, with a disk and a clock that the test controls. */
 export class Scripted {
   readonly done: string[] = [];
   readonly writes: { readonly durable: Durable; readonly finish: (error: Error | null) => void }[] = [];
   readonly timers = new Map<number, { readonly atMs: number; readonly fire: () => void }>();
   nowMs = 0;
   autoPersist = false;
-  /** Called inside an effect, as an adapter that reports at once would. */
-  /** What the fuse was told after each step, and how many effects had run by then. */
+  /** The fencing watchdog update of each step, and how many effects had run by then. */
   readonly fuseUpdates: { readonly promise: bigint; readonly done: number }[] = [];
+  /** Called during an effect, to simulate an adapter that reports synchronously. */
   reenter: (effect: string) => void = () => {};
   private next = 1;
   readonly loop: Loop;
@@ -100,7 +100,7 @@ export class Scripted {
     };
   }
 
-  /** Lets time pass, and runs the timers that are due. */
+  /** Advances the clock and runs the timers that are due. */
   pass(ms: number): void {
     const end = this.nowMs + ms;
     for (;;) {
@@ -116,7 +116,7 @@ export class Scripted {
 
   finishWrite(error: Error | null = null): void {
     const write = this.writes.shift();
-    if (write === undefined) throw new Error("nothing is being written");
+    if (write === undefined) throw new Error("no write is pending");
     write.finish(error);
   }
 

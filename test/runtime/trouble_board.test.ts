@@ -4,7 +4,7 @@ import { TroubleBoard } from "../../src/runtime/trouble_board.js";
 const OLD = { code: "old", text: "a password expired", next: "set a new one" };
 const FULL = { code: "full", text: "the archive lacks 3 files", next: "look at archive_command" };
 
-it("tells the troubles of all sources, and only when they change", () => {
+it("publishes the problems of all sources, only when they change", () => {
   const told: unknown[] = [];
   const board = new TroubleBoard();
   board.tell("roles", [OLD]);
@@ -17,7 +17,7 @@ it("tells the troubles of all sources, and only when they change", () => {
   expect(told).toEqual([[OLD], [FULL, OLD], [FULL], []]);
 });
 
-it("says nothing while there is nothing to say", () => {
+it("publishes nothing while there are no problems", () => {
   const told: unknown[] = [];
   const board = new TroubleBoard();
   board.connect(({ troubles }) => told.push(troubles));

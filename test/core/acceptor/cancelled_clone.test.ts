@@ -4,7 +4,7 @@ import { nothingCopied } from "../../../src/core/messages/postgres_facts.js";
 import { statusOf } from "../../../src/core/status/status.js";
 import { nodeAt } from "../term/lease_nodes.js";
 
-test("a clone that was cancelled is not shown any more", () => {
+test("removes a cancelled clone from the status", () => {
   const ctx = nodeAt("n2", 0);
   const clone = { op: 7, leader: "n1", source: "n1", term: 3n, startedMs: 0, percent: 40, ready: null };
   ctx.setPostgres({ clone });

@@ -13,7 +13,7 @@ const NODES = ["n1", "n2", "n3"].map((id) => ({ id, labels: {}, ...(id === "n1" 
 const INITIAL: InitialRuleset = { policy: "majority", nodes: NODES };
 
 describe("a witness", () => {
-  it("is a member of the first ruleset that may not lead, and founds nothing", () => {
+  it("is an ineligible member of the initial ruleset and never the bootstrap node", () => {
     const answers = NODES.map(({ id }) => ({
       id,
       incarnation: `${id}-a`,
@@ -32,11 +32,11 @@ describe("a witness", () => {
     expect(decide(alone, witnesses, (a, b) => (a < b ? -1 : 1))).toMatchObject({ ok: false });
   });
 
-  it("is told apart in the text that founders compare, which is what it was without one", () => {
+  it("is marked in the initial ruleset text, and other nodes are not", () => {
     expect(initialRulesetText(INITIAL)).toBe("majority; n1!{} n2{} n3{}");
   });
 
-  it("refuses every promotion", () => {
+  it("rejects every promotion", () => {
     const config = {
       self: "n1",
       sidecarStart: "n1.1",
@@ -79,7 +79,7 @@ describe("a witness", () => {
     );
   });
 
-  it("is no source for a candidate that lacks more than its log has, and no node that goes on alone", () => {
+  it("is not a catch-up source for WAL that it no longer has, and cannot be the only remaining member", () => {
     const cohort = NODES.map(({ id, witness }) => ({
       id,
       incarnation: `${id}-a`,

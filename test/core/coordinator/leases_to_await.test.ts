@@ -7,7 +7,7 @@ import type { Recruiting } from "../../../src/core/state/election.js";
 const RULES = { policy: "majority", cohort: [] } as const;
 const NOW_MS = 1000;
 
-/** The rules that nodes tell: the first record counts as decided. */
+/** Ruleset records as nodes report them. The first record counts as decided. */
 const decidedUnder = (term: bigint, writtenBy: string): RulesetRecord[] => [
   { number: { term, subterm: 0 }, state: "proposed", ruleset: RULES, writtenBy },
 ];
@@ -20,19 +20,19 @@ const awaited = (answers: Readonly<Record<string, RecruitAnswer>>) =>
 
 const forgotten = (term: bigint): LeaseLeft => ({ leader: null, term, ms: 500 });
 
-test("a lease of a node that has forgotten its leader is that of the leader who was established last", () => {
+test("attributes a lease with an unknown leader to the last established leader", () => {
   expect(awaited({ n2: answer([forgotten(7n)], decidedUnder(7n, "n1")) })).toEqual([
     { leader: "n1", term: 7n, ms: 400 },
   ]);
-  // n1 was recruited itself: it stands still.
+  // n1 itself was recruited, so it has stopped replication.
   expect(awaited({ n1: answer([], decidedUnder(7n, "n1")), n2: answer([forgotten(7n)], []) })).toEqual([]);
 });
 
-test("nobody holds it once a leader of a later term was established", () => {
+test("ignores the lease once a leader of a later term was established", () => {
   expect(awaited({ n2: answer([forgotten(6n)], []), n3: answer([], decidedUnder(7n, "n1")) })).toEqual([]);
 });
 
-test("it is awaited in full where no mark tells, and where an older version does not tell the term", () => {
+test("waits for the whole lease if no marker identifies the leader or an older version omits the term", () => {
   expect(awaited({ n2: answer([forgotten(8n)], decidedUnder(7n, "n1")) })).toEqual([
     { leader: null, term: 8n, ms: 400 },
   ]);
@@ -41,12 +41,12 @@ test("it is awaited in full where no mark tells, and where an older version does
   ]);
 });
 
-test("rules without given-up members prove nothing: they bind before their leader is established", () => {
+test("ignores a force-removal ruleset, which takes effect before its leader is established", () => {
   const rules = decidedUnder(8n, "n2").map((record) => ({ ...record, givenUp: [{ id: "n1", incarnation: "n1-a" }] }));
   expect(awaited({ n2: answer([forgotten(7n)], rules) })).toEqual([{ leader: null, term: 7n, ms: 400 }]);
 });
 
-test("of several leases of one leader the longest counts, without the time since their answers", () => {
+test("uses the longest lease of a leader, minus the time since the response", () => {
   const rules = decidedUnder(7n, "n1");
   const known = { leader: "n1", term: 7n, ms: 450 };
   expect(awaited({ n2: answer([forgotten(7n)], rules), n3: answer([known], rules) })).toEqual([known]);

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { Script } from "../../datadriven/script.js";
 import { World } from "../../datadriven/world.js";
 
-/** Why the leader of this cluster leads, as its coordinator told it. */
+/** Returns the reason that the coordinator gave for choosing the current leader. */
 function chosen(...commands: string[]): string | undefined {
   const world = new World();
   const script = new Script(world);
@@ -12,11 +12,11 @@ function chosen(...commands: string[]): string | undefined {
   return leader === null ? undefined : world.machine(leader).loop?.state.volatile.leading?.request.chosen;
 }
 
-test("the founder is the first by name", () => {
+test("chooses the bootstrap node by name", () => {
   expect(chosen()).toBe("all logs are empty, and it comes first by name");
 });
 
-test("among equal logs the name decides, or a higher priority", () => {
+test("breaks a tie between equal positions by priority, then by name", () => {
   expect(chosen("crash n1", "advance 9000")).toMatch(
     /^its log \(2:0\/\w+\) is the newest, as that of n3 is, and it comes first by name$/,
   );
@@ -25,7 +25,7 @@ test("among equal logs the name decides, or a higher priority", () => {
   );
 });
 
-test("the newest log goes first, and an operator's word before it", () => {
+test("prefers the highest position, unless an operator named the candidate", () => {
   const lagging = ["hold wal n1->n2", "write n1 x", "advance 1000", "crash n1", "release", "advance 9000"];
   expect(chosen(...lagging)).toMatch(/is the newest, and no other node that may lead has all of it$/);
   expect(chosen("switchover n1 c1 to n3", "advance 5000")).toBe("an operator named it");

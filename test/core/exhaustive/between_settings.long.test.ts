@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
 import { tryEverySwitch } from "./between_settings.js";
 
-it("the same for every cohort of at most five nodes in at most three zones", () => {
+it("a gate prevents early commit release for every membership of up to five nodes in three zones", () => {
   const { switches, unsafe, unsafeWithoutGate } = tryEverySwitch(5);
-  process.stdout.write(`${switches} switches, ${unsafeWithoutGate} of them unsafe without a gate\n`);
+  process.stdout.write(`${switches} transitions, ${unsafeWithoutGate} of them unsafe without a gate\n`);
   expect(unsafe).toEqual([]);
   expect(unsafeWithoutGate).toBeGreaterThan(1000);
 }, 300_000);

@@ -10,12 +10,13 @@ interface Loaded {
   readonly followers: number;
 }
 
-/** No follower has its name. */
+/** A setting that names no existing follower. */
 const GATE: Loaded = { need: 1, followers: 0 };
 
 /**
- * Whether Postgres releases a commit that these followers have, while some walsenders have loaded `later` and the others
- * still `earlier`. Each one that is listed by its own names may release, by its own number, and counts all that are.
+ * Whether PostgreSQL releases a commit that these followers acknowledged, while some walsenders have loaded `later` and
+ * the others still use `earlier`. A walsender that is listed in its own setting may release commits. It uses its own
+ * required count, and counts every walsender that is listed in its respective setting.
  */
 function releases(earlier: Loaded, later: Loaded, reloaded: number, acknowledged: number): boolean {
   const listed = (earlier.followers & ~reloaded) | (later.followers & reloaded);
@@ -28,12 +29,12 @@ const loadedFrom = ({ need, followers }: NativeRule): Loaded => ({ need, followe
 interface Switch {
   readonly ruleset: Ruleset;
   readonly leader: number;
-  /** From the setting out of all followers to the ones out of these. */
+  /** The settings before and after the set of available followers changed. */
   readonly earlier: Loaded;
   readonly later: Loaded;
 }
 
-/** Every choice that a leader may make when followers are gone or back. */
+/** Every transition that a leader can make when followers disconnect or reconnect. */
 function everySwitch(nodesMax: number): Switch[] {
   return everyCohort(nodesMax).flatMap((cohort) =>
     [...everyPolicy(cohort.length), ...ZONE_POLICIES].flatMap((policy) =>
@@ -55,7 +56,7 @@ function everySwitch(nodesMax: number): Switch[] {
   );
 }
 
-/** How many mixtures of the two settings release a commit with less than the policy asks for. */
+/** Counts the mixtures of the two settings that release a commit with fewer acks than the policy requires. */
 function tooEarly({ ruleset, leader, earlier, later }: Switch): number {
   const oracle = new Oracle(ruleset);
   const followers = subsets(oracle.members & ~(1 << leader));
@@ -67,7 +68,10 @@ function tooEarly({ ruleset, leader, earlier, later }: Switch): number {
   return found;
 }
 
-/** Tries every mixture of a setting and the gate; and, to show that this test can fail, of two settings without one. */
+/**
+ * Checks every mixture of a setting and the gate. Also checks two settings without a gate, to show that the test can
+ * fail.
+ */
 export function tryEverySwitch(nodesMax: number) {
   const switches = everySwitch(nodesMax);
   return {

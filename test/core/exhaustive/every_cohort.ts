@@ -3,9 +3,9 @@ import type { Member, NodeId, Ruleset } from "../../../src/core/ruleset/ruleset.
 import { perLeader } from "../policy_oracle.js";
 
 /**
- * Every cohort up to a size in up to three zones. Cohorts that differ only in names are left out: the maths compares
- * names for equality alone, so other names change no answer about sets. The order of names may break ties between
- * equally weak settings, so each cohort also comes with its names in the opposite order.
+ * Every membership up to a given size, in up to three zones. Memberships that differ only in names are omitted, because
+ * the quorum logic compares names only for equality. Name order can break ties between equally weak settings, so each
+ * membership is also returned in reverse order.
  */
 export function everyCohort(sizeMax: number): Member[][] {
   const cohorts: Member[][] = [];
@@ -24,14 +24,14 @@ export function everyCohort(sizeMax: number): Member[][] {
   return cohorts;
 }
 
-/** All counting policies for a cohort of this size. */
+/** All counting policies for this number of members. */
 export function everyPolicy(size: number): Policy[] {
   const policies: Policy[] = ["majority"];
   for (let copies = 1; copies <= size; copies++) policies.push({ at_least: copies });
   return policies;
 }
 
-/** Policies that look at zones. */
+/** Policies that depend on zones. */
 export const ZONE_POLICIES: readonly Policy[] = [
   { spread: "zone", at_least: 2 },
   { spread: "zone", at_least: 3 },
@@ -46,9 +46,9 @@ export const ZONE_POLICIES: readonly Policy[] = [
 ];
 
 /**
- * Policies with quorums per leader over n0 … n(size - 1). Up to three nodes each leader gets every family of minimal
- * quorums, including no quorum at all, and its own copy alone. More nodes have too many families: a few shapes are
- * mixed in every way.
+ * Policies with per-leader quorums over n0 … n(size - 1). With up to three nodes, each leader gets every family of
+ * minimal quorums, including no quorum and the leader alone. With more nodes there are too many families, so a few
+ * shapes are combined in every way.
  */
 export function everyPerLeader(size: number): Policy[] {
   const ids = idsOf(2 ** size - 1);
@@ -61,7 +61,7 @@ export function everyPerLeader(size: number): Policy[] {
 
 type Family = readonly (readonly NodeId[])[];
 
-/** Every list of sets of which none is part of another. */
+/** Every family of sets in which no set contains another. */
 function families(followers: readonly NodeId[]): Family[] {
   const sets = Array.from({ length: 2 ** followers.length }, (_, bits) => followers.filter((_, i) => bits & (1 << i)));
   return Array.from({ length: 2 ** sets.length }, (_, bits) => sets.filter((_, i) => bits & (1 << i))).filter(
@@ -81,7 +81,7 @@ function product(choices: readonly (readonly Family[])[]): Family[][] {
   return choices.reduce<Family[][]>((all, some) => all.flatMap((head) => some.map((last) => [...head, last])), [[]]);
 }
 
-/** All rulesets over parts of n0 … n(universe - 1): what a change of rules may lead from and to. */
+/** All rulesets over subsets of n0 … n(universe - 1), used as the source and target of a ruleset change. */
 export function everyRulesetOver(universe: number, eligibilities: "all" | "mixed"): Ruleset[] {
   const rulesets: Ruleset[] = [];
   for (let part = 1; part < 2 ** universe; part++) {
@@ -95,7 +95,7 @@ export function everyRulesetOver(universe: number, eligibilities: "all" | "mixed
   return rulesets;
 }
 
-/** The nodes of a set written as bits: n0 is 1, n1 is 2, n2 is 4. */
+/** Converts a bitmask to node ids: n0 is 1, n1 is 2, n2 is 4. */
 export function idsOf(bits: number): string[] {
   const ids: string[] = [];
   for (let i = 0; 2 ** i <= bits; i++) if ((bits & (1 << i)) !== 0) ids.push(`n${i}`);
@@ -121,7 +121,9 @@ interface Zone {
   readonly rest: number;
 }
 
-/** The ways to put `size` nodes into at most `zonesMax` zones, largest zone first so that each way comes once. */
+/**
+ * All distributions of `size` nodes over at most `zonesMax` zones. The largest zone comes first, to avoid duplicates.
+ */
 function layouts(size: number, zonesMax: number, atMost: Zone = { eligible: size, rest: size }): Zone[][] {
   if (size === 0) return [[]];
   if (zonesMax === 0) return [];

@@ -3,11 +3,11 @@ import { isEnough } from "../policy_oracle.js";
 import { bitsOf } from "./every_cohort.js";
 
 /**
- * The definitions of docs/development/protocol.md#sufficient-recruitments, word by word, with each result cached. Sets of nodes
- * are bits. The oracle shares only the type of a ruleset with the core.
+ * A literal implementation of the definitions in docs/development/protocol.md#sufficient-recruitments, with cached
+ * results. Sets of nodes are bitmasks. The oracle shares only the ruleset type with the core.
  */
 export class Oracle {
-  /** The members' bits. */
+  /** Bitmask of the members. */
   readonly members: number;
   readonly eligible: readonly number[];
   private readonly ruleset: Ruleset;
@@ -28,8 +28,8 @@ export class Oracle {
   });
 
   /**
-   * Does this set hold a copy, for this leader? For one that is no eligible member, if it contains a quorum of some
-   * eligible member; the leader's own copy does not count.
+   * Whether the acks of this set make a commit durable for this leader. If the leader is not an eligible member, the
+   * set must contain a quorum of some eligible member, and the leader's own ack does not count.
    */
   readonly holds = cached((leader, set) => {
     if (this.eligible.includes(leader)) return subsets(set).some((part) => this.isQuorum(leader, part));
@@ -61,7 +61,7 @@ function cached(compute: (leader: number, set: number) => boolean): typeof compu
   };
 }
 
-/** What Postgres releases a commit on under `ANY need (followers)`. */
+/** Whether PostgreSQL releases a commit under `ANY need (followers)`. */
 export function released(need: number, followers: number, acknowledged: number): boolean {
   return count(followers & acknowledged) >= need;
 }

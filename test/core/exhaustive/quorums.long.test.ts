@@ -11,7 +11,7 @@ const NODES_MAX = byDepth(5, 6);
 const counting: Ruleset[] = everyCohort(NODES_MAX).flatMap((cohort) =>
   [...everyPolicy(cohort.length), ...ZONE_POLICIES].map((policy) => ({ policy, cohort })),
 );
-/** These policies ignore zones and the order of names. All members may lead, or all but the last one. */
+/** These policies ignore zones and name order. Either all members are eligible, or all but the last. */
 const perLeader: Ruleset[] = Array.from({ length: NODES_MAX }, (_, i) => i + 1).flatMap((size) =>
   everyPerLeader(size).flatMap((policy) =>
     [size, size - 1].map((eligible) => ({
@@ -22,12 +22,12 @@ const perLeader: Ruleset[] = Array.from({ length: NODES_MAX }, (_, i) => i + 1).
 );
 const rulesets = [...counting, ...perLeader];
 
-/** All members and one other node: the leader of a log may be outside the cohort. */
+/** All members plus one other node, because the leader may not be a member. */
 const peopleOf = (ruleset: Ruleset) => 2 ** (ruleset.cohort.length + 1) - 1;
 const SETS = Array.from({ length: 2 ** (NODES_MAX + 1) }, (_, bits) => new Set(idsOf(bits)));
 const setOf = (bits: number) => SETS[bits] ?? new Set<string>();
 
-/** Checks every ruleset, counts the comparisons, and names the first ruleset that differs from the oracle. */
+/** Defines a test that checks every ruleset, counts the comparisons and reports the first mismatch with the oracle. */
 function all(what: string, check: (ruleset: Ruleset, oracle: Oracle) => number): void {
   it(what, () => {
     let compared = 0;
@@ -43,9 +43,9 @@ function differs(ruleset: Ruleset, ...rest: unknown[]): never {
   );
 }
 
-describe(`every cohort of at most ${NODES_MAX} nodes in at most three zones, every policy`, () => {
+describe(`every policy for every membership of up to ${NODES_MAX} nodes in up to three zones`, () => {
   all(
-    "a set satisfies a leader's policy exactly if it contains a quorum; and a larger set never says no",
+    "a set satisfies a leader's policy if and only if it contains a quorum, and so does every superset",
     (ruleset, oracle) => {
       let compared = 0;
       for (let leader = 0; leader <= ruleset.cohort.length; leader++) {
@@ -61,7 +61,7 @@ describe(`every cohort of at most ${NODES_MAX} nodes in at most three zones, eve
     },
   );
 
-  all("revocation and candidacy, for every candidate, in the cohort and outside of it", (ruleset, oracle) => {
+  all("revocation and candidacy match the oracle for member and non-member candidates", (ruleset, oracle) => {
     let compared = 0;
     for (const recruited of subsets(peopleOf(ruleset))) {
       const revoked = oracle.revokes(recruited);
@@ -79,12 +79,12 @@ describe(`every cohort of at most ${NODES_MAX} nodes in at most three zones, eve
     return compared;
   });
 
-  all("two sufficient recruitments share a node, and a recruitment that revokes meets every quorum", (ruleset) => {
+  all("any two sufficient recruitments intersect, and a revoking recruitment intersects every quorum", (ruleset) => {
     const members = subsets(2 ** ruleset.cohort.length - 1);
     const candidates = ruleset.cohort.filter((m) => m.eligible).map((m) => m.id);
     const sufficient = members.filter((set) => candidates.some((c) => suffices([ruleset], setOf(set), c)));
     const revoking = members.filter((set) => revokes(ruleset, setOf(set)));
-    // Also the quorums of a node outside the cohort: the leader may have been removed since.
+    // Include the quorums of a non-member, because the leader may have been removed.
     const leaders = [...ruleset.cohort.map((m) => m.id), `n${ruleset.cohort.length}`];
     const quorums = members.filter((set) => leaders.some((l) => satisfied(ruleset, l, setOf(set))));
     for (const one of sufficient)
@@ -94,7 +94,7 @@ describe(`every cohort of at most ${NODES_MAX} nodes in at most three zones, eve
     return sufficient.length ** 2 + revoking.length * quorums.length;
   });
 
-  all("what is missing: every smallest addition that lets a node be promoted, and no other", (ruleset, oracle) => {
+  all("the missing sets are exactly the smallest additions that allow a promotion", (ruleset, oracle) => {
     let compared = 0;
     for (const recruited of subsets(oracle.members)) {
       const additions = subsets(oracle.members & ~recruited).filter((extra) =>
@@ -109,8 +109,8 @@ describe(`every cohort of at most ${NODES_MAX} nodes in at most three zones, eve
     return compared;
   });
 
-  all("the quorum LSN is the highest LSN that a set holding a copy has flushed", (ruleset, oracle) => {
-    // Zones are tried above: one zone is enough for all flushed positions.
+  all("the quorum LSN is the highest LSN that a quorum has flushed", (ruleset, oracle) => {
+    // Zones are covered above, so one zone is enough here.
     if (ruleset.cohort.some((m) => m.labels.zone !== "a")) return 0;
     const size = ruleset.cohort.length;
     const levels = size < NODES_MAX ? 4 : 3;
@@ -137,7 +137,7 @@ describe(`every cohort of at most ${NODES_MAX} nodes in at most three zones, eve
   });
 });
 
-it("the list is what it claims to be: all sizes, one to three zones, leaders that may and may not lead", () => {
+it("the generated memberships cover all sizes, one to three zones, and ineligible members", () => {
   const cohorts = everyCohort(NODES_MAX);
   const shapes = new Set(cohorts.map((c) => `${c.length}/${new Set(c.map((m) => m.labels.zone)).size}`));
   expect(shapes).toEqual(

@@ -14,7 +14,7 @@ export interface Drawn {
   readonly nodesMax: number;
 }
 
-/** What was tried: a test that never saw an exact setting says nothing about them. */
+/** Counts the cases that were exercised, so that a test can verify its own coverage. */
 export interface Tried {
   exact: number;
   stricter: number;
@@ -31,7 +31,7 @@ export function drawRuleset(seed: number, nodesMax: number): Ruleset {
   return { policy: drawPolicy(rng, cohort), cohort };
 }
 
-/** @throws Error that names the ruleset and the rule that does not hold. */
+/** @throws Error that names the ruleset and the violated property. */
 export function checkRandomPolicies({ from, count, nodesMax }: Drawn): Tried {
   const tried: Tried = { exact: 0, stricter: 0, sufficient: 0, refused: 0 };
   for (let seed = from; seed < from + count; seed++) check(drawRuleset(seed, nodesMax), tried);
@@ -44,24 +44,30 @@ function check(ruleset: Ruleset, tried: Tried): void {
     if (!holds) throw new Error(`${what}: ${JSON.stringify(ruleset)}`);
   };
   const refused = faultOfRules(ruleset) !== null;
-  demand(refused !== isLivable(ruleset.policy, ruleset.cohort), "refused exactly if a leader cannot live by it");
+  demand(
+    refused !== isLivable(ruleset.policy, ruleset.cohort),
+    "must be rejected if and only if a leader cannot enforce it",
+  );
   if (refused) tried.refused++;
   const sets = subsets(oracle.members);
   for (const leader of ruleset.cohort.keys()) {
     const own = 1 << leader;
     const holds = new Map(sets.map((set) => [set, oracle.holds(leader, set)]));
     for (const set of sets)
-      demand(satisfied(ruleset, `n${leader}`, new Set(idsOf(set))) === holds.get(set), `copies on ${idsOf(set)}`);
+      demand(satisfied(ruleset, `n${leader}`, new Set(idsOf(set))) === holds.get(set), `acks from ${idsOf(set)}`);
     const found = enforcementFor([ruleset], `n${leader}`);
-    demand(found.ok === (holds.get(oracle.members) === true), `a setting for n${leader} if there can be one`);
+    demand(found.ok === (holds.get(oracle.members) === true), `a setting for n${leader} must be found if one exists`);
     if (!found.ok) continue;
     const { need, followers, exact } = found.rule;
     tried[exact ? "exact" : "stricter"]++;
     for (const set of subsets(oracle.members & ~own)) {
       const enough = holds.get(set | own) === true;
       const lets = released(need, bitsOf(followers), set);
-      demand(enough || !lets, `ANY ${need} (${followers}) releases a commit that n${leader} and ${idsOf(set)} have`);
-      demand(lets || !enough || !exact, `ANY ${need} (${followers}) is called exact for n${leader}`);
+      demand(
+        enough || !lets,
+        `ANY ${need} (${followers}) releases a commit that only n${leader} and ${idsOf(set)} have`,
+      );
+      demand(lets || !enough || !exact, `ANY ${need} (${followers}) is wrongly reported as exact for n${leader}`);
     }
   }
   const sufficient = sets.filter((set) =>

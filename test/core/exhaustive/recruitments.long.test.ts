@@ -19,7 +19,7 @@ function oracleOf(ruleset: Ruleset): Oracle {
   return oracle;
 }
 
-it("under two rulesets: each obliges, winners share a node under either, and what is missing is the least", () => {
+it("with two rulesets, both apply, winning recruitments intersect, and missing sets are minimal", () => {
   const universe = 4;
   const everybody = subsets(2 ** universe - 1);
   const rulesets = everyRulesetOver(universe, "all");
@@ -42,7 +42,7 @@ it("under two rulesets: each obliges, winners share a node under either, and wha
         }
         for (const other of winners) {
           if (!winners.includes(set)) continue;
-          // Two winners that satisfy a common ruleset share a node: so a term has one winner.
+          // Two winning recruitments under a common ruleset intersect, so a term has only one winner.
           if (oracles.some((o) => (set & other & o.members) === 0))
             throw new Error(JSON.stringify({ old, next, set, other }));
           compared++;
@@ -60,7 +60,7 @@ it("under two rulesets: each obliges, winners share a node under either, and wha
   );
 });
 
-/** A point of the log tree, with the rulesets that are in force there, written out by hand. */
+/** A point in the timeline tree, with its effective rulesets listed explicitly. */
 interface Point {
   readonly position: Answer["position"];
   readonly records: readonly RulesetRecord[];
@@ -69,8 +69,8 @@ interface Point {
 }
 
 /**
- * A is decided on the trunk. One tail proposes B, and decides it further on. On a second tail a newer leader, which
- * never saw B, proposes A again. On a third tail a still newer leader has voided B.
+ * A is decided on the trunk. One branch proposes B and later decides it. On a second branch, a newer leader that never
+ * received B proposes A again. On a third branch, a still newer leader has voided B.
  */
 function logTree(a: Ruleset, b: Ruleset): Point[] {
   const record = (term: number, subterm: number, state: RulesetRecord["state"], ruleset: Ruleset | null) => ({
@@ -98,7 +98,7 @@ function answer(node: number, point: Point, voter: boolean): Answer {
 }
 
 /**
- * All ways in which a subset of the answers lets one of its nodes be promoted: the point, the candidate and the subset.
+ * Lists every subset of the responses that allows one of its nodes to be promoted, with the point and the candidate.
  */
 function possible(
   standing: readonly (Point | null)[],
@@ -114,7 +114,7 @@ function possible(
       const rules = [...inForce, newest];
       return (
         [0, 1, 2, 3]
-          // A candidate that lacks the newest log catches up first.
+          // A candidate that is behind the highest position catches up first.
           .filter((c) => has(set, c))
           .filter((c) => newest.cohort.some((m) => m.id === `n${c}` && m.eligible))
           .filter((c) => rules.every((r) => oracleOf(r).suffices(set, c)) && enforcementFor(rules, `n${c}`).ok)
@@ -124,7 +124,10 @@ function possible(
   });
 }
 
-/** B may be void if its writer n0 is a recruited member whose own log has B without a mark (docs/development/protocol.md#voiding-a-change). */
+/**
+ * B may be voided if its writer n0 is a recruited member whose own WAL has B without a marker
+ * (docs/development/protocol.md#voiding-a-change).
+ */
 function voided(
   standing: readonly (Point | null)[],
   set: number,
@@ -137,14 +140,14 @@ function voided(
 }
 
 const COHORTS = everyRulesetOver(4, "all").filter(({ cohort, policy }) => {
-  // These pairs differ in every way: grown, shrunk, disjoint and overlapping cohorts; two copies, all, a majority.
+  // The pairs cover grown, shrunk, disjoint and overlapping memberships, with policies of two acks, all and a majority.
   const names = cohort.map((m) => m.id).join("");
   return (
     ["n0n1", "n0n1n2", "n1n2n3", "n2n3"].includes(names) && ["majority", "at_least 2"].includes(policyText(policy))
   );
 });
 
-it("R may be any subset of the answers: a leader is found exactly if one of them allows it, at the newest such position", () => {
+it("elects a leader if and only if some subset of the responses allows it, at the highest such position", () => {
   let cases = 0;
   let elected = 0;
   const initial = { policy: "majority" as const, nodes: [] };
@@ -157,7 +160,7 @@ it("R may be any subset of the answers: a leader is found exactly if one of them
         const standing = [0, 1, 2, 3].map((i) => points[Math.floor(code / points.length ** i) % points.length] ?? null);
         const answers = standing.flatMap((point, i) => (point === null ? [] : [answer(i, point, true)]));
         if (answers.length === 0) continue;
-        // A node without a vote counts as little as a silent one.
+        // A non-voter counts no more than a node that did not respond.
         const mute = answers.map((a, i) => ({ ...a, voter: i > 0 }));
         const others = standing.map((point, i) => (`n${i}` === answers[0]?.id ? null : point));
         if (decide(mute, initial, byName).ok !== possible(others).length > 0) throw new Error(JSON.stringify(code));
@@ -181,9 +184,9 @@ it("R may be any subset of the answers: a leader is found exactly if one of them
             p.position.timeline > position.timeline ||
             (p.position.timeline === position.timeline && p.position.lsn > position.lsn),
         );
-        if (newer) throw new Error(`a newer position would do: ${what()}`);
+        if (newer) throw new Error(`a higher position was possible: ${what()}`);
       }
     }
-  process.stdout.write(`exhaustive: ${cases} recruitments over a tree of logs, ${elected} with a leader\n`);
+  process.stdout.write(`exhaustive: ${cases} recruitments over a timeline tree, ${elected} with a leader\n`);
   expect(elected).toBeGreaterThan(1000);
 }, 300_000);

@@ -12,7 +12,9 @@ import {
 } from "./every_cohort.js";
 import { count, Oracle, released, subsets } from "./oracle.js";
 
-/** One `ANY need (followers)`. `accepts[i]`: whether Postgres releases a commit that the i-th set of followers has. */
+/**
+ * One `ANY need (followers)`. `accepts[i]` is whether PostgreSQL releases a commit that the i-th set of followers has.
+ */
 interface Setting {
   readonly need: number;
   readonly followers: number;
@@ -46,15 +48,16 @@ function check(rulesets: readonly Ruleset[], leader: number): "exact" | "stricte
   const fail = (what: string): never => {
     throw new Error(`${what}: ${JSON.stringify({ rulesets, leader, found })}`);
   };
-  // Without any follower it names the leader's own copy.
-  if (all === 0) return found.ok === truth[0] ? "none" : fail("the last member leads alone if the policy allows it");
-  if (found.ok !== implying.length > 0) fail("a setting that implies the policy is found if there is one");
+  // Without followers, the setting names the leader's self-ack.
+  if (all === 0)
+    return found.ok === truth[0] ? "none" : fail("the last member must lead alone if the policy allows it");
+  if (found.ok !== implying.length > 0) fail("a setting that implies the policy must be found if one exists");
   if (!found.ok) return "none";
   const { need, followers, exact } = found.rule;
   const chosen = settings.find((s) => s.need === need && s.followers === bitsOf(followers));
-  if (chosen === undefined || !implying.includes(chosen)) fail("the setting implies the policy");
-  // Exact in both directions: a set of followers releases a commit exactly if it satisfies the policy.
-  if (exact !== exactOnes.length > 0) fail("exact if that is possible, and called so only then");
+  if (chosen === undefined || !implying.includes(chosen)) fail("the setting must imply the policy");
+  // Exact means that a set of followers releases a commit if and only if it satisfies the policy.
+  if (exact !== exactOnes.length > 0) fail("the setting must be reported as exact if and only if an exact one exists");
   if (exact && chosen !== undefined && !exactOnes.includes(chosen)) fail("exact");
   return exact ? "exact" : "stricter";
 }
@@ -63,8 +66,8 @@ function tally(): Record<"exact" | "stricter" | "none", number> {
   return { exact: 0, stricter: 0, none: 0 };
 }
 
-describe("synchronous_standby_names against the policy, by trying every set of acknowledgements", () => {
-  it("every cohort of at most six nodes, every policy, every leader in the cohort and outside of it", () => {
+describe("synchronous_standby_names compared with the policy for every set of acks", () => {
+  it("matches for every membership of up to six nodes, every policy, and member and non-member leaders", () => {
     const seen = tally();
     for (const cohort of everyCohort(6))
       for (const policy of [...everyPolicy(cohort.length), ...ZONE_POLICIES])
@@ -74,7 +77,7 @@ describe("synchronous_standby_names against the policy, by trying every set of a
     expect(seen.none).toBeGreaterThan(0);
   });
 
-  it("quorums per leader: compiled exactly where `ANY k` can say it, and never about", () => {
+  it("compiles per-leader quorums exactly where `ANY k` can express them, and never more weakly", () => {
     const seen = tally();
     for (const size of [2, 3, 4, 5, 6])
       for (const policy of everyPerLeader(size)) {
@@ -85,7 +88,7 @@ describe("synchronous_standby_names against the policy, by trying every set of a
     expect(Math.min(seen.exact, seen.stricter, seen.none)).toBeGreaterThan(0);
   });
 
-  it("every two rulesets over three nodes in any eligibility, and over four nodes that may all lead", () => {
+  it("matches for every pair of rulesets over three nodes of any eligibility or four eligible nodes", () => {
     const seen = tally();
     for (const [universe, eligibilities] of [
       [3, "mixed"],
@@ -100,7 +103,7 @@ describe("synchronous_standby_names against the policy, by trying every set of a
     expect(Math.min(seen.exact, seen.stricter, seen.none)).toBeGreaterThan(0);
   });
 
-  it("a ruleset without members is enforced by no setting", () => {
+  it("finds no setting for a ruleset without members", () => {
     expect(check([{ policy: { at_least: 1 }, cohort: [] }], 0)).toBe("none");
   });
 });

@@ -6,7 +6,7 @@ import type { CloneFailure } from "../../../src/core/state/postgres.js";
 const RETRY_MS = 200;
 const HOUR_MS = 3_600_000;
 
-/** Failures of clones that begin as soon as they are due, one under each of these terms. */
+/** Simulates one failed clone in each of these terms, each started as soon as it is due. */
 function failures(terms: readonly bigint[], lastsMs = 0): readonly CloneFailure[] {
   let failed: readonly CloneFailure[] = [];
   let nowMs = 0;
@@ -19,8 +19,8 @@ function failures(terms: readonly bigint[], lastsMs = 0): readonly CloneFailure[
 
 const times = (count: number, term = 3n) => Array.from({ length: count }, () => term);
 
-describe("the pause between clones that fail", () => {
-  it("is none before the first, doubles from one to the next, and ends at a bound", () => {
+describe("the backoff between failed clones", () => {
+  it("starts at zero, doubles with each failure and is capped", () => {
     expect(cloneDueMs([], 3n, RETRY_MS)).toBe(0);
     const at = failures(times(16)).map(({ atMs }) => atMs);
     const pauses = at.slice(1).map((ms, i) => ms - (at[i] ?? 0));
@@ -28,14 +28,14 @@ describe("the pause between clones that fail", () => {
     expect(pauses.at(-1)).toBe(CLONE_PAUSE_MAX_MS);
   });
 
-  it("begins anew with another leader", () => {
+  it("is reset by a new leader", () => {
     const failed = failures(times(8));
     const last = failed.at(-1)?.atMs ?? 0;
     expect(cloneDueMs(failed, 4n, RETRY_MS)).toBe(last);
     expect(cloneDueMs(failed, 3n, RETRY_MS)).toBe(last + 200 * 2 ** 7);
   });
 
-  it("keeps to so many an hour, however many leaders there are", () => {
+  it("limits the failures per hour across leader changes", () => {
     const terms = Array.from({ length: 3 * CLONES_FAILED_PER_HOUR_MAX }, (_, i) => BigInt(i));
     const failed = failures(terms, 1000);
     expect(failed.length).toBeLessThanOrEqual(CLONES_FAILED_PER_HOUR_MAX);
@@ -52,7 +52,7 @@ describe("the pause between clones that fail", () => {
       );
   });
 
-  it("is explained in the status", { tags: ["wording"] }, () => {
+  it("is described in the status", { tags: ["wording"] }, () => {
     const failed = failures(times(3));
     const nowMs = failed.at(-1)?.atMs ?? 0;
     expect(nextCloneText(failed, 3n, RETRY_MS, nowMs)).toBe(

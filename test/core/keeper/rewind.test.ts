@@ -14,8 +14,8 @@ const FACTS: RejoinChoiceFacts = {
 
 const way = (facts: Partial<RejoinChoiceFacts>) => chooseRejoinMethod({ ...FACTS, ...facts });
 
-describe("how a diverged node rejoins", () => {
-  it("is a rewind if every condition for it holds", () => {
+describe("the rejoin method of a diverged node", () => {
+  it("is a rewind if all preconditions hold", () => {
     expect(way({})).toEqual({ way: "rewind" });
     expect(way({ waitedMs: 60_000 })).toEqual({ way: "rewind" });
   });
@@ -35,20 +35,20 @@ describe("how a diverged node rejoins", () => {
       expect(way(facts)).toMatchObject({ way: "clone", code });
     });
 
-  it("is a rewind of little data as well where there is no room for a clone", () => {
+  it("is a rewind even for small data if there is no disk space for a clone", () => {
     const means = { bytes: 4999, noRewind: null, noClone: "3 MB are free" };
     expect(way({ rejoinOptions: means })).toEqual({ way: "rewind" });
     expect(way({ rejoinOptions: means, others: "too_few" })).toMatchObject({ way: "clone" });
   });
 
-  it("waits for the checkpoint, and for those that are heard and do not stream yet", () => {
+  it("waits for the checkpoint and for reachable nodes that are not yet streaming", () => {
     expect(way({ checkpointed: false, waitedMs: 14_999 })).toEqual({ way: "wait" });
     expect(way({ others: "not_yet", waitedMs: 1499 })).toEqual({ way: "wait" });
   });
 });
 
-describe("what a failed operation leaves", () => {
-  it("is no log after a rewind, whatever fails after it", () => {
+describe("the data state after a failed operation", () => {
+  it("stays rewind_incomplete after a failed rewind, whichever operation fails next", () => {
     expect(dataAfterFailure("present", "rewind", "present")).toBe("rewind_incomplete");
     expect(dataAfterFailure("rewind_incomplete", "rewind", "present")).toBe("rewind_incomplete");
     expect(dataAfterFailure("rewind_incomplete", "swap", "present")).toBe("rewind_incomplete");

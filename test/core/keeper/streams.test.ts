@@ -3,7 +3,7 @@ import { noteStream } from "../../../src/core/keeper/reports.js";
 import type { StepContext } from "../../../src/core/state/step_context.js";
 import { nodeAt } from "../term/lease_nodes.js";
 
-/** A follower that dialled at 0. */
+/** A follower that connected at time 0. */
 function follower(): StepContext {
   const ctx = nodeAt("n2", 0);
   ctx.setPostgres({ receiver: { leader: "n1", term: 2n, dialledMs: 0, streamsSinceMs: null }, streaming: false });
@@ -17,14 +17,14 @@ function seen(ctx: StepContext, nowMs: number, streaming: boolean): number | und
   return ctx.postgres.receiver?.dialledMs;
 }
 
-test("a stream that ends has been served: the leader has time to serve it again", () => {
+test("restarts the connection timeout when an established stream ends", () => {
   const ctx = follower();
   seen(ctx, 100, true);
   seen(ctx, 50_000, true);
   expect(seen(ctx, 60_000, false)).toBe(60_000);
 });
 
-test("connections that end at once are no stream, however often Postgres dials: the WAL is gone", () => {
+test("does not count connections that end immediately as streaming, as when the WAL was removed", () => {
   const ctx = follower();
   for (let nowMs = 1000; nowMs < 30_000; nowMs += 5000) {
     seen(ctx, nowMs, true);

@@ -13,7 +13,7 @@ import type { RulesWanted } from "../../../src/core/state/change.js";
 import { isEnough } from "../policy_oracle.js";
 import { anyRuleset, everySubset, member } from "../rulesets.js";
 
-/** Rulesets that name some members in another incarnation: the same name, but not the same node. */
+/** Rulesets in which some members have another incarnation: the same name, but a different node. */
 const wipedSome = fc.tuple(anyRuleset, fc.nat(63)).map(
   ([ruleset, wiped]): Ruleset => ({
     ...ruleset,
@@ -28,7 +28,7 @@ const anyIncarnations = fc
       Object.fromEntries(Array.from({ length: 7 }, (_, i) => [`n${i}`, `n${i}-${(mask >> i) & 1 ? "b" : "a"}`])),
   );
 
-/** The plain oracle: whether these nodes satisfy the ruleset for this leader. A node is a name and an incarnation. */
+/** Oracle: whether these nodes satisfy the ruleset for this leader. A node is identified by name and incarnation. */
 function holds(ruleset: Ruleset, leader: string, nodes: readonly string[]): boolean {
   const node = (m: { id: string; incarnation: string }) => `${m.id} ${m.incarnation}`;
   const leads = ruleset.cohort.some((m) => m.eligible && node(m) === leader);
@@ -37,8 +37,8 @@ function holds(ruleset: Ruleset, leader: string, nodes: readonly string[]): bool
   return may.some((m) => isEnough(ruleset.policy, m, counting, ruleset.cohort));
 }
 
-describe("rules that name a node in two incarnations", () => {
-  it("no copy of one counts for the other: the setting releases only what satisfies every ruleset", () => {
+describe("rulesets that contain two incarnations of a node", () => {
+  it("never count an ack for the other incarnation: a released commit satisfies every ruleset", () => {
     let some = 0;
     fc.assert(
       fc.property(several, fc.nat(6), anyIncarnations, (rulesets, n, liveIncarnations) => {
@@ -59,7 +59,7 @@ describe("rules that name a node in two incarnations", () => {
     expect(some).toBeGreaterThan(50);
   });
 
-  it("there is a setting wherever all live incarnations together satisfy the rules, unless the leader alone does", () => {
+  it("have a setting if all live incarnations together satisfy them and the leader alone does not", () => {
     fc.assert(
       fc.property(several, fc.nat(6), anyIncarnations, (rulesets, n, liveIncarnations) => {
         const leader = `n${n}`;
@@ -91,7 +91,7 @@ describe("rules that name a node in two incarnations", () => {
     );
   });
 
-  it("rules in which every name is one node are left as they are, and doing it twice changes nothing", () => {
+  it("are resolved idempotently, and are unchanged if each name has one incarnation", () => {
     fc.assert(
       fc.property(several, anyIncarnations, (rulesets, liveIncarnations) => {
         const once = withLiveIncarnations(rulesets, liveIncarnations);
@@ -117,11 +117,11 @@ const wantedMember = fc.record({
 });
 const AS_IT_IS = { again: false, labels: null, eligible: null, priority: null };
 const request = fc.record({ policy: policies, cohort: fc.option(fc.array(wantedMember, { maxLength: 11 })) });
-/** n5 and n6 are not heard; n1 was wiped. */
+/** n5 and n6 are unreachable; n1 was wiped. */
 const shown = (id: string) => (id === "n5" || id === "n6" ? undefined : id === "n1" ? "n1-b" : `${id}-a`);
 
-describe("the ruleset that an operator asks for", () => {
-  it("lets each eligible member lead, or is refused with a reason and a next step", () => {
+describe("the ruleset that an operator requests", () => {
+  it("lets each eligible member lead, or is rejected with a reason and a hint", () => {
     const seen = new Set<string>();
     fc.assert(
       fc.property(anyRuleset, request, (current, asked) => {
@@ -152,7 +152,7 @@ describe("the ruleset that an operator asks for", () => {
     expect([...seen].sort()).toEqual(["invalid_ruleset", "member_unknown", "not_enforceable", "ok"]);
   });
 
-  it("keeps what the request leaves out: an empty request changes nothing, and a member keeps its labels, eligibility and incarnation", () => {
+  it("keeps the policy, labels, eligibility and incarnations that the request omits", () => {
     fc.assert(
       fc.property(anyRuleset, (current) => {
         const nothing: Pick<RulesWanted, "policy" | "cohort"> = { policy: null, cohort: null };
@@ -166,7 +166,7 @@ describe("the ruleset that an operator asks for", () => {
     );
   });
 
-  it("waits only for obstacles that may go away by themselves", () => {
+  it("is retried only for transient blockers", () => {
     const current: Ruleset = { policy: "majority", cohort: [member("n1"), member("n2"), member("n3")] };
     const cohort = (...ids: string[]) => ids.map((id) => ({ ...AS_IT_IS, id }));
     const ask = (asked: Partial<Pick<RulesWanted, "policy" | "cohort">>) =>

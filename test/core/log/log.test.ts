@@ -10,7 +10,7 @@ const LSN_MAX = (1n << 64n) - 1n;
 const lsn = fc.oneof(fc.bigInt(0n, LSN_MAX), fc.bigInt(0n, 8n));
 
 describe("an LSN", () => {
-  it("is read as Postgres writes it, and written back the same", () => {
+  it("is parsed and formatted in PostgreSQL's notation", () => {
     for (const [text, value] of [
       ["0/0", 0n],
       ["0/3000060", 0x3000060n],
@@ -27,7 +27,7 @@ describe("an LSN", () => {
     fc.assert(fc.property(lsn, (value) => parseLsn(formatLsn(value)) === value));
   });
 
-  it("is refused when it is none", () => {
+  it("is rejected if malformed or out of range", () => {
     for (const text of [
       "",
       "/",
@@ -47,7 +47,7 @@ describe("an LSN", () => {
     for (const value of [-1n, LSN_MAX + 1n]) expect(() => formatLsn(value)).toThrow(RangeError);
   });
 
-  it("has a higher and a lower of two", () => {
+  it("has a minimum and a maximum of two values", () => {
     fc.assert(
       fc.property(lsn, lsn, (a, b) => {
         const sorted = [a, b].sort((x, y) => (x < y ? -1 : x > y ? 1 : 0));
@@ -74,7 +74,7 @@ describe("the order of positions", () => {
     );
   });
 
-  it("puts a newer timeline before a longer log, and the empty position below all", () => {
+  it("ranks by timeline before LSN, with the empty position lowest", () => {
     expect(comparePositions({ timeline: 3n, lsn: 1n }, { timeline: 2n, lsn: LSN_MAX })).toBeGreaterThan(0);
     fc.assert(fc.property(position, (p) => comparePositions(POSITION_EMPTY, p) < 0 && !isEmptyPosition(p)));
     expect(formatPosition(POSITION_EMPTY)).toBe("empty");
@@ -82,7 +82,7 @@ describe("the order of positions", () => {
   });
 });
 
-/** A tree of timelines, each as the whole list of its records: histories abbreviate these lists. */
+/** A tree of timelines, each with the full list of its records, which a history summarizes. */
 const logs = fc
   .array(fc.record({ parent: fc.nat(), cut: fc.nat(), grown: fc.nat(3) }), { minLength: 1, maxLength: 6 })
   .map((steps) => {
@@ -108,7 +108,7 @@ const logs = fc
   });
 
 describe("a history", () => {
-  it("contains a position exactly if the records up to it are a beginning of its log", () => {
+  it("contains a position if and only if the records up to it are a prefix of its WAL", () => {
     fc.assert(
       fc.property(logs, (all) => {
         for (const leader of all)
@@ -127,11 +127,11 @@ describe("a history", () => {
     );
   });
 
-  it("contains every node without data", () => {
+  it("contains the empty position", () => {
     expect(contains({ timeline: 9n, ancestors: [] }, POSITION_EMPTY)).toBe(true);
   });
 
-  it("begins where its last ancestor ended", () => {
+  it("has its switch point at the end of its last ancestor", () => {
     expect(switchPoint({ timeline: 2n, ancestors: [] })).toBeUndefined();
     const ancestors = [
       { timeline: 1n, end: 5n },
@@ -140,7 +140,7 @@ describe("a history", () => {
     expect(switchPoint({ timeline: 4n, ancestors })).toBe(9n);
   });
 
-  it("rises in timelines and never shrinks in LSN", () => {
+  it("must have increasing timelines and non-decreasing LSNs", () => {
     const a = (timeline: bigint, end: bigint) => ({ timeline, end });
     expect(historyFault({ timeline: 4n, ancestors: [a(1n, 5n), a(3n, 5n)] })).toBeUndefined();
     for (const ancestors of [

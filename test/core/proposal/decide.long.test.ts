@@ -15,7 +15,7 @@ const INITIAL: InitialRuleset = {
 };
 const byName = (a: string, b: string) => (a < b ? -1 : 1);
 
-/** A log for each point of a small tree of timelines: all nodes at one point hold the same log. */
+/** The WAL at each point of a small timeline tree. All nodes at one point have the same WAL. */
 const logTree = fc
   .tuple(
     anyRuleset,
@@ -73,8 +73,8 @@ const answersOver = logTree.chain((points) =>
 );
 
 /**
- * The nodes that one set of answers lets be promoted at its newest position, at once or after a catch-up: the rules of
- * docs/development/protocol.md#sufficient-recruitments, written out plainly.
+ * The nodes that a set of responses allows to be promoted at its highest position, directly or after a catch-up. A
+ * literal implementation of docs/development/protocol.md#sufficient-recruitments.
  */
 function candidatesOf(set: readonly Answer[], takeBack: boolean): string[] {
   const newest = [...set].sort((a, b) => comparePositions(b.position, a.position))[0];
@@ -100,7 +100,10 @@ function candidatesOf(set: readonly Answer[], takeBack: boolean): string[] {
     );
 }
 
-/** Whether each writer of an undecided ruleset has answered, and its own log has no mark (docs/development/protocol.md#voiding-a-change). */
+/**
+ * Whether each writer of an undecided ruleset has responded and has no marker in its own WAL
+ * (docs/development/protocol.md#voiding-a-change).
+ */
 function provenVoid(log: readonly RulesetRecord[], set: readonly Answer[]): boolean {
   const text = (r: Ruleset | null) => JSON.stringify(r);
   const marked = (records: readonly RulesetRecord[]) => {
@@ -131,7 +134,7 @@ function provenVoid(log: readonly RulesetRecord[], set: readonly Answer[]): bool
 }
 
 describe("decide", () => {
-  it("finds a leader exactly if some subset of the answers allows one, and proposes what that subset allows", () => {
+  it("finds a leader if and only if some subset of the responses allows one, and proposes accordingly", () => {
     let found = 0;
     let none = 0;
     let caughtUp = 0;
@@ -157,11 +160,12 @@ describe("decide", () => {
         expect(founding).toBe(false);
         expect(candidates).toContain(candidate);
         if (voids !== null) taken++;
-        // A change is voided only if it cannot be finished.
+        // A change is voided only if it cannot be completed.
         if (voids !== null) expect(candidatesOf(set, false)).toEqual([]);
         const holders = set.filter((a) => comparePositions(a.position, position) === 0).map((a) => a.id);
         expect(set.every((a) => comparePositions(a.position, position) <= 0)).toBe(true);
-        // A node that has the newest log is promoted at once. Only if none of these may lead, another one catches up.
+        // A node at the highest position is promoted directly. Another node catches up only if none of those is
+        // eligible.
         const able = candidates.filter((id) => holders.includes(id));
         if (able.length > 0) expect([able.includes(candidate), catchUpFrom]).toEqual([true, null]);
         else expect(holders).toContain(catchUpFrom);
@@ -170,7 +174,7 @@ describe("decide", () => {
         const wanted = voids === null ? [rules?.rulesInForce, rules?.newest] : [[rules?.decided], rules?.decided];
         expect([rulesInForce, ruleset]).toEqual(wanted);
         if (voids !== null) expect(voids).toEqual(rules?.newestNumber);
-        // The newest position that any sufficient subset has: nothing is thrown away without need.
+        // The position is the highest of any sufficient subset, so no WAL is discarded unnecessarily.
         for (const other of sets) {
           const top = other.map((a) => a.position).sort((a, b) => comparePositions(b, a))[0] ?? POSITION_EMPTY;
           expect(comparePositions(position, top)).toBeGreaterThanOrEqual(0);
@@ -182,7 +186,7 @@ describe("decide", () => {
     expect(taken).toBeGreaterThan(5);
   });
 
-  it("counts a non-voter nowhere", () => {
+  it("ignores non-voters", () => {
     fc.assert(
       fc.property(answersOver, (answers) => {
         const voters = answers.filter((a) => a.voter);
@@ -192,7 +196,7 @@ describe("decide", () => {
     );
   });
 
-  it("does not depend on the order of the answers, and among equals prefers the node that it is told to", () => {
+  it("does not depend on the order of the responses, and breaks ties by the given preference", () => {
     fc.assert(
       fc.property(answersOver, (answers) => {
         const forward = decide(answers, INITIAL, byName);

@@ -26,10 +26,10 @@ const empty = (id: string, change: Partial<Answer> = {}): Answer => ({
   ...change,
 });
 
-describe("founding", () => {
+describe("bootstrap", () => {
   const all = ["n0", "n1", "n2"];
 
-  it("takes all nodes, all empty, all of one mind, and names their incarnations", () => {
+  it("requires all nodes to be empty and identically configured, and records their incarnations", () => {
     const decision = decide(
       all.map((id) => empty(id)),
       INITIAL,
@@ -40,7 +40,7 @@ describe("founding", () => {
       expect(decision.proposal.ruleset.cohort.map((m) => m.incarnation)).toEqual(["n0-a", "n1-a", "n2-a"]);
   });
 
-  it("is refused by every smaller set: what is missing is named (H9)", () => {
+  it("is rejected for every proper subset, and reports the missing nodes (H9)", () => {
     for (const set of everySubset(all)) {
       if (set.length === all.length) continue;
       const decision = decide(
@@ -53,7 +53,7 @@ describe("founding", () => {
     }
   });
 
-  it("is refused when one node has lost its data, holds data, or was configured otherwise", () => {
+  it("is rejected if a node has lost its data, has data or is configured differently", () => {
     const but = (change: Partial<Answer>) => [empty("n0"), empty("n1"), empty("n2", change)];
     const rulesets: RulesetRecord[] = [
       {
@@ -66,7 +66,7 @@ describe("founding", () => {
     for (const [change, code] of [
       [{ voter: false }, "founding_incomplete"],
       [{ initial: FOUNDS_NOTHING }, "founded_already"],
-      // Its data is gone or cannot be read, and it knows which system it was.
+      // The node's data is missing or unreadable, but it still has the system identifier.
       [{ voter: false, systemIdentifier: "s" }, "founded_already"],
       [{ initial: "majority; n2{}" }, "different_configuration"],
       [{ position: { timeline: 2n, lsn: 1n }, rulesets, systemIdentifier: "s" }, "needs_catch_up"],
@@ -75,8 +75,8 @@ describe("founding", () => {
   });
 });
 
-describe("the nodes that an initial ruleset names", () => {
-  it("are those of the configuration, whatever its labels say, and none for a node that founds nothing", () => {
+describe("the nodes of an initial ruleset", () => {
+  it("are the configured nodes regardless of labels, and none for a node that does not bootstrap", () => {
     fc.assert(
       fc.property(
         fc.uniqueArray(fc.stringMatching(/^[a-z][a-z0-9-]{0,9}$/), { minLength: 1, maxLength: 5 }),
@@ -93,8 +93,8 @@ describe("the nodes that an initial ruleset names", () => {
   });
 });
 
-describe("a stranger", () => {
-  it("prevents a founding if it shows data, and replaces no founder", () => {
+describe("an unknown node", () => {
+  it("prevents bootstrap if it has data, and does not replace a configured node", () => {
     const founders = ["n0", "n1", "n2"].map((id) => empty(id));
     const data = { position: { timeline: 9n, lsn: 9n }, systemIdentifier: "s", stranger: true };
     expect(decide([...founders, empty("n9", data)], INITIAL, byName)).toMatchObject({
@@ -114,28 +114,28 @@ describe("a wiped node", () => {
   const held = (id: string, change: Partial<Answer> = {}) =>
     empty(id, { position: { timeline: 2n, lsn: 5n }, rulesets, systemIdentifier: "s", ...change });
 
-  it("is counted nowhere under its old name, and named (H8)", () => {
+  it("does not count under its old name, and is reported (H8)", () => {
     expect(decide([held("n0"), empty("n1", { incarnation: "n1-b" })], INITIAL, byName)).toMatchObject({
       ok: false,
       blocked: { code: "wiped_node", missing: ["n1"] },
     });
   });
 
-  it("may not lead either, even if it holds the newest log again", () => {
+  it("is not a candidate even if it has the highest position", () => {
     const newest = held("n1", { incarnation: "n1-b", position: { timeline: 2n, lsn: 9n } });
     const decision = decide([held("n0"), held("n2"), newest], INITIAL, byName);
     expect(decision).toMatchObject({
       ok: true,
       proposal: { candidate: "n0", position: { lsn: 9n }, catchUpFrom: "n1" },
     });
-    // If that failed, the newest log of a node that may lead.
+    // If the catch-up failed, the highest position of an eligible node is used.
     expect(decide([held("n0"), held("n2"), newest], INITIAL, byName, failedFrom("n1", "n0", "n2"))).toMatchObject({
       ok: true,
       proposal: { candidate: "n0", position: { lsn: 5n }, catchUpFrom: null },
     });
   });
 
-  it("an empty node is no candidate for a catch-up: what it needs is a clone", () => {
+  it("is not a catch-up candidate while empty, because it needs a clone", () => {
     const newest = held("n1", { incarnation: "n1-b", position: { timeline: 2n, lsn: 9n } });
     expect(decide([empty("n0"), held("n2"), newest], INITIAL, byName, failedFrom("n1", "n2"))).toMatchObject({
       ok: true,
@@ -143,7 +143,7 @@ describe("a wiped node", () => {
     });
   });
 
-  it("data of two systems is never mixed", () => {
+  it("is rejected if it has another system identifier", () => {
     expect(decide([held("n0"), held("n1", { systemIdentifier: "t" })], INITIAL, byName)).toMatchObject({
       ok: false,
       blocked: { code: "mixed_clusters" },

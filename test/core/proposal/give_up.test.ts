@@ -44,8 +44,8 @@ function givenUp(
   );
 }
 
-describe("a proposal without members that are given up", () => {
-  it("has every remaining member of every ruleset in force, so any two of them share a node", () => {
+describe("a force-removal proposal", () => {
+  it("recruits every remaining member of every effective ruleset, so any two proposals intersect", () => {
     for (const records of [[proposed(0, OLD)], [proposed(0, OLD), proposed(1, NEW)]]) {
       const cohort = NODES.filter((id) => records.some(({ ruleset }) => ruleset !== null && ids(ruleset).includes(id)));
       for (const gone of everySubset(cohort).filter((set) => set.length > 0))
@@ -63,13 +63,13 @@ describe("a proposal without members that are given up", () => {
     }
   });
 
-  it("is made only where no ordinary one exists", () => {
+  it("is made only if no ordinary proposal exists", () => {
     const two = ["n1", "n2"].map((id) => answer(id, [proposed(0, OLD)], 1n));
     expect(givenUp(two, ["n0"])).toMatchObject({ ok: true, proposal: { ruleset: OLD } });
     expect(givenUp(two.slice(1), ["n0"])).toMatchObject({ ok: false, blocked: { missing: ["n1"] } });
   });
 
-  it("names those that were given up before as well", () => {
+  it("also lists members that were force-removed earlier", () => {
     const before = [{ id: "n9", incarnation: "n9-a" }];
     const records = [
       { ...proposed(0, { policy: "majority", cohort: NODES.map((id) => member(id)) }), givenUp: before },
@@ -82,7 +82,7 @@ describe("a proposal without members that are given up", () => {
   });
 });
 
-describe("the rules of those that are left", () => {
+describe("the ruleset of the remaining members", () => {
   const without = (ruleset: Ruleset, gone: readonly NodeId[], policy: Ruleset["policy"] | null = null) =>
     rulesWithout(
       ruleset,
@@ -90,14 +90,14 @@ describe("the rules of those that are left", () => {
       policy,
     );
 
-  it("keep the policy if these can satisfy it, and are those of a majority else", () => {
+  it("keeps the policy if they can satisfy it, and otherwise uses a majority", () => {
     const five: Ruleset = { policy: { at_least: 3 }, cohort: NODES.map((id) => member(id)) };
     expect(without(five, ["n0", "n1"])).toMatchObject({ ok: true, ruleset: { policy: { at_least: 3 } } });
     expect(without(five, ["n0", "n1", "n2"])).toMatchObject({ ok: true, ruleset: { policy: "majority" } });
     expect(without(five, ["n0", "n1", "n2"], { at_least: 3 })).toMatchObject({ ok: false });
   });
 
-  it("let every node lead if none of them might", () => {
+  it("makes every member eligible if none was", () => {
     const cohort = [member("n0"), member("n1", false), member("n2", false)];
     expect(without({ policy: "majority", cohort }, ["n0"])).toMatchObject({
       ok: true,

@@ -28,22 +28,22 @@ const FACTS: LastLeaderFacts = {
 };
 
 test.each<[string, string | null, Partial<LastLeaderFacts>]>([
-  ["it led last, and the others have less", null, {}],
-  ["one of three is silent", null, { heard: [heard("n3")] }],
-  ["two of three are silent, and could have gone on", "silent", { heard: [] }],
-  ["each commit needed all of them", null, { heard: [], records: [record("all")] }],
-  ["the rules of before bind as well", "silent", { heard: [], records: [record("majority"), record("all", 5n)] }],
+  ["the node was the last leader and the others are behind", null, {}],
+  ["one of three nodes is unreachable", null, { heard: [heard("n3")] }],
+  ["two of three nodes are unreachable and could have elected a leader", "silent", { heard: [] }],
+  ["every commit required all nodes", null, { heard: [], records: [record("all")] }],
+  ["the previous ruleset also applies", "silent", { heard: [], records: [record("majority"), record("all", 5n)] }],
   ["a node that lost its data proves nothing", "silent", { heard: [heard("n2", { member: false })] }],
-  ["another one has more", "has_more", { heard: [heard("n2", { position: { timeline: 4n, lsn: 101n } })] }],
-  ["another one led later", "not_last_leader", { heard: [heard("n2", { promise: 5n })] }],
-  ["it promised a later term itself", "not_last_leader", { promise: 5n }],
-  ["it was a follower", "not_last_leader", { promotionStarted: 2n }],
-  ["the others would elect", "not_paused", { heard: [heard("n2", { paused: false })] }],
-  ["it knows no members", "no_rules", { records: [] }],
+  ["another node is ahead", "has_more", { heard: [heard("n2", { position: { timeline: 4n, lsn: 101n } })] }],
+  ["another node has promised a later term", "not_last_leader", { heard: [heard("n2", { promise: 5n })] }],
+  ["the node itself has promised a later term", "not_last_leader", { promise: 5n }],
+  ["the node was a follower", "not_last_leader", { promotionStarted: 2n }],
+  ["the other nodes are not paused", "not_paused", { heard: [heard("n2", { paused: false })] }],
+  ["the node has no ruleset", "no_rules", { records: [] }],
 ])("%s: %s", (_, code, change) => {
   expect(whyNotLastLeader({ ...FACTS, ...change })?.code ?? null).toBe(code);
 });
 
-test("a follower names the leader", () => {
+test("a follower reports which node was the leader", () => {
   expect(whyNotLastLeader({ ...FACTS, self: "n2", promotionStarted: 2n })?.reason).toContain("n1");
 });

@@ -12,7 +12,7 @@ import { everySubset, holdsCopy, member } from "../rulesets.js";
 
 interface Asked {
   readonly rulesets: readonly Ruleset[];
-  /** Often no member, or one that may not lead. */
+  /** Often a non-member or an ineligible member. */
   readonly leader: string;
   readonly held: readonly string[];
   readonly more: readonly string[];
@@ -29,38 +29,38 @@ function drawn(seed: number): Asked {
 const holdAll = (rulesets: readonly Ruleset[], leader: string, set: readonly string[]) =>
   rulesets.every((r) => holdsCopy(r, leader, [leader, ...set]));
 
-/** By trying every set. */
+/** Computes the bounds by brute force over all subsets. */
 function counted(more: readonly string[], holds: (set: readonly string[]) => boolean) {
   const sizes = { enough: [more.length + 1], short: [-1] };
   for (const set of everySubset(more)) sizes[holds(set) ? "enough" : "short"].push(set.length);
   return { least: Math.min(...sizes.enough), always: Math.max(...sizes.short) + 1 };
 }
 
-describe("copies needed", () => {
-  it("are never fewer than every set of nodes shows, and nearly always just as many", () => {
-    const seen = { asked: 0, same: 0 };
+describe("the required ack counts", () => {
+  it("are safe bounds of the brute-force result, and nearly always equal to it", () => {
+    const seen = { cases: 0, same: 0 };
     const compare = (found: ReturnType<typeof counted>, truth: ReturnType<typeof counted>, of: unknown) => {
       if (found.least > truth.least || found.always < truth.always)
         throw new Error(`${JSON.stringify({ found, truth })} of ${JSON.stringify(of)}`);
-      seen.asked++;
+      seen.cases++;
       if (found.least === truth.least && found.always === truth.always) seen.same++;
     };
     for (let seed = 1; seed <= 600; seed++) {
-      const asked = drawn(seed);
-      const { rulesets, leader, held, more } = asked;
+      const testCase = drawn(seed);
+      const { rulesets, leader, held, more } = testCase;
       const truth = counted(more, (set) => holdAll(rulesets, leader, [...held, ...set]));
-      compare(copiesNeeded(rulesets, leader, more, held), truth, asked);
+      compare(copiesNeeded(rulesets, leader, more, held), truth, testCase);
       const toLead = counted(more, (set) => {
         const ids = [...held, ...set];
         return ids.some((id) => rulesets.every((r) => holdsCopy(r, id, ids)));
       });
-      compare(copiesToLead(rulesets, more, held), toLead, asked);
+      compare(copiesToLead(rulesets, more, held), toLead, testCase);
     }
-    expect(seen.same / seen.asked).toBeGreaterThan(0.95);
+    expect(seen.same / seen.cases).toBeGreaterThan(0.95);
   });
 
-  it("make a setting that lets no commit through too early, and is nearly always as good as the best of all", () => {
-    const seen = { asked: 0, best: 0 };
+  it("yield a setting that never releases a commit early and is nearly always optimal", () => {
+    const seen = { cases: 0, best: 0 };
     for (let seed = 1; seed <= 600; seed++) {
       const { rulesets, leader } = drawn(seed);
       const all = followersOf(rulesets, leader);
@@ -74,19 +74,19 @@ describe("copies needed", () => {
         if (releases ? !holds : exact && holds)
           throw new Error(`${JSON.stringify({ rulesets, leader, setting })} with ${set}`);
       }
-      seen.asked++;
+      seen.cases++;
       const [its, merit] = [best.rule, setting].map((s) => meritOf(s.followers.length, s.need, all.length));
       if (its !== undefined && merit !== undefined && !isBetter(its, merit)) seen.best++;
     }
-    expect(seen.asked).toBeGreaterThan(300);
-    expect(seen.best / seen.asked).toBeGreaterThan(0.95);
+    expect(seen.cases).toBeGreaterThan(300);
+    expect(seen.best / seen.cases).toBeGreaterThan(0.95);
   });
 });
 
 const threeRacks: Policy = { all: ["majority", { spread: "rack", at_least: 3 }] };
 const weights: Policy = { weight: Object.fromEntries(racks(14).map(({ id }, i) => [id, i + 10])), at_least: 120 };
 
-/** So many nodes, each in a rack of its own: the rules tell all of them apart. */
+/** Members that are each in their own rack, so that no two are equivalent under the policy. */
 function racks(nodes: number): Ruleset["cohort"] {
   return Array.from({ length: nodes }, (_, i) => ({ ...member(`n${i + 10}`), labels: { rack: `r${i}` } }));
 }
@@ -96,14 +96,14 @@ it.each<[string, number, Policy, string, ReturnType<typeof survivalOf>]>([
   ["14 nodes, a majority in 3 racks", 14, threeRacks, "ANY 7 of 13 exactly", { copies: 8, followers: 6, nodes: 6 }],
   ["25 nodes, a majority in 3 racks", 25, threeRacks, "ANY 12 of 24 exactly", { copies: 13, followers: 12, nodes: 12 }],
   [
-    "25 nodes, copies in 2 racks",
+    "25 nodes, acks from 2 racks",
     25,
     { spread: "rack", at_least: 2 },
     "ANY 1 of 24 exactly",
     { copies: 2, followers: 23, nodes: 1 },
   ],
-  // n10 leads with 10: the eight lightest others weigh 11 to 18, and bring 116 more.
-  ["14 nodes that all weigh differently", 14, weights, "ANY 8 of 13", { copies: 6, followers: 5, nodes: 5 }],
+  // The leader n10 has weight 10. The eight lightest followers have weights 11 to 18, which add 116.
+  ["14 nodes with distinct weights", 14, weights, "ANY 8 of 13", { copies: 6, followers: 5, nodes: 5 }],
 ])("%s", (_, nodes, policy, setting, survival) => {
   const rules = { policy, cohort: racks(nodes) };
   const found = enforcementFor([rules], "n10");

@@ -8,7 +8,7 @@ import type { Policy } from "../../../src/core/ruleset/policy.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import { anyRuleset, everyRuleset, everySubset, holdsCopy, ids, member } from "../rulesets.js";
 
-/** What Postgres does with `ANY need (followers)`. */
+/** Whether PostgreSQL releases a commit under `ANY need (followers)`. */
 function releases(rule: Pick<NativeRule, "need" | "followers">, set: readonly string[]): boolean {
   return rule.followers.filter((id) => set.includes(id)).length >= rule.need;
 }
@@ -19,8 +19,8 @@ function holdAll(rulesets: readonly Ruleset[], leader: string, set: readonly str
 
 const several = fc.array(anyRuleset, { minLength: 1, maxLength: 3 });
 
-describe("the setting for rules", () => {
-  it("releases a commit only on sets that satisfy every ruleset, and on all of these where it is exact", () => {
+describe("the synchronous_standby_names setting for a list of rulesets", () => {
+  it("releases a commit only for sets that satisfy every ruleset, and for all of them if exact", () => {
     const seen = { exact: 0, stricter: 0 };
     fc.assert(
       fc.property(several, fc.nat(6), (rulesets, n) => {
@@ -38,7 +38,7 @@ describe("the setting for rules", () => {
     expect(Math.min(seen.exact, seen.stricter)).toBeGreaterThan(50);
   });
 
-  it("no other one survives more single losses without a new choice, and of those none accepts more sets", () => {
+  it("maximizes the tolerated single failures, then the number of accepted sets", () => {
     fc.assert(
       fc.property(several, fc.nat(6), fc.nat(63), (rulesets, n, away) => {
         const leader = `n${n}`;
@@ -71,14 +71,14 @@ describe("the setting for rules", () => {
     );
   });
 
-  it("exists wherever all followers together satisfy the rulesets, and never has an empty list", () => {
+  it("exists whenever all followers together satisfy the rulesets, and never has an empty list", () => {
     fc.assert(
       fc.property(several, fc.nat(6), (rulesets, n) => {
         const leader = `n${n}`;
         const followers = followersOf(rulesets, leader);
         const found = enforcementFor(rulesets, leader);
         expect(found.ok).toBe(holdAll(rulesets, leader, followers));
-        // The last member has its own copy alone.
+        // The last member has only its self-ack.
         if (found.ok && followers.length === 0)
           expect(found.rule).toMatchObject({ need: 1, followers: [ownCopy(leader)] });
         if (found.ok) expect(found.rule.need).toBeGreaterThanOrEqual(1);
@@ -98,7 +98,7 @@ describe("the setting for rules", () => {
       }
   });
 
-  it("is written in Postgres' grammar: a number, quoted names that carry the term, never empty", () => {
+  it("follows PostgreSQL's grammar: a count and a non-empty list of quoted names with the term", () => {
     const rule = { need: 2, followers: ["n-1", "n2", "db"], exact: true };
     expect(formatNames(rule, 7n)).toBe('ANY 2 ("n-1@7", "n2@7", "db@7")');
     fc.assert(
@@ -133,12 +133,19 @@ const four = named("n1", "n2", "n3", "n4");
 const n2AndTwo: Policy = { all: [{ at_least: 1, of: ["n2"] }, "majority"] };
 
 it.each<[string, Policy, Ruleset["cohort"], string, string, string[] | null]>([
-  ["copies in three zones of two nodes", three, zones(2, 2, 2), "a1", "ANY 3 b1 b2 c1 c2", null],
-  ["the same with b1 away", three, zones(2, 2, 2), "a1", "ANY 2 b2 c1", ["a2", "b2", "c1", "c2"]],
-  ["copies in two of three zones", { ...three, at_least: 2 }, zones(2, 2, 2), "a1", "ANY 1 b1 b2 c1 c2 exactly", null],
-  ["copies in both zones", { ...three, at_least: 2 }, zones(2, 2), "a1", "ANY 1 b1 b2 exactly", null],
+  ["acks from three zones of two nodes", three, zones(2, 2, 2), "a1", "ANY 3 b1 b2 c1 c2", null],
+  [
+    "acks from three zones of two nodes, with b1 down",
+    three,
+    zones(2, 2, 2),
+    "a1",
+    "ANY 2 b2 c1",
+    ["a2", "b2", "c1", "c2"],
+  ],
+  ["acks from two of three zones", { ...three, at_least: 2 }, zones(2, 2, 2), "a1", "ANY 1 b1 b2 c1 c2 exactly", null],
+  ["acks from both zones", { ...three, at_least: 2 }, zones(2, 2), "a1", "ANY 1 b1 b2 exactly", null],
   ["weights, led by the heavy node", weights, four, "n1", "ANY 1 n2 n3 n4 exactly", null],
-  ["weights, led by a light one", weights, four, "n2", "ANY 1 n1 exactly", null],
+  ["weights, led by a light node", weights, four, "n2", "ANY 1 n1 exactly", null],
   ["n2 and a majority, led by n1", n2AndTwo, four, "n1", "ANY 2 n2 n3", null],
   ["n2 and a majority, led by n2", n2AndTwo, four, "n2", "ANY 2 n1 n3 n4 exactly", null],
 ])("%s", (_, policy, cohort, leader, expected, connected) => {
@@ -148,7 +155,7 @@ it.each<[string, Policy, Ruleset["cohort"], string, string, string[] | null]>([
   expect(`ANY ${need} ${followers.join(" ")}${exact ? " exactly" : ""}`).toBe(expected);
 });
 
-it("25 nodes get a setting with slack, also if they all look different", () => {
+it("25 nodes get a setting that tolerates failures, even if no two are equivalent", () => {
   const cohort = zones(9, 8, 8);
   const found = enforcementFor([{ policy: three, cohort }], "a1");
   expect(found).toMatchObject({ ok: true, rule: { need: 9, exact: false } });

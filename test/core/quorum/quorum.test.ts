@@ -8,8 +8,8 @@ import { anyRuleset, everyRuleset, everySubset, holdsCopy, ids } from "../rulese
 
 const SIZES = [1, 2, 3, 4, 5, 6];
 
-describe("a policy, over every cohort of at most six", () => {
-  it("says what counting says, also for leaders that are no eligible member", () => {
+describe("a policy, for every membership of up to six nodes", () => {
+  it("matches the counting oracle, also for leaders that are not eligible members", () => {
     for (const ruleset of SIZES.slice(0, 5).flatMap((n) => everyRuleset(n)))
       for (const leader of [...ids(ruleset), "stranger"])
         for (const set of everySubset([...ids(ruleset), "stranger"]))
@@ -17,13 +17,14 @@ describe("a policy, over every cohort of at most six", () => {
             expect.unreachable(`${JSON.stringify(ruleset)} ${leader} ${set}`);
   });
 
-  it("is monotone: a larger set never says no", () => {
+  it("is monotone: every superset of a satisfying set satisfies it", () => {
     for (const ruleset of SIZES.slice(0, 5).flatMap((n) => everyRuleset(n)))
       for (const leader of [...ids(ruleset), "stranger"])
         for (const set of everySubset(ids(ruleset))) {
           if (!satisfied(ruleset, leader, new Set(set))) continue;
           for (const more of [...ids(ruleset), "stranger"])
-            if (!satisfied(ruleset, leader, new Set([...set, more]))) expect.unreachable(`${more} spoils ${set}`);
+            if (!satisfied(ruleset, leader, new Set([...set, more])))
+              expect.unreachable(`adding ${more} to ${set} no longer satisfies the policy`);
         }
   });
 });
@@ -51,7 +52,7 @@ describe("the quorum LSN", () => {
     );
   });
 
-  it("never falls when a node flushes more", () => {
+  it("never decreases when a node flushes more", () => {
     fc.assert(
       fc.property(anyRuleset, flushed, fc.nat(6), fc.bigInt(0n, 9n), (ruleset, seen, who, more) => {
         const before = new Map(seen.map(([n, lsn]) => [`n${n}`, lsn] as const));
@@ -63,7 +64,7 @@ describe("the quorum LSN", () => {
   });
 });
 
-/** The definition of revocation, by trying all sets: no eligible leader outside R has a quorum outside R. */
+/** Brute-force definition of revocation: no eligible leader outside R has a quorum outside R. */
 function revokesByHand(ruleset: Parameters<typeof revokes>[0], recruited: readonly string[]): boolean {
   const left = ids(ruleset).filter((id) => !recruited.includes(id));
   for (const quorum of everySubset(left))
@@ -72,15 +73,15 @@ function revokesByHand(ruleset: Parameters<typeof revokes>[0], recruited: readon
   return true;
 }
 
-describe("a recruitment, over every cohort of at most six, every policy, every mix of eligibility", () => {
-  it("revokes exactly if no quorum is left over", () => {
+describe("a recruitment, for every membership of up to six nodes, policy and mix of eligibility", () => {
+  it("revokes if and only if no quorum remains", () => {
     for (const ruleset of SIZES.slice(0, 5).flatMap((n) => everyRuleset(n)))
       for (const set of everySubset(ids(ruleset)))
         if (revokes(ruleset, new Set(set)) !== revokesByHand(ruleset, set))
           expect.unreachable(`${JSON.stringify(ruleset)} ${set}`);
   });
 
-  it("carries a candidate exactly if it contains it and a quorum for it", () => {
+  it("carries a candidate if and only if it contains the candidate and a quorum for it", () => {
     for (const ruleset of SIZES.slice(0, 4).flatMap((n) => everyRuleset(n)))
       for (const set of everySubset(ids(ruleset)))
         for (const candidate of [...ids(ruleset), "stranger"])
@@ -89,7 +90,7 @@ describe("a recruitment, over every cohort of at most six, every policy, every m
           );
   });
 
-  it("shares a node with every other one that suffices: a term has one winner", () => {
+  it("intersects every other sufficient recruitment, so a term has one winner", () => {
     for (const ruleset of SIZES.flatMap((n) => everyRuleset(n, n < 5 ? "mixed" : "all"))) {
       const winners = everySubset(ids(ruleset)).filter((set) =>
         set.some((candidate) => suffices([ruleset], new Set(set), candidate)),
@@ -101,7 +102,7 @@ describe("a recruitment, over every cohort of at most six, every policy, every m
     }
   });
 
-  it("shares one also when both had to satisfy a common ruleset among several", () => {
+  it("intersects every other sufficient recruitment that shares one of its rulesets", () => {
     fc.assert(
       fc.property(anyRuleset, anyRuleset, anyRuleset, (common, first, second) => {
         const everybody = [...new Set([common, first, second].flatMap(ids))];
@@ -114,7 +115,7 @@ describe("a recruitment, over every cohort of at most six, every policy, every m
     );
   });
 
-  it("meets every quorum that an earlier leader may have acknowledged with", () => {
+  it("intersects every quorum that an earlier leader may have used", () => {
     for (const ruleset of SIZES.slice(0, 5).flatMap((n) => everyRuleset(n)))
       for (const set of everySubset(ids(ruleset))) {
         if (!revokes(ruleset, new Set(set))) continue;
@@ -127,7 +128,7 @@ describe("a recruitment, over every cohort of at most six, every policy, every m
       }
   });
 
-  it("names the smallest additions that would do, and only those", () => {
+  it("reports exactly the smallest additions that would make it sufficient", () => {
     fc.assert(
       fc.property(anyRuleset, fc.nat(127), (ruleset, mask) => {
         const have = ids(ruleset).filter((_, i) => (mask & (1 << i)) !== 0);
@@ -148,7 +149,7 @@ describe("a recruitment, over every cohort of at most six, every policy, every m
 });
 
 describe("sets of nodes", () => {
-  it("followers are all members but the leader, once, sorted", () => {
+  it("the followers are all members except the leader, sorted and without duplicates", () => {
     fc.assert(
       fc.property(fc.array(anyRuleset, { maxLength: 3 }), fc.nat(6), (rulesets, n) => {
         const expected = new Set(rulesets.flatMap(ids));
@@ -158,7 +159,7 @@ describe("sets of nodes", () => {
     );
   });
 
-  it("subsets of a size: each once", () => {
+  it("subsetsOfSize returns each subset once", () => {
     for (let size = 0; size <= 5; size++) {
       const all = subsetsOfSize(["a", "b", "c", "d", "e"], size).map((s) => s.join());
       expect(all).toEqual([...new Set(all)]);

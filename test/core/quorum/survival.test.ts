@@ -7,7 +7,7 @@ import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import { ZONE_POLICIES } from "../exhaustive/every_cohort.js";
 import { anyRuleset, everySubset, holdsCopy, member } from "../rulesets.js";
 
-/** `a2 b2 c1`: so many nodes in each zone. */
+/** Builds members from a node count per zone, such as `a2 b2 c1`. */
 function cohortIn(zones: string) {
   return zones.split(" ").flatMap((word) =>
     Array.from({ length: Number(word.slice(1)) }, (_, i) => ({
@@ -17,7 +17,7 @@ function cohortIn(zones: string) {
   );
 }
 
-/** Revocation and candidacy by their definitions: no leader outside could still commit, and one inside can. */
+/** Revocation and candidacy by definition: no leader among the lost nodes can commit, and a remaining one can. */
 function canElect(rules: Ruleset, left: readonly string[]): boolean {
   const out = rules.cohort.map(({ id }) => id).filter((id) => !left.includes(id));
   const leads = (among: readonly string[]) =>
@@ -29,8 +29,8 @@ const zoned = fc
   .tuple(fc.constantFrom(...ZONE_POLICIES), fc.constantFrom("a2 b2 c1", "a2 b1 c1", "a3 b1 c1", "a2 b2", "a1 b1 c1"))
   .map(([policy, zones]): Ruleset => ({ policy, cohort: cohortIn(zones) }));
 
-describe("what rules survive", () => {
-  it("is what every set of lost nodes shows, tried one by one", () => {
+describe("the fault tolerance of a ruleset", () => {
+  it("matches a brute-force check of every set of lost nodes", () => {
     let judged = 0;
     fc.assert(
       fc.property(fc.oneof(anyRuleset, zoned), (rules) => {
@@ -61,7 +61,7 @@ describe("what rules survive", () => {
     expect(judged).toBeGreaterThan(50);
   });
 
-  it("names each place of more than one node, and no label that says nothing", () => {
+  it("lists the loss of each zone, and omits labels that are unique or common to all nodes", () => {
     const cohort = cohortIn("a2 b2 c1").map((m) => ({ ...m, labels: { ...m.labels, host: m.id, dc: "x" } }));
     const places = lossesOf({ policy: { spread: "zone", at_least: 2 }, cohort }).flatMap(
       ({ lost, label, elections }) =>
@@ -74,7 +74,7 @@ describe("what rules survive", () => {
     ]);
   });
 
-  it("is known in time for 25 nodes that all differ, and never better than it is", () => {
+  it("is computed quickly for 25 distinct nodes, and is never overstated", () => {
     const cohort = cohortIn("a9 b8 c8");
     const weight = Object.fromEntries(cohort.map(({ id }, i) => [id, 10 + i]));
     const policies: Policy[] = ["majority", { spread: "zone", at_least: 2 }, { weight, at_least: 280 }];

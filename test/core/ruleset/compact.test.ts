@@ -8,7 +8,7 @@ function ruleset(copies: number): Ruleset {
   return { policy: { at_least: copies }, cohort };
 }
 
-/** Histories as leaders write them: numbers rise, marks name a proposal of before. */
+/** Histories as leaders write them: numbers increase, and markers refer to an earlier proposal. */
 const histories = fc
   .array(
     fc.record({
@@ -38,8 +38,8 @@ const histories = fc
     return records;
   });
 
-describe("the records that still oblige", () => {
-  it("say the same as the whole history, and only once", () => {
+describe("compacted ruleset records", () => {
+  it("are equivalent to the whole history, and compaction is idempotent", () => {
     fc.assert(
       fc.property(histories, (records) => {
         const short = compact(records);
@@ -50,7 +50,7 @@ describe("the records that still oblige", () => {
     );
   });
 
-  it("say the same when they are written anew, into a table that has lost all or its oldest rows", () => {
+  it("are restored when rewritten into a table that has lost its oldest rows or all rows", () => {
     fc.assert(
       fc.property(histories, fc.nat({ max: 12 }), (records, lost) => {
         const left = records.slice(lost);
@@ -64,7 +64,7 @@ describe("the records that still oblige", () => {
     );
   });
 
-  it("do not grow with the terms", () => {
+  it("do not grow with the number of terms", () => {
     const records: RulesetRecord[] = [];
     for (let term = 2n; term < 100n; term++) {
       const number = { term, subterm: 0 };

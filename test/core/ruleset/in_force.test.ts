@@ -30,13 +30,13 @@ const voided = (term: bigint, subterm: number): RulesetRecord => ({
   ...by,
 });
 
-describe("the rulesets in force", () => {
-  it("a log without any ruleset has none", () => {
+describe("the effective rulesets", () => {
+  it("are undefined if no ruleset was proposed", () => {
     expect(inForce([])).toBeUndefined();
     expect(inForce([decided(2n, 0), voided(2n, 1)])).toBeUndefined();
   });
 
-  it("a log's first ruleset counts as decided", () => {
+  it("treat the first ruleset as decided", () => {
     expect(inForce([proposed(2n, 0, A)])).toMatchObject({
       decided: A,
       newest: A,
@@ -45,35 +45,35 @@ describe("the rulesets in force", () => {
     });
   });
 
-  it("a ruleset by which nodes are given up counts as decided, and ends all before it", () => {
+  it("treat a force-removal ruleset as decided, superseding all earlier ones", () => {
     const givenUp = [{ id: "n1", incarnation: "n1-a" }];
     const records = [proposed(2n, 0, A), decided(2n, 0), proposed(2n, 1, B), { ...proposed(3n, 0, C), givenUp }];
     expect(inForce(records)).toMatchObject({ decided: C, newestDecided: true, rulesInForce: [C], pending: [] });
     const later = [...records, proposed(4n, 0, C), decided(4n, 0)];
     expect(inForce(later)).toMatchObject({ decidedNumber: { term: 4n }, givenUpBy: { givenUp, number: { term: 3n } } });
-    // Written again behind newer rules, it ends nothing.
+    // When rewritten after a newer ruleset, it supersedes nothing.
     const again = [proposed(4n, 0, B), { ...proposed(3n, 0, C), givenUp }, proposed(4n, 0, B), decided(4n, 0)];
     expect(inForce(again)).toMatchObject({ decided: B, rulesInForce: [B], givenUpBy: { givenUp } });
   });
 
-  it("an undecided ruleset obliges beside the decided one, and is what a new leader proposes again", () => {
+  it("include an undecided ruleset, which a new leader proposes again", () => {
     const rules = inForce([proposed(2n, 0, A), decided(2n, 0), proposed(2n, 1, B)]);
     expect(rules).toMatchObject({ decided: A, newest: B, newestDecided: false, rulesInForce: [A, B] });
     expect(rules?.newestNumber).toEqual({ term: 2n, subterm: 1 });
   });
 
-  it("one that lies undecided between obliges too (H2)", () => {
+  it("include intermediate undecided rulesets (H2)", () => {
     const rules = inForce([proposed(2n, 0, A), proposed(2n, 1, B), proposed(5n, 0, C)]);
     expect(rules).toMatchObject({ decided: A, newest: C, rulesInForce: [A, B, C] });
   });
 
-  it("a mark lets go of everything before it, and of nothing after it", () => {
+  it("drop the rulesets before a decided one and keep those after it", () => {
     const log = [proposed(2n, 0, A), proposed(2n, 1, B), proposed(3n, 0, B), proposed(3n, 1, C), decided(3n, 0)];
     expect(inForce(log)).toMatchObject({ decided: B, newest: C, rulesInForce: [B, C] });
     expect(inForce([...log, decided(3n, 1)])).toMatchObject({ decided: C, newest: C, rulesInForce: [C] });
   });
 
-  it("void takes back what it names and what was proposed before that, not what a later leader has proposed since", () => {
+  it("drop a voided proposal and those before it, but keep a later leader's proposal", () => {
     const log = [proposed(2n, 0, A), decided(2n, 0), proposed(2n, 1, B), proposed(3n, 0, A), voided(2n, 1)];
     expect(inForce(log)).toMatchObject({ newestNumber: { term: 3n, subterm: 0 }, rulesInForce: [A] });
     expect(inForce([...log, decided(3n, 0)])).toMatchObject({
@@ -87,33 +87,33 @@ describe("the rulesets in force", () => {
     expect(compact(log)).toEqual([proposed(2n, 0, A), proposed(3n, 0, A)]);
   });
 
-  it("void returns to the last decided one", () => {
+  it("revert to the last decided ruleset after a void", () => {
     const log = [proposed(2n, 0, A), decided(2n, 0), proposed(2n, 1, B), voided(2n, 1)];
     expect(inForce(log)).toMatchObject({ decided: A, newest: A, newestDecided: true, rulesInForce: [A] });
     expect(inForce([...log, proposed(2n, 2, C)])).toMatchObject({ decided: A, newest: C, rulesInForce: [A, C] });
   });
 
-  it("a mark without its proposal, or twice, changes nothing", () => {
+  it("ignore a duplicate marker and a marker without a proposal", () => {
     const log = [proposed(2n, 0, A), proposed(2n, 1, B)];
     expect(inForce([...log, decided(9n, 9)])).toEqual(inForce(log));
     expect(inForce([...log, decided(2n, 1), decided(2n, 1)])).toEqual(inForce([...log, decided(2n, 1)]));
     expect(inForce([...log, decided(2n, 1), decided(2n, 0)])).toEqual(inForce([...log, decided(2n, 1)]));
   });
 
-  it("a record written twice counts once, before and after its mark", () => {
+  it("count a duplicate record once, before and after its marker", () => {
     const log = [proposed(2n, 0, A), decided(2n, 0), proposed(3n, 0, A)];
     expect(inForce([...log, proposed(3n, 0, A)])).toEqual(inForce(log));
     const marked = [...log, decided(3n, 0)];
     expect(inForce([...marked, proposed(3n, 0, A)])).toEqual(inForce(marked));
   });
 
-  it("the same content proposed again by each new leader obliges once", () => {
+  it("count a ruleset once if several leaders propose it again", () => {
     const rules = inForce([proposed(2n, 0, A), decided(2n, 0), proposed(3n, 0, A), proposed(4n, 0, A)]);
     expect(rules?.rulesInForce).toEqual([A]);
     expect(rules).toMatchObject({ newestNumber: { term: 4n, subterm: 0 }, newestDecided: false });
   });
 
-  it("for any log: the decided one comes first among those obliged, the newest last, and none twice", () => {
+  it("always start with the decided ruleset, include the newest and have no duplicates", () => {
     const record = fc.tuple(
       fc.constantFrom("proposed", "decided", "void"),
       fc.nat(2),
@@ -136,7 +136,7 @@ describe("the rulesets in force", () => {
         expect(rules.newestDecided).toBe(compareNumbers(rules.newestNumber, rules.decidedNumber) === 0);
         for (const [i, a] of rules.rulesInForce.entries())
           for (const b of rules.rulesInForce.slice(i + 1)) expect(sameRuleset(a, b)).toBe(false);
-        // A longer log without marks and voids never obliges to less.
+        // Appending a proposal never removes an effective ruleset.
         const more = inForce([...log, proposed(term + 1n, 0, C)]);
         for (const r of rules.rulesInForce) expect(more?.rulesInForce.some((m) => sameRuleset(m, r))).toBe(true);
       }),
@@ -145,8 +145,8 @@ describe("the rulesets in force", () => {
   });
 });
 
-describe("whether two rulesets say the same", () => {
-  it("is an equivalence, and every difference that matters counts", () => {
+describe("ruleset equality", () => {
+  it("is an equivalence relation that detects every relevant difference", () => {
     fc.assert(
       fc.property(anyRuleset, anyRuleset, (a, b) => {
         expect(sameRuleset(a, structuredClone(a))).toBe(true);
@@ -164,7 +164,7 @@ describe("whether two rulesets say the same", () => {
     expect(sameRuleset(A, { ...A, policy: { at_least: 2 } })).toBe(false);
   });
 
-  it("an initial ruleset has one text, however its nodes and labels are ordered", () => {
+  it("the text of an initial ruleset does not depend on the order of nodes and labels", () => {
     const n1 = { id: "n1", labels: { zone: "a", rack: "1" } };
     const n2 = { id: "n2", labels: { rack: "1", zone: "a" } };
     const policy = { at_least: 2 } as const;

@@ -7,7 +7,7 @@ import { member } from "../rulesets.js";
 
 const cohort = ["a", "b", "c", "d"].map((zone, i) => ({ ...member(`n${i + 1}`), labels: { zone, rack: zone } }));
 
-/** What a file may have, and the policy to write instead. */
+/** Pairs of an invalid configuration value and the policy suggested for it. */
 const WRITTEN: readonly (readonly [written: string, policy: string])[] = [
   ...["async", "asynchronous", "none", "off", "local", "false", "0", "1", "-1", "2.5", "{ synchronous_mode: off }"].map(
     (written) => [written, "{ at_least: 2 }"] as const,
@@ -19,7 +19,7 @@ const WRITTEN: readonly (readonly [written: string, policy: string])[] = [
   ...["2", '"2"', "AT_LEAST_2", "2 of 3", "{ copies: 2 }", "{ quorum: 2 }"].map(
     (written) => [written, "{ at_least: 2 }"] as const,
   ),
-  // These count the standbys alone.
+  // These forms count only the standbys.
   ...["first 1", "ANY 1 (*)", "1 (n2, n3)", '"*"', "{ first: 1 }", "{ number_sync_standbys: 1 }"].map(
     (written) => [written, "{ at_least: 2 }"] as const,
   ),
@@ -38,14 +38,14 @@ const WRITTEN: readonly (readonly [written: string, policy: string])[] = [
 
 it.each(WRITTEN)("the hint for %s is %s", { tags: ["wording"] }, (written, instead) => {
   const refused = readPolicy(parse(written));
-  if (refused.ok) return expect.unreachable("it is a policy");
+  if (refused.ok) return expect.unreachable("expected an invalid policy");
   expect(refused.message).toMatch(/^[^;]+; write /);
   expect(refused.message.split("; write ")[1]?.replace(/ for a copy on .*/, "")).toBe(instead);
   // The command line gives the same hint, with or without braces.
   expect(() => readPolicyArgument(written.replaceAll('"', ""))).toThrow(`; write ${instead}`);
 });
 
-it.each(WRITTEN)("%s is refused, and four nodes can satisfy the suggested %s", (written, instead) => {
+it.each(WRITTEN)("%s is rejected, and four nodes can satisfy the suggested %s", (written, instead) => {
   const refused = readPolicy(parse(written));
   expect(refused).toMatchObject({ ok: false, message: expect.stringContaining(instead) });
   const read = readPolicy(parse(instead));
@@ -53,7 +53,7 @@ it.each(WRITTEN)("%s is refused, and four nodes can satisfy the suggested %s", (
   expect(faultOfRules({ policy: read.policy, cohort })).toBeNull();
 });
 
-it("leaves words that it does not know to the list of all forms", { tags: ["wording"] }, () => {
+it("lists all valid forms for an unrecognized value", { tags: ["wording"] }, () => {
   for (const written of ["", "n2", "any", "{}", "[]", "{ foo: bar }", "{ toString: 1 }", "constructor"])
     expect(readPolicy(parse(written))).toMatchObject({
       ok: false,

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { readPolicy } from "../../../src/core/ruleset/read_policy.js";
 import { drawRuleset } from "../exhaustive/random_policies.js";
 
-it("gives back a policy of any shape as it was given", () => {
+it("returns any valid policy unchanged", () => {
   for (let seed = 1; seed <= 500; seed++) {
     const { policy } = drawRuleset(seed, 6);
     expect(readPolicy(JSON.parse(JSON.stringify(policy)))).toEqual({ ok: true, policy });
@@ -28,7 +28,7 @@ const leaf = fc.oneof(
   fc.constantFrom("majority", "all", "zone", "n1", 1, 2, "3", 0, -1, null, true),
   fc.jsonValue({ maxDepth: 1 }),
 );
-/** Much like policies, and few of them are one. */
+/** Values that resemble policies. Few of them are valid. */
 const likePolicies = fc.letrec((tie) => ({
   node: fc.oneof(
     { maxDepth: 8 },
@@ -38,13 +38,13 @@ const likePolicies = fc.letrec((tie) => ({
   ),
 })).node;
 
-it("says where the fault is, and never throws, whatever it is given", () => {
+it("returns an error message for invalid input and never throws", () => {
   const seen = { policies: 0, faults: 0 };
   fc.assert(
     fc.property(fc.oneof(fc.jsonValue(), likePolicies), (value) => {
       const read = readPolicy(value);
       seen[read.ok ? "policies" : "faults"]++;
-      // What was read is in its full form: reading it again changes nothing.
+      // The result is normalized, so parsing it again changes nothing.
       if (read.ok) expect(readPolicy(read.policy)).toEqual(read);
       else expect(read.message).toMatch(/./);
     }),

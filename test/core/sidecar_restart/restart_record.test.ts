@@ -4,7 +4,7 @@ import { type FuseWord, fuseWord } from "../../../src/core/sidecar_restart/resta
 import { Script } from "../../datadriven/script.js";
 import { World } from "../../datadriven/world.js";
 
-/** When the clock of a script starts. */
+/** The initial time of a script's clock. */
 const START_MS = new World().clock.nowMs;
 const DETECT_MS = 3000;
 
@@ -20,11 +20,11 @@ function led(more: readonly string[]): { readonly script: Script; readonly word:
   return { script, word };
 }
 
-describe("what the fuse is told", () => {
-  it("of a leader: its lease, the term, and the rules that were decided last", () => {
+describe("the fencing watchdog update", () => {
+  it("of a leader contains its lease, its term and the last decided ruleset number", () => {
     const { script, word } = led([]);
     const { allowanceMs, graceMs, left } = word();
-    // The grace fits into the time set aside for a fence: the other nodes may elect once the lease is over.
+    // The grace period must fit into the time reserved for fencing, because others may elect once the lease expires.
     expect(graceMs).toBeLessThanOrEqual(leaseTimings(DETECT_MS).leaseFenceMs / 2);
     expect(left).toEqual({
       term: 2n,
@@ -37,12 +37,12 @@ describe("what the fuse is told", () => {
     expect(word().left?.settled).toEqual({ term: 2n, subterm: 1 });
   });
 
-  it("of a follower: a grace for a sidecar that thaws", () => {
+  it("of a follower has a grace period for a suspended sidecar to resume", () => {
     const { word } = led([]);
     expect(word("n2")).toMatchObject({ graceMs: 500, left: null });
   });
 
-  it("of a leader that was adopted and has lost its term since: the same as of any follower", () => {
+  it("of a reattached leader that has since lost its term equals that of a follower", () => {
     const { script, word } = led(["cut n2->n1", "cut n3->n1", "sidecar-dies n1", "start n1", "advance 10"]);
     expect(word().left?.term).toBe(2n);
     expect(word().allowanceMs).toBeLessThan(3000);
@@ -51,10 +51,10 @@ describe("what the fuse is told", () => {
     expect(word("n1").allowanceMs).toBe(4 * DETECT_MS);
   });
 
-  it("of a leader that has left office: no more time until its Postgres is fenced", () => {
+  it("of a leader that stepped down allows no more time until PostgreSQL is fenced", () => {
     const { script, word } = led([
       ...["hold pg n1 emergency_fence", "hold pg n1 revoke"],
-      // No follower could take the rest of the log first.
+      // Prevent the followers from receiving the remaining WAL first.
       ...["hold wal n1->n2", "hold wal n1->n3", "settle", "names n1", "write n1 x"],
     ]);
     expect(word()).toEqual({ allowanceMs: null, graceMs: 0, left: null });

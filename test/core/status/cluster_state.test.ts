@@ -27,17 +27,17 @@ function withTroubles(id: string): Judged {
   return { ...healthy, nodes: [...nodes, { ...node, id: "n9", role: "observer", troubles: id === "n9" ? [{}] : [] }] };
 }
 
-it("is degraded while a member tells of a trouble, although all nodes serve", () => {
+it("is degraded while a member reports a problem, even if all nodes are up", () => {
   expect(clusterState(healthy)).toBe("healthy");
   expect(clusterState(withTroubles("n1"))).toBe("degraded");
   expect(clusterState(withTroubles("n2"))).toBe("degraded");
 });
 
-it("does not count the troubles of a node that no ruleset names", () => {
+it("ignores the problems of a non-member", () => {
   expect(clusterState(withTroubles("n9"))).toBe("healthy");
 });
 
-it("is healthy with a warning that no administrator can end: it must not hide other troubles", () => {
+it("stays healthy with a warning that an administrator cannot fix, so that other problems are visible", () => {
   const told = [{ code: "logical_slot_kept_by_leader_alone" }];
   const among = (troubles: Judged["nodes"][number]["troubles"]) =>
     clusterState({ ...healthy, nodes: healthy.nodes.map((n) => ({ ...n, troubles })) });
@@ -52,7 +52,7 @@ const ofThree = {
   ruleset: { cohort: three, policy: "majority" },
 };
 
-it("is degraded if fewer nodes may fail than the policy allows, but not while the rules change", () => {
+it("is degraded if fault tolerance is below what the policy allows, except during a ruleset change", () => {
   const stiff = { ...ofThree, survives: [] };
   expect(clusterState({ ...ofThree, survives: [["n1"], ["n2"], ["n3"]] })).toBe("healthy");
   expect(clusterState(stiff)).toBe("degraded");
@@ -61,7 +61,7 @@ it("is degraded if fewer nodes may fail than the policy allows, but not while th
 
 const two = { ...healthy, ruleset: { cohort: ["n1", "n2"], policy: "majority" }, survives: [], blocked: null };
 
-it("a cluster that can never lose a node is healthy", () => {
+it("is healthy if the policy itself tolerates no node failure", () => {
   expect(clusterState(two)).toBe("healthy");
 });
 
@@ -74,7 +74,7 @@ it("the headline reports how many nodes may fail", { tags: ["wording"] }, () => 
   expect(headline(all)).toBe("healthy, but every commit needs all 3 nodes: if one of them fails, writes stop");
 });
 
-it("names what is wrong first", { tags: ["wording"] }, () => {
+it("the headline reports the most severe condition", { tags: ["wording"] }, () => {
   const told = (change: Partial<Judged> & { readonly blocked?: { readonly code: string } }) =>
     headline({ ...ofThree, blocked: null, ...change });
   expect(told({ leader: null })).toBe("no leader: no writes");

@@ -3,11 +3,11 @@ import { rulesIgnored } from "../../../src/core/status/configured.js";
 import { Script } from "../../datadriven/script.js";
 import { World } from "../../datadriven/world.js";
 
-it("tells of a policy and of members in the file that are not as in force, and of none that are", () => {
+it("reports a configured policy or members only if they differ from the ruleset in effect", () => {
   const world = new World();
   new Script(world).run("cluster n1 n2 n3\nstart n1 n2 n3\nadvance 3000");
   const state = world.machine("n1").loop?.state;
-  if (state === undefined) throw new Error("n1 does not run");
+  if (state === undefined) throw new Error("n1 is not running");
   expect(rulesIgnored(state)).toEqual([]);
   const [n1, n2 = { id: "n2", labels: {} }] = state.config.initial.nodes;
   const nodes = [n1 ?? n2, { ...n2, labels: { zone: "b" }, lead: false, priority: 3 }];

@@ -11,13 +11,13 @@ const STATUS = {
   ],
 };
 
-test("a sight has the leader that takes writes, and the lag of the nodes that are heard", () => {
+test("a sample has the established leader and the lag of the reachable nodes", () => {
   expect(sightOf(STATUS, 5.4)).toEqual({ at_ms: 5, leader: "n1", waits: false, behind: { n1: 0, n2: null } });
   expect(sightOf({ ...STATUS, blocked: {} }, 5)).toMatchObject({ leader: "n1", waits: true });
   expect(sightOf({ ...STATUS, established: false, blocked: {} }, 5)).toMatchObject({ leader: null, waits: false });
 });
 
-test("sights are bounded, however often the leader changes", () => {
+test("the number of samples is bounded", () => {
   const many = Array.from({ length: 2000 }, (_, i) => sightOf(STATUS, i + 1));
   const kept = many.reduce<ReturnType<typeof withSight>>((all, sight) => withSight(all, sight), []);
   expect([kept.length, kept.at(-1)?.at_ms]).toEqual([720, 2000]);

@@ -36,7 +36,7 @@ const HISTORY: History = {
   ],
 };
 
-describe("who led when and why", () => {
+describe("the leadership history", () => {
   const log: LeadershipLog = {
     records: [
       record(2n, "n1", { cause: "founding" }),
@@ -47,7 +47,7 @@ describe("who led when and why", () => {
     evidence: [EVIDENCE],
   };
 
-  test("one entry a term, with where its timeline begins and when the next one took over", () => {
+  test("has one entry per term, with the start LSN of its timeline and its end time", () => {
     expect(leaderships(log, HISTORY)).toEqual([
       {
         term: 2,
@@ -74,18 +74,18 @@ describe("who led when and why", () => {
     ]);
   });
 
-  test("a term without a mark and without evidence is not known to have been established", () => {
+  test("does not report a term as established without a marker or evidence", () => {
     const [, last] = leaderships({ ...log, evidence: [] }, HISTORY);
     expect(last).toMatchObject({ established: false, evidence: null });
   });
 
-  test("without timelines no LSN is told, nor for a term that they do not hold", () => {
+  test("has no LSN without a timeline history or for a term that is missing from it", () => {
     expect(leaderships(log, null).map(({ lsn }) => lsn)).toEqual([null, null]);
     const other: History = { timeline: 7n, ancestors: [{ timeline: 5n, end: 0x900n }] };
     expect(leaderships(log, other).map(({ lsn }) => lsn)).toEqual([null, null]);
   });
 
-  test("a record that was deleted and written again is one term, and evidence alone is none", () => {
+  test("counts a rewritten record as one term, and ignores evidence without a record", () => {
     const again = { ...log, records: [...log.records, record(5n, "n2", { at: "later" })] };
     expect(leaderships(again, HISTORY)).toHaveLength(2);
     expect(leaderships(again, HISTORY)[1]?.at).not.toBe("later");
@@ -93,7 +93,7 @@ describe("who led when and why", () => {
   });
 });
 
-describe("what a leader knows of its term", () => {
+describe("the evidence that a leader collects for its term", () => {
   const nowMs = 1_000_000;
   const phases = (change: Partial<ElectionPhases>): ElectionPhases => ({
     term: 5n,
@@ -115,7 +115,7 @@ describe("what a leader knows of its term", () => {
     return ctx.state();
   }
 
-  test("its own part, and its coordinator's when that has told it", () => {
+  test("combines the leader's phases with those that the coordinator reported", () => {
     const told = phases({ startedUnixMs: 900, detectMs: 10, recruitMs: 20, promoteMs: 0, establishMs: 0 });
     expect(termEvidence(leaderOf5("n3", told))).toMatchObject({
       term: 5n,
@@ -131,21 +131,21 @@ describe("what a leader knows of its term", () => {
     });
   });
 
-  test("a coordinator that tells of another term is waited for, and then done without", () => {
+  test("waits for a coordinator that reports another term, then omits its phases", () => {
     const early = leaderOf5("n3", phases({ term: 4n }));
     expect(termEvidence(early)).toBeNull();
     const late = leaderOf5("n3", phases({ term: 4n }), { nowMs: nowMs + 6_000 });
     expect(termEvidence(late)).toMatchObject({ startedUnixMs: null, detectMs: null, recruitMs: null, promoteMs: 30 });
   });
 
-  test("one that coordinates itself tells it once its election is over", () => {
+  test("is available once the election ends if the leader is its own coordinator", () => {
     const own = { phases: phases({ detectMs: 11, recruitMs: 22 }) };
     const election = { stage: "promoting" } as Election;
     expect(termEvidence(leaderOf5("n2", null, { ...own, election }))).toBeNull();
     expect(termEvidence(leaderOf5("n2", null, own))).toMatchObject({ detectMs: 11, recruitMs: 22 });
   });
 
-  test("nothing before it is established, and nothing of another term's phases", () => {
+  test("is null before the leader is established and for the phases of another term", () => {
     const { volatile, ...state } = leaderOf5("n2", null);
     const leading = { ...volatile.leading, stage: "establishing" } as Leading;
     expect(termEvidence({ ...state, volatile: { ...volatile, leading } })).toBeNull();

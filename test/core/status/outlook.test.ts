@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { largestLoss } from "../../../src/core/quorum/survival.js";
 import { outlookText, type PolicyShown, rulesShown } from "../../../src/core/status/outlook.js";
 
-/** As a status shows them: n1 and n2 in zone a, n3 and n4 in zone b, and so on. */
+/** Builds a status in which n1 and n2 are in zone a, n3 and n4 in zone b, and so on. */
 function shown(policy: PolicyShown, members: number) {
   const nodes = Array.from({ length: members }, (_, i) => {
     return { id: `n${i + 1}`, labels: { zone: "abcde".charAt(i / 2) }, eligible: true };
@@ -16,7 +16,7 @@ test.each<[PolicyShown, number, number | null]>([
   ["majority", 3, 1],
   ["majority", 4, 1],
   ["majority", 5, 2],
-  // Fewer copies make commits quicker, and an election harder: it has to meet each copy.
+  // Fewer required acks make commits faster but elections harder, because a recruitment must intersect every quorum.
   [{ at_least: 2 }, 3, 1],
   [{ at_least: 2 }, 5, 1],
   [{ at_least: 4 }, 5, 1],
@@ -29,7 +29,7 @@ test.each<[PolicyShown, number, number | null]>([
   expect(rules === null ? null : largestLoss(rules)).toBe(losses);
 });
 
-test("says what a cluster that can lose no node depends on", { tags: ["wording"] }, () => {
+test("describes the fault tolerance, or what a cluster without any depends on", { tags: ["wording"] }, () => {
   const text = (policy: PolicyShown, members: number) => {
     const rules = rulesShown(shown(policy, members));
     return rules === null ? null : outlookText(rules);
@@ -42,7 +42,7 @@ test("says what a cluster that can lose no node depends on", { tags: ["wording"]
   expect(text({ weight, at_least: 4 }, 4)).toBe("without n1 no leader can be elected");
 });
 
-test("the labels in force win over those of a node's own file", () => {
+test("prefers the labels in the ruleset to those in a node's configuration file", () => {
   const { ruleset, nodes } = shown({ spread: "zone", at_least: 2 }, 3);
   const members = nodes.map(({ id }) => ({ id, labels: { zone: id }, lead: id !== "n3" }));
   const rules = rulesShown({ ruleset: { ...ruleset, members }, nodes });

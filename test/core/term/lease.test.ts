@@ -10,7 +10,7 @@ import { anyRuleset, everyRuleset, everySubset, holdsCopy, ids } from "../rulese
 const DETECT_MS = 3000;
 
 /**
- * Whether R suffices, by trying all sets: no leader outside R has a quorum outside R, and some candidate has one in R.
+ * Whether R is sufficient, by brute force: no leader outside R has a quorum outside R, and some candidate has one in R.
  */
 function winsByHand(ruleset: Ruleset, recruited: readonly string[]): boolean {
   const left = ids(ruleset).filter((id) => !recruited.includes(id));
@@ -20,8 +20,8 @@ function winsByHand(ruleset: Ruleset, recruited: readonly string[]): boolean {
   return revoked && recruited.some((candidate) => holdsCopy(ruleset, candidate, recruited));
 }
 
-describe("blocking, over every cohort of at most five, every policy, every mix of eligibility", () => {
-  it("means that no part of the others can win an election", () => {
+describe("blocking, for every membership of up to five nodes, policy and mix of eligibility", () => {
+  it("means that no subset of the other nodes can win an election", () => {
     for (const ruleset of [1, 2, 3, 4, 5].flatMap((n) => everyRuleset(n))) {
       const winners = everySubset(ids(ruleset)).filter((set) => winsByHand(ruleset, set));
       for (const refusing of everySubset(ids(ruleset))) {
@@ -32,7 +32,7 @@ describe("blocking, over every cohort of at most five, every policy, every mix o
     }
   });
 
-  it("is monotone, and a stranger adds nothing", () => {
+  it("is monotone and ignores unknown nodes", () => {
     fc.assert(
       fc.property(anyRuleset, fc.nat(127), fc.nat(6), (ruleset, mask, more) => {
         const set = ids(ruleset).filter((_, i) => (mask & (1 << i)) !== 0);
@@ -44,13 +44,13 @@ describe("blocking, over every cohort of at most five, every policy, every mix o
   });
 });
 
-describe("until when a leader holds its lease", () => {
+describe("the expiry of a leader's lease", () => {
   const grants = fc.uniqueArray(fc.tuple(fc.nat(6), fc.integer({ min: 1, max: 5 }), fc.boolean()), {
     selector: ([n]) => n,
     maxLength: 6,
   });
 
-  it("is the last moment at which the grants that still run block every election, under each ruleset", () => {
+  it("is the last moment at which unexpired grants block every election under each ruleset", () => {
     fc.assert(
       fc.property(fc.array(anyRuleset, { minLength: 1, maxLength: 3 }), fc.nat(6), grants, (rulesets, self, given) => {
         const leader = { id: `n${self}`, incarnation: `n${self}-a` };
@@ -71,9 +71,10 @@ describe("until when a leader holds its lease", () => {
     );
   });
 
-  it("looks at every ruleset in force and not at the newest alone", () => {
+  it("considers every effective ruleset, not only the newest", () => {
     const [any2of3, any1of3] = [everyRuleset(3, "all")[2], everyRuleset(3, "all")[1]];
-    if (any2of3 === undefined || any1of3 === undefined) throw new Error("the generator lost its policies");
+    if (any2of3 === undefined || any1of3 === undefined)
+      throw new Error("everyRuleset did not return the expected policies");
     const leader = { id: "n0", incarnation: "n0-a" };
     expect(heldUntilMs([any1of3], leader, {})).toBe(Number.POSITIVE_INFINITY);
     expect(heldUntilMs([any2of3, any1of3], leader, {})).toBe(Number.NEGATIVE_INFINITY);
@@ -84,10 +85,10 @@ describe("until when a leader holds its lease", () => {
   });
 });
 
-describe("the durations of a lease", () => {
+describe("the lease duration", () => {
   const detects = fc.integer({ min: LEASE_DETECT_MIN_MS, max: 120_000 });
 
-  it("is over for a follower when its leader's silence makes a suspicion", () => {
+  it("ends on a follower within the failure detection timeout", () => {
     fc.assert(
       fc.property(detects, (detectMs) => {
         expect(holdMs(leaseTimings(detectMs).leaseMs)).toBeLessThanOrEqual(detectMs);
@@ -95,7 +96,7 @@ describe("the durations of a lease", () => {
     );
   });
 
-  it("survives a lost message and a late one", () => {
+  it("tolerates one lost message and one late message", () => {
     fc.assert(
       fc.property(detects, (detectMs) => {
         expect(lateMaxMs(leaseTimings(detectMs))).toBeGreaterThan(detectMs / 10);
@@ -103,7 +104,7 @@ describe("the durations of a lease", () => {
     );
   });
 
-  it("is none where silence is shorter than what clocks and fences need, and none unless asked for", () => {
+  it("is zero if leases are disabled or the timeout is too short for clock drift and fencing", () => {
     expect(leaseTimings(LEASE_DETECT_MIN_MS - 1).leaseMs).toBe(0);
     expect(timingsFrom(DETECT_MS).leaseMs).toBe(0);
     expect(timingsFrom(DETECT_MS, { leases: true }).leaseMs).toBe(2676);

@@ -19,9 +19,9 @@ import { asks, follows, leads, nodeAt } from "./lease_nodes.js";
 const DETECT_MS = 3000;
 
 interface Timing {
-  /** By how much each clock runs fast. */
+  /** The rates of the leader's, the follower's and the successor's clock. */
   readonly rates: readonly [number, number, number];
-  /** The leader's clock falls behind by this much between the request and the end. */
+  /** How far the leader's clock falls behind between the request and the expiry. */
   readonly lagMs: number;
   readonly travelMs: number;
   readonly recruitedAfterMs: number;
@@ -29,7 +29,8 @@ interface Timing {
 }
 
 /**
- * In true time: how long after the new leader may be established the old one still serves. Positive is a stale read.
+ * How long, in real time, the old leader still serves after the new one may be established. A positive value allows a
+ * stale read.
  */
 function overlapMs({ rates, lagMs, travelMs, recruitedAfterMs, answerTravelMs }: Timing): number {
   const [l, f, c] = rates;
@@ -42,7 +43,7 @@ function overlapMs({ rates, lagMs, travelMs, recruitedAfterMs, answerTravelMs }:
   holdGrant(leader, "n2", statusOf(follower.state()));
   const fencedMs =
     (mustFenceAtMs(leader.state(), [{ ...(leader.volatile.leading?.ruleset as Ruleset) }]) - stampMs + lagMs) / l;
-  // The recruited follower reports how long its grant still runs by its own clock.
+  // The recruited follower reports the remaining time of its grant by its own clock.
   follower.set({ nowMs: follower.nowMs + recruitedAfterMs * f, following: null });
   const successor = nodeAt("n3", 70_000);
   beginLease(successor, leasesLeft(follower.state()));
@@ -51,11 +52,11 @@ function overlapMs({ rates, lagMs, travelMs, recruitedAfterMs, answerTravelMs }:
   return fencedMs + timingsFrom(DETECT_MS, { leases: true }).leaseFenceMs / l - establishedMs;
 }
 
-describe("no stale read, with clocks as far apart as the bound lets them be", () => {
+describe("stale reads with the maximum permitted clock drift", () => {
   const rate = fc.double({ min: 1, max: CLOCK_RATIO_MAX, noNaN: true });
   const ms = (max: number) => fc.double({ min: 0, max, noNaN: true });
 
-  it("whatever the clocks' rates and the messages' travel, the old leader is silent first", () => {
+  it("are impossible for any clock rates and message delays, because the old leader is fenced first", () => {
     fc.assert(
       fc.property(
         fc.record({
@@ -73,7 +74,7 @@ describe("no stale read, with clocks as far apart as the bound lets them be", ()
     );
   });
 
-  it("and the allowance is needed: with more lag or twice the ratio the old leader would still serve", () => {
+  it("become possible with more clock lag or twice the drift", () => {
     const worst = {
       rates: [1, CLOCK_RATIO_MAX, CLOCK_RATIO_MAX] as const,
       travelMs: 0,
@@ -90,7 +91,7 @@ describe("no stale read, with clocks as far apart as the bound lets them be", ()
 });
 
 describe("a grant", () => {
-  it("echoes the stamp, is held from when it was first heard, and is told as long as it runs", () => {
+  it("echoes the timestamp, runs from its first receipt and is reported until it expires", () => {
     const ctx = nodeAt("n2", 10_000);
     follows(ctx);
     grantLease(ctx, "n1", asks(700));
@@ -110,9 +111,9 @@ describe("a grant", () => {
       (ctx: StepContext) => ctx.promise({ promise: { term: 3n, attempt: null } }),
       asks(1),
     ],
-    ["asked by a leader of another term", () => {}, asks(1, { term: 3n })],
-    ["asked by a node that does not lead", () => {}, asks(1, { role: "none" })],
-    ["whose leader asks for no lease", () => {}, asks(1, { leaseAsk: null })],
+    ["if the request is from a leader of another term", () => {}, asks(1, { term: 3n })],
+    ["if the request is not from a leader", () => {}, asks(1, { role: "none" })],
+    ["whose leader requests no lease", () => {}, asks(1, { leaseAsk: null })],
   ])("is refused by a node %s", (_, change, status) => {
     const ctx = nodeAt("n2", 10_000);
     follows(ctx);
@@ -122,7 +123,7 @@ describe("a grant", () => {
     expect(statusOf(ctx.state()).leaseGrant).toBeNull();
   });
 
-  it("goes to no other node than the leader, and a node without leases makes none", () => {
+  it("is given only to the leader, and only if leases are enabled", () => {
     const ctx = nodeAt("n2", 10_000);
     follows(ctx);
     grantLease(ctx, "n3", asks(1));
@@ -132,7 +133,7 @@ describe("a grant", () => {
     expect(leasesLeft(without.state())).toEqual([]);
   });
 
-  it("is no longer than the shorter of two configurations says", () => {
+  it("is limited to the shorter of the two configured durations", () => {
     const ctx = nodeAt("n2", 10_000);
     follows(ctx);
     grantLease(ctx, "n1", asks(700, { leaseAsk: { stampMs: 700, leaseMs: 50 } }));
@@ -141,7 +142,7 @@ describe("a grant", () => {
     expect(statusOf(ctx.state()).leaseGrant?.leaseMs).toBe(2676);
   });
 
-  it("is forgotten in a restart, and then reported in full, to an unknown leader of the promised term or a lower one", () => {
+  it("is reported in full after a restart, for an unknown leader of at most the promised term", () => {
     const ctx = nodeAt("n2", 1_000_000);
     expect(leasesLeft({ ...ctx.state(), volatile: changedVolatile(ctx.volatile, { nowMs: 100 }) })).toEqual([
       { leader: null, term: ctx.durable.promise.term, ms: holdMs(2676) - 100 },
@@ -156,8 +157,8 @@ describe("a grant", () => {
   });
 });
 
-describe("what a leader counts", () => {
-  it("is asked under the rulesets that a commit must satisfy and under the one it proposes", () => {
+describe("a leader's lease", () => {
+  it("must hold under the effective rulesets and the proposed one", () => {
     const [old, proposed] = [everyRuleset(3, "all")[2], everyRuleset(3, "all")[1]];
     const leading = { rulesInForce: [old], ruleset: proposed, change: null } as unknown as Leading;
     expect(rulesOf(leading)).toEqual([old, proposed]);
@@ -170,7 +171,7 @@ describe("what a leader counts", () => {
   });
   const fenceAt = (ctx: StepContext) => mustFenceAtMs(ctx.state(), ctx.volatile.leading?.rulesInForce ?? []);
 
-  it("runs from its own stamp, never from the answer's arrival, and never falls", () => {
+  it("runs from the request's timestamp, not from the response, and never shortens", () => {
     const ctx = nodeAt("n1", 900);
     leads(ctx, 800);
     holdGrant(ctx, "n2", granted({ stampMs: 500 }));
@@ -184,16 +185,16 @@ describe("what a leader counts", () => {
   it.each([
     ["of another term", granted({ term: 1n })],
     ["to another leader", granted({ leader: "n3" })],
-    ["of a stamp it never sent", granted({ stampMs: 801 })],
-    ["of a wiped node under an old name", granted({}, "n2-b")],
-  ])("is nothing %s", (_, status) => {
+    ["with a timestamp that the leader never sent", granted({ stampMs: 801 })],
+    ["from a wiped node under its old name", granted({}, "n2-b")],
+  ])("ignores a grant %s", (_, status) => {
     const ctx = nodeAt("n1", 900);
     leads(ctx, 800);
     holdGrant(ctx, "n2", status);
     expect(fenceAt(ctx)).toBe(Number.NEGATIVE_INFINITY);
   });
 
-  it("is nothing from a restored node: it may have forgotten a promise that another election counted", () => {
+  it("ignores a grant from a restored node, which may have lost a promise that an election counted", () => {
     const ctx = nodeAt("n1", 900);
     leads(ctx, 800);
     holdGrant(ctx, "n2", granted({}));
@@ -203,7 +204,7 @@ describe("what a leader counts", () => {
     expect(fenceAt(ctx)).toBe(Number.NEGATIVE_INFINITY);
   });
 
-  it("is shown to an operator, with the followers that did not renew it; a follower shows none", () => {
+  it("is reported in the leader's status only, with the followers that did not renew it", () => {
     const ctx = nodeAt("n1", 900);
     leads(ctx, 800);
     expect(leaseOf(ctx.state())).toEqual({ leftMs: 0, lacks: ["n2", "n3"] });

@@ -10,7 +10,7 @@ import { timingsFrom } from "../../../src/core/timings.js";
 
 const DETECT_MS = 3000;
 
-/** A node of three at a time of its own clock. */
+/** Creates a node of a three-node cluster at the given local time. */
 export function nodeAt(self: string, nowMs: number): StepContext {
   const nodes = ["n1", "n2", "n3"].map((id) => ({ id, labels: {} }));
   const durable = { ...freshDurable("shop", self, `${self}-a`), promise: { term: 2n, attempt: null } };

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { currentPosition } from "../../../src/core/view/postgres.js";
 import { freshState } from "../../runtime/scripted_ports.js";
 
-it("WAL that came between two looks is of the leader from which it came, although its stream has ended", () => {
+it("attributes WAL received between two polls to its leader's timeline, even if the stream has ended", () => {
   const state = freshState();
   const receiver = { leader: "n2", term: 3n, dialledMs: 0, streamsSinceMs: null };
   const seen = (flushLsn: bigint) => {

@@ -3,7 +3,7 @@ import { hasSuccessor } from "../../../src/core/view/electability.js";
 import { Script } from "../../datadriven/script.js";
 import { World } from "../../datadriven/world.js";
 
-it("a leader has a successor as long as the nodes that it hears could elect another one", () => {
+it("a leader has a successor as long as the reachable nodes could elect one", () => {
   const world = new World();
   const script = new Script(world);
   script.run("cluster n1 n2 n3\nstart n1 n2 n3\nadvance 3000");

@@ -7,7 +7,7 @@ import type { Mutant } from "./mutant.js";
 import type { Result, SeedTally } from "./runner.js";
 import { bundle, ROOT } from "./substitute.js";
 
-/** The random runs of the simulator for one mutant. */
+/** Limits of the random simulator runs for one mutant. */
 export interface Budget {
   readonly seeds: number;
   readonly seedsMs: number;
@@ -17,12 +17,12 @@ export interface Verdict {
   readonly mutant: Mutant;
   /** The result of the script that the mutant names. */
   readonly result: Result;
-  /** Null: no seeds ran, or one of them did not end. */
+  /** Null if no seeds ran or one of them did not finish. */
   readonly seeds: SeedTally | null;
 }
 
 const NO_SEEDS: Budget = { seeds: 0, seedsMs: 0 };
-/** For one script or one seed, on a busy machine. */
+/** The time limit for one script or one seed on a busy machine. */
 export const DEADLINE_MS = 120_000;
 
 export async function evaluate(mutant: Mutant, { seeds, seedsMs }: Budget = NO_SEEDS): Promise<Verdict> {

@@ -27,7 +27,7 @@ it.each([
   ["changed message text", 'why = "other words";', "survived", false],
   ["an exception", 'JSON.parse("{");', "crashed", false],
   ["a changed field", 'code = "other";', "trace", true],
-  ["a broken invariant", "ctx.promise({ promise: { term: 0n, attempt: null } });", "invariant", true],
+  ["an invariant violation", "ctx.promise({ promise: { term: 0n, attempt: null } });", "invariant", true],
 ])(
   "%s: %s gives the result %s",
   async (name, statement, result, killed) => {
@@ -37,7 +37,7 @@ it.each([
   TIMEOUT_MS,
 );
 
-describe("the script that a mutant names kills it", () => {
+describe("each mutant is killed by its script", () => {
   for (const mutant of sampled(MUTANTS, 50))
     it(
       `${mutant.script} kills ${mutant.name}`,

@@ -7,7 +7,7 @@ import { occurrences, ROOT } from "./substitute.js";
 
 const namesOf = (isWrong: (mutant: Mutant) => boolean) => MUTANTS.filter(isWrong).map(({ name }) => name);
 
-/** The parts of a source text that are words of a message: two words in a row, or one beside a placeholder. */
+/** The ranges of a source text that are message prose: two consecutive words, or a word next to a placeholder. */
 function proseRanges(text: string): (readonly [number, number])[] {
   const ranges: (readonly [number, number])[] = [];
   const file = ts.createSourceFile("source.ts", text, ts.ScriptTarget.Latest);
@@ -21,7 +21,7 @@ function proseRanges(text: string): (readonly [number, number])[] {
 }
 
 describe("each mutant", () => {
-  it("has a name and a change of its own", () => {
+  it("has a unique name and a unique change", () => {
     const change = ({ file, find, replace }: Mutant) => [file, find, replace].join("\n");
     expect(namesOf((m) => MUTANTS.some((o) => o !== m && (o.name === m.name || change(o) === change(m))))).toEqual([]);
   });

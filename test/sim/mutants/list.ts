@@ -18,7 +18,10 @@ import { STRANGER_MUTANTS } from "./list_strangers.js";
 import { WITNESS_MUTANTS } from "./list_witness.js";
 import type { Mutant } from "./mutant.js";
 
-/** The guards of the protocol's invariants, broken one at a time. Tuning and the checks of operator requests have no mutants. */
+/**
+ * Each mutant disables one guard of a protocol invariant. Tuning and the validation of operator requests have no
+ * mutants.
+ */
 export const MUTANTS: readonly Mutant[] = [
   ...QUORUM_MUTANTS,
   ...ACCEPTOR_MUTANTS,

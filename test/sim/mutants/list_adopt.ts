@@ -1,21 +1,21 @@
 import type { Mutant } from "./mutant.js";
 
-/** Guards of the founding from data: what is left alone, what is stopped last, and what is never replaced. */
+/** Guards of the bootstrap from existing data. */
 export const ADOPT_MUTANTS: readonly Mutant[] = [
   {
-    name: "taken-over-without-a-word",
+    name: "adopted-without-request",
     file: "src/core/view/adoption.ts",
     find: "if (adopts !== systemIdentifier)",
     replace: "if (false)",
-    why: "Without an operator's word no recruitment touches a Postgres that Quorate did not make (docs/development/protocol.md#bootstrap-from-existing-data)",
+    why: "Without an operator's request, no recruitment modifies an unmanaged server (docs/development/protocol.md#bootstrap-from-existing-data)",
     script: "adopt_refused.txt",
   },
   {
-    name: "founder-without-the-newest-data",
+    name: "bootstrap-node-without-newest-data",
     file: "src/core/proposal/decide.ts",
     find: "newest.includes(m.id) && ",
     replace: "",
-    why: "The node with the newest adopted data leads first (docs/development/protocol.md#bootstrap-from-existing-data)",
+    why: "The node with the newest adopted data is the first leader (docs/development/protocol.md#bootstrap-from-existing-data)",
     script: "adopt_clones_the_empty.txt",
   },
   {
@@ -23,7 +23,7 @@ export const ADOPT_MUTANTS: readonly Mutant[] = [
     file: "src/core/keeper/reports.ts",
     find: "const position = hadData || ruled ? report.position : POSITION_EMPTY;",
     replace: "const position = (hadData && adopting == null) || ruled ? report.position : POSITION_EMPTY;",
-    why: "Adopted data counts although its log has no ruleset: else initdb would replace it (docs/development/protocol.md#bootstrap-from-existing-data)",
+    why: "Adopted data counts even though its WAL has no ruleset, or initdb would replace it (docs/development/protocol.md#bootstrap-from-existing-data)",
     script: "adopt_power_lost.txt",
   },
   {
@@ -31,23 +31,23 @@ export const ADOPT_MUTANTS: readonly Mutant[] = [
     file: "src/core/keeper/keeper.ts",
     find: "if (ctx.durable.adopting != null && !contains(following.ready.history, finalPosition.position))\n      return keepAdopted(ctx, following.leader);",
     replace: "",
-    why: "Adopted data that is no part of the leader's is never replaced by a clone (docs/development/protocol.md#bootstrap-from-existing-data)",
+    why: "Adopted data that diverges from the leader's is never replaced by a clone (docs/development/protocol.md#bootstrap-from-existing-data)",
     script: "adopted_data_is_never_replaced.txt",
   },
   {
-    name: "adopted-data-founds-again",
+    name: "adopted-data-bootstraps-twice",
     file: "src/core/detector/peers.ts",
     find: "if ((held && adopting == null) || sawCluster === true) return;",
     replace: "if (held || sawCluster === true) return;",
-    why: "Adopted data founds one cluster (docs/development/protocol.md#bootstrap-from-existing-data)",
+    why: "Adopted data bootstraps only one cluster (docs/development/protocol.md#bootstrap-from-existing-data)",
     script: "adopted_data_founds_once.txt",
   },
   {
-    name: "primary-taken-over-by-another-node",
+    name: "primary-adopted-by-another-node",
     file: "src/core/view/adoption.ts",
     find: "if (primary && coordinator !== config.self)",
     replace: "if (false)",
-    why: "A primary is taken over by its own node alone (docs/development/protocol.md#bootstrap-from-existing-data)",
+    why: "A primary is adopted only by its own node (docs/development/protocol.md#bootstrap-from-existing-data)",
     script: "adopt_checked_again.txt",
   },
 ];

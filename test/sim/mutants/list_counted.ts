@@ -1,34 +1,34 @@
 import type { Mutant } from "./mutant.js";
 
 const COUNTED = "src/core/leader/counted.ts";
-/** The simulated adapter follows the recipe of the real one, and shows what each step is for. */
+/** The simulated adapter follows the same procedure as the real one, so mutating it shows why each step is needed. */
 const WORLD = "test/sim/world/operations.ts";
 const LOSSES = "counted_after_losses.txt";
 
-/** Guards of the choice of a setting that is stricter than the rules (docs/concepts/durability.md#enforcement-by-postgresql). */
+/** Guards of a setting that is stricter than the policy (docs/concepts/durability.md#enforcement-by-postgresql). */
 export const COUNTED_MUTANTS: readonly Mutant[] = [
   {
-    name: "never-chosen-anew",
+    name: "setting-never-recomputed",
     file: COUNTED,
     find: "if (!holds(there)) return",
     replace: "if (Boolean(1) || (!holds(there))) return",
-    why: "The leader chooses anew when a follower that it needs is gone (docs/concepts/durability.md#enforcement-by-postgresql)",
+    why: "The leader recomputes the setting when a required follower is lost (docs/concepts/durability.md#enforcement-by-postgresql)",
     script: LOSSES,
   },
   {
-    name: "setting-without-a-gate",
+    name: "setting-without-gate",
     file: WORLD,
     find: "put(GATE, () => {",
     replace: "put(parseNames(text), () => {",
-    why: "Between two settings no commit is released: out of a mixture of both Postgres would release some too early (docs/development/postgres.md#changing-synchronous_standby_names)",
+    why: "No commit is released between two settings, because a mixture of both would release some too early (docs/development/postgres.md#changing-synchronous_standby_names)",
     script: "settings_between_losses.txt",
   },
   {
-    name: "gate-opened-before-all-have-loaded-it",
+    name: "gate-opened-before-all-reloaded",
     file: WORLD,
     find: "if (this.current === operation) loaded();\n        });",
     replace: "});\n        loaded();",
-    why: "The gate opens when every walsender has loaded it (docs/development/postgres.md#changing-synchronous_standby_names)",
+    why: "The gate opens only when every walsender has loaded it (docs/development/postgres.md#changing-synchronous_standby_names)",
     script: "settings_between_losses.txt",
   },
 ];

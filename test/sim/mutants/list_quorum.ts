@@ -1,37 +1,40 @@
 import type { Mutant } from "./mutant.js";
 
-/** Guards of the quorum rules: when a commit is durable, which rulesets are in force, and when a recruitment suffices. */
+/**
+ * Guards of the quorum logic: when a commit is durable, which rulesets are in effect, and when a recruitment is
+ * sufficient.
+ */
 export const QUORUM_MUTANTS: readonly Mutant[] = [
   {
-    name: "policy-one-short",
+    name: "majority-one-short",
     file: "src/core/quorum/policy.ts",
     find: 'if (rule === "majority") return 2 * count(copies, () => true) >',
     replace: 'if (rule === "majority") return 2 * count(copies, () => true) + 2 >',
-    why: "A commit needs as many copies as the policy says (docs/development/protocol.md#commits)",
+    why: "A commit needs as many acks as the policy requires (docs/development/protocol.md#commits)",
     script: "all_restarted_at_once.txt",
   },
   {
-    name: "outside-leader-counts-its-copy",
+    name: "ineligible-leader-ack-counts",
     file: "src/core/quorum/policy.ts",
     find: "const others = new Set([...holders].filter((id) => id !== leader));",
     replace: "const others = new Set(holders);",
-    why: "The copy of a leader that is no eligible member does not count (docs/development/protocol.md#h5)",
+    why: "The ack of a leader that is not an eligible member does not count (docs/development/protocol.md#h5)",
     script: "h5_leader_that_could_not_lead_before.txt",
   },
   {
-    name: "outside-leader-needs-nobody-eligible",
+    name: "ineligible-leader-needs-no-eligible-member",
     file: "src/core/quorum/policy.ts",
     find: "return ruleset.cohort.some((m) => m.eligible && others.has(m.id) && quorumOf(ruleset, m, others));",
     replace: "return ruleset.cohort.some((m) => quorumOf(ruleset, m, others));",
-    why: "A leader that is no eligible member needs a quorum of some eligible one (docs/development/protocol.md#h5)",
+    why: "A leader that is not an eligible member needs a quorum of some eligible member (docs/development/protocol.md#h5)",
     script: "h5_quorum_needs_somebody_who_may_lead.txt",
   },
   {
-    name: "quorum-lsn-of-the-first",
+    name: "quorum-lsn-of-fastest-node",
     file: "src/core/quorum/policy.ts",
     find: "if (satisfiedAll(rules, leader, holders)) return lsn;",
     replace: "if (satisfiedAll(rules, leader, holders)) return sorted[0]?.[1] ?? lsn;",
-    why: "The quorum LSN is what every node of the quorum has flushed, not what the first of them has (docs/development/protocol.md#commits)",
+    why: "The quorum LSN is the LSN that every node of the quorum has flushed, not only the fastest (docs/development/protocol.md#commits)",
     script: "connections_that_do_not_count.txt",
   },
   {
@@ -51,19 +54,19 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     script: "candidacy_beyond_revocation.txt",
   },
   {
-    name: "recruited-under-the-newest-alone",
+    name: "recruited-under-newest-ruleset-only",
     file: "src/core/proposal/decide.ts",
     find: "return rules.all.every((ruleset) => {",
     replace: "return [rules.newest].every((ruleset) => {",
-    why: "A recruitment satisfies each ruleset in force, not the newest alone (docs/development/protocol.md#h1)",
+    why: "A recruitment satisfies every effective ruleset, not only the newest (docs/development/protocol.md#h1)",
     script: "h1_undecided_ruleset_obliges_both.txt",
   },
   {
-    name: "recruited-under-decided-and-newest-only",
+    name: "intermediate-rulesets-ignored",
     file: "src/core/ruleset/in_force.ts",
     find: "rulesInForce: distinct([decided, ...pending].map((p) => p.ruleset)),",
     replace: "rulesInForce: distinct([decided, newest].map((p) => p.ruleset)),",
-    why: "All rulesets since the last decided one are in force, those between included (docs/development/protocol.md#h2)",
+    why: "All rulesets since the last decided one are in effect, including intermediate ones (docs/development/protocol.md#h2)",
     script: "h2_two_undecided.txt",
   },
   {
@@ -71,15 +74,15 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/ruleset/in_force.ts",
     find: "const newest = pending.at(-1) ?? decided;",
     replace: "pending = [];\n  const newest = decided;",
-    why: "A new leader finishes an undecided ruleset that it finds (docs/development/protocol.md#ruleset-changes)",
+    why: "A new leader completes an undecided ruleset (docs/development/protocol.md#ruleset-changes)",
     script: "h1_successor_outside_the_old_cohort.txt",
   },
   {
-    name: "decided-mark-ignored",
+    name: "decided-marker-ignored",
     file: "src/core/ruleset/in_force.ts",
     find: "        if (marked !== undefined) {",
     replace: "        if (false) {",
-    why: "A decided mark ends the rulesets before it (docs/development/protocol.md#the-decided-mark)",
+    why: "A decided marker supersedes the earlier rulesets (docs/development/protocol.md#the-decided-mark)",
     script: "decided_rules_let_the_old_ones_go.txt",
   },
   {
@@ -87,24 +90,24 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     file: "src/core/ruleset/in_force.ts",
     find: "pending = laterThan(record.number, pending);",
     replace: "",
-    why: "A ruleset that is void is not in force (docs/development/protocol.md#voiding-a-change)",
+    why: "A void ruleset is not in effect (docs/development/protocol.md#voiding-a-change)",
     script: "void_obliges_nobody.txt",
   },
   {
-    name: "compact-drops-the-undecided",
+    name: "compaction-drops-undecided",
     file: "src/core/ruleset/in_force.ts",
     find: "const binding = [base, ...pending].map(asProposed);",
     replace: "const binding = [base].map(asProposed);",
-    why: "Nodes tell each other every ruleset in force (docs/development/protocol.md#recruitment)",
+    why: "Nodes report every effective ruleset to each other (docs/development/protocol.md#recruitment)",
     script: "h1_successor_outside_the_old_cohort.txt",
   },
   {
-    name: "longest-before-newest",
+    name: "lsn-compared-before-timeline",
     file: "src/core/log/position.ts",
     find: "  if (a.timeline !== b.timeline) return a.timeline < b.timeline ? -1 : 1;\n  if (a.lsn !== b.lsn) return a.lsn < b.lsn ? -1 : 1;",
     replace:
       "  if (a.lsn !== b.lsn) return a.lsn < b.lsn ? -1 : 1;\n  if (a.timeline !== b.timeline) return a.timeline < b.timeline ? -1 : 1;",
-    why: "The log with the newer timeline wins, however short it is (docs/development/protocol.md#terms-and-timelines)",
+    why: "The position with the higher timeline wins, regardless of its LSN (docs/development/protocol.md#terms-and-timelines)",
     script: "newest_before_longest.txt",
   },
   {
@@ -116,27 +119,27 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     script: "clone_cancelled_by_a_higher_term.txt",
   },
   {
-    name: "setting-one-copy-short",
+    name: "setting-one-ack-short",
     file: "src/core/quorum/enforcement.ts",
     find: "const need = Math.max(1, failing + 1);",
     replace: "const need = Math.max(1, failing);",
-    why: "The names in force release no commit that the policy would not count (docs/development/protocol.md#commits)",
+    why: "synchronous_standby_names releases no commit that does not satisfy the policy (docs/development/protocol.md#commits)",
     script: "h1_undecided_ruleset_obliges_both.txt",
   },
   {
-    name: "setting-that-fails-for-some-sets",
+    name: "setting-unsafe-for-some-sets",
     file: "src/core/quorum/enforcement.ts",
     find: "satisfies ? Math.max(-1, ",
     replace: "satisfies ? Math.min(size, ",
-    why: "Where several rulesets have no exact setting, the names are stricter than each of them (docs/development/protocol.md#commits)",
+    why: "If several rulesets have no exact setting, the setting is stricter than each of them (docs/development/protocol.md#commits)",
     script: "h1_undecided_ruleset_obliges_both.txt",
   },
   {
-    name: "names-without-the-term",
+    name: "standby-name-without-term",
     file: "src/core/quorum/sync_standby_names.ts",
     find: "return `${id}@${term}`;",
     replace: "return id;",
-    why: "A follower's name carries the term, so that no connection of an older term counts (docs/development/protocol.md#terms-and-timelines)",
+    why: "A follower's name contains the term, so that no connection of an older term counts (docs/development/protocol.md#terms-and-timelines)",
     script: "all_restarted_at_once.txt",
   },
 ];

@@ -3,43 +3,43 @@ import type { Mutant } from "./mutant.js";
 const REWIND = "src/core/keeper/rewind.ts";
 const DAMAGED_WAL = "src/core/keeper/damaged_wal.ts";
 
-/** Guards of a rewind: the vote that it costs, when it may begin, and the data that a broken one leaves. */
+/** Guards of a rewind: the loss of the vote, the preconditions, and the data that an interrupted rewind leaves. */
 export const REWIND_MUTANTS: readonly Mutant[] = [
   {
-    name: "votes-during-the-rewind",
+    name: "votes-during-rewind",
     file: REWIND,
     find: "  ctx.promise({ nonVoter: true });\n  ctx.operate(",
     replace: "  ctx.operate(",
-    why: "A node persists that it has no vote before a rewind begins (docs/development/protocol.md#rejoining)",
+    why: "A node persists that it is a non-voter before a rewind starts (docs/development/protocol.md#rejoining)",
     script: "rewind_crashes.txt",
   },
   {
-    name: "rewound-votes-at-once",
+    name: "votes-immediately-after-rewind",
     file: REWIND,
     find: '  ctx.setPostgres({ data: "present", process: "stopped", finalPosition: null });\n',
     replace:
       '  ctx.setPostgres({ data: "present", process: "stopped", finalPosition: null });\n  ctx.promise({ nonVoter: false });\n',
-    why: "It votes again only when it has flushed all WAL that its leader then reported (docs/development/protocol.md#rejoining)",
+    why: "A rewound node votes again only after flushing all WAL that its leader had reported (docs/development/protocol.md#rejoining)",
     script: "rewound_and_votes_again_late.txt",
   },
   {
-    name: "rewinds-before-the-checkpoint",
+    name: "rewinds-before-checkpoint",
     file: REWIND,
     find: 'if (facts.others === "suffice" && facts.checkpointed) return { way: "rewind" };',
     replace: 'if (facts.others === "suffice") return { way: "rewind" };',
-    why: "A rewind waits for the new leader's first checkpoint: before that pg_rewind does nothing (docs/development/postgres.md#trap-8)",
+    why: "A rewind waits for the new leader's first checkpoint, before which pg_rewind does nothing (docs/development/postgres.md#trap-8)",
     script: "rewind_before_the_checkpoint.txt",
   },
   {
-    name: "checkpoint-told-before-it-is-done",
+    name: "checkpoint-reported-early",
     file: "src/core/status/status.ts",
     find: 'checkpointed: leading?.checkpoint === "done",',
     replace: 'checkpointed: leading != null && leading.checkpoint !== "due",',
-    why: "The leader reports its checkpoint when it is done, not when it was asked for (docs/development/postgres.md#trap-8)",
+    why: "The leader reports its checkpoint when it has completed, not when it was requested (docs/development/postgres.md#trap-8)",
     script: "rewind_before_the_checkpoint.txt",
   },
   {
-    name: "rewinds-although-its-vote-is-needed",
+    name: "rewinds-while-vote-needed",
     file: REWIND,
     find: '  return suffice(streaming) ? "suffice" : suffice(heard) ? "not_yet" : "too_few";',
     replace: '  return suffice(streaming) || true ? "suffice" : "too_few";',
@@ -47,7 +47,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     script: "clone_since_the_vote_is_needed.txt",
   },
   {
-    name: "two-rewinds-count-one-another",
+    name: "concurrent-rewinds-count-each-other",
     file: REWIND,
     find: "    if (id === leader || peer.status.streaming) streaming.push(id);",
     replace: "    streaming.push(id);",
@@ -59,27 +59,27 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     file: "src/core/state/postgres.ts",
     find: 'return data.rewindIncomplete === true ? "rewind_incomplete" : data.present',
     replace: "return data.present",
-    why: "Postgres is never started on data that a crash left half rewound (docs/development/protocol.md#rejoining)",
+    why: "PostgreSQL is never started on data from an interrupted rewind (docs/development/protocol.md#rejoining)",
     script: "rewind_crashes.txt",
   },
   {
-    name: "a-failed-rewind-leaves-a-log",
+    name: "failed-rewind-counts-as-data",
     file: REWIND,
     find: '  return left === "present" && (before === "rewind_incomplete" || failed === "rewind") ? "rewind_incomplete" : left;',
     replace: "  return left;",
-    why: "Data that a failed rewind left counts as no log (docs/development/protocol.md#rejoining)",
+    why: "Data left by a failed rewind has no valid position (docs/development/protocol.md#rejoining)",
     script: "rewind_crashes.txt",
   },
   {
-    name: "recloned-votes-at-once",
+    name: "votes-immediately-after-reclone",
     file: DAMAGED_WAL,
     find: "  ctx.promise({ nonVoter: true });\n",
     replace: "",
-    why: "A node with damaged WAL is a non-voter on disk before a clone replaces its data (docs/development/protocol.md#damaged-wal)",
+    why: "A node with damaged WAL persists that it is a non-voter before a clone replaces its data (docs/development/protocol.md#damaged-wal)",
     script: "damaged_wal_reclones.txt",
   },
   {
-    name: "reclones-without-a-quorum",
+    name: "reclones-without-quorum",
     file: DAMAGED_WAL,
     find: "clone?.term === following.term || hasQuorumWithoutSelf(ctx, following)",
     replace: "true",
@@ -87,11 +87,11 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     script: "damaged_wal_waits.txt",
   },
   {
-    name: "reclones-over-another-system",
+    name: "reclones-over-other-system-id",
     file: DAMAGED_WAL,
     find: " && durable.systemIdentifier === systemIdentifier",
     replace: "",
-    why: "Damaged data of another system is never replaced (docs/development/protocol.md#damaged-wal)",
+    why: "Damaged data with another system identifier is never replaced (docs/development/protocol.md#damaged-wal)",
     script: "damaged_wal_waits.txt",
   },
 ];

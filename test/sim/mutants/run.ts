@@ -6,17 +6,17 @@ import { MUTANTS } from "./list.js";
 import { row, tableOf, toJson } from "./table.js";
 import { typeErrors } from "./type_errors.js";
 
-const USAGE = `Breaks each guard of the protocol in turn, and prints which tests fail.
+const USAGE = `Disables each guard of the protocol in turn and reports whether the tests detect it.
 
 npm run -s sim:mutants -- [options]
-  --name PART          only mutants whose name contains PART
-  --seeds N            random runs of the simulator for each mutant, besides its script (0)
-  --seconds N          time limit of these runs, for each mutant (20)
-  --report FILE        writes a report in Markdown
-  -o, --output json    prints JSON
+  --name PART          run only mutants whose name contains PART
+  --seeds N            add N random simulator runs per mutant to its script (default: 0)
+  --seconds N          limit the random runs to N seconds per mutant (default: 20)
+  --report FILE        write a Markdown report
+  -o, --output json    print JSON
   -h, --help
 
-Exit code 1: a mutant does not type-check, or no invariant and no assertion fails with it.
+Exits with code 1 if a mutant does not type-check or is not killed.
 `;
 
 const { values } = parseArgs({
@@ -37,7 +37,7 @@ if (values.help) {
 const json = values.output === "json";
 const budget = { seeds: Number(values.seeds), seedsMs: Number(values.seconds) * 1000 };
 const chosen = MUTANTS.filter(({ name }) => values.name === undefined || name.includes(values.name));
-if (chosen.length === 0) throw new Error(`there is no mutant ${values.name}`);
+if (chosen.length === 0) throw new Error(`no mutant matches ${values.name}`);
 const errors = typeErrors(chosen);
 if (errors.length > 0) throw new Error(`mutants do not type-check:\n${errors.join("\n")}`);
 

@@ -3,15 +3,15 @@ import { BROKEN, replayBlocks } from "../../datadriven/replay.js";
 import { runSeed } from "../running/run_seed.js";
 
 /**
- * `invariant`: a checker or an assertion of the core failed. `trace`: other events or fields than the script expects.
- * Only these two kill a mutant.
+ * `invariant`: a checker or an assertion in the core failed. `trace`: events or fields differ from the script's. Only
+ * these two results kill a mutant.
  */
 export type Result = "invariant" | "trace" | "survived" | "crashed" | "hung";
 
-/** An exception that is no assertion of the core, or a run that does not end. */
+/** Matches an exception other than an assertion in the core, or a run that does not terminate. */
 const CRASH = /\b(step_failed|mailbox_full|bounds): /;
 
-/** What happens after a crash does not count. */
+/** Differences after a crash are ignored. */
 export function scriptResult(text: string): Result {
   let differs = false;
   try {
@@ -22,7 +22,7 @@ export function scriptResult(text: string): Result {
       differs ||= actual !== expected;
     }
   } catch {
-    // The world never came to rest, or a command had nothing to act on.
+    // The simulation did not reach a stable state, or a command had no target.
     return differs ? "trace" : "crashed";
   }
   return differs ? "trace" : "survived";
@@ -30,11 +30,11 @@ export function scriptResult(text: string): Result {
 
 export interface SeedTally {
   readonly ran: number;
-  /** The seeds that broke an invariant. */
+  /** The seeds that violated an invariant. */
   readonly killing: readonly number[];
 }
 
-/** Runs `count` seeds of the simulator from 1 on, for `forMs` at most. */
+/** Runs `count` simulator seeds, starting at 1, for at most `forMs`. */
 export function seedTally(count: number, forMs: number): SeedTally {
   const until = performance.now() + forMs;
   const killing: number[] = [];
@@ -48,7 +48,7 @@ function breaksInvariant(seed: number): boolean {
     const { violation } = runSeed(seed);
     return violation !== null && !CRASH.test(`${violation.invariant}: ${violation.what}`);
   } catch {
-    // A crash kills no mutant.
+    // A crash does not count as a kill.
     return false;
   }
 }

@@ -5,7 +5,7 @@ import type { Mutant } from "./mutant.js";
 
 export const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 
-/** How often `find` occurs in its file. It must be once. */
+/** Counts the occurrences of `find` in its file. There must be exactly one. */
 export function occurrences(mutant: Mutant): number {
   return readFileSync(`${ROOT}${mutant.file}`, "utf8").split(mutant.find).length - 1;
 }
@@ -14,8 +14,10 @@ export function occurrences(mutant: Mutant): number {
 export function mutated(mutant: Mutant): string {
   const text = readFileSync(`${ROOT}${mutant.file}`, "utf8");
   if (occurrences(mutant) !== 1)
-    throw new Error(`${mutant.name}: its text occurs ${occurrences(mutant)} times in ${mutant.file}, not once`);
-  // A function, since a text may contain `$&`.
+    throw new Error(
+      `${mutant.name}: expected one occurrence of its text in ${mutant.file}, found ${occurrences(mutant)}`,
+    );
+  // Use a function, because the replacement may contain `$&`.
   return text.replace(mutant.find, () => mutant.replace);
 }
 
@@ -30,8 +32,8 @@ function substitution(mutant: Mutant): Plugin {
 }
 
 /**
- * Bundles an entry with all that it imports, and with the mutant's change. Null bundles the unchanged source.
- * @param entry below the root of the repository.
+ * Bundles an entry point and its imports with the mutant's change. A null mutant bundles the unchanged source.
+ * @param entry path relative to the repository root.
  */
 export async function bundle(entry: string, mutant: Mutant | null, outfile: string): Promise<void> {
   const result = await build({
@@ -44,5 +46,5 @@ export async function bundle(entry: string, mutant: Mutant | null, outfile: stri
     logLevel: "silent",
     plugins: mutant === null ? [] : [substitution(mutant)],
   });
-  if (result.errors.length > 0) throw new Error(`${entry} cannot be bundled: ${result.errors[0]?.text}`);
+  if (result.errors.length > 0) throw new Error(`could not bundle ${entry}: ${result.errors[0]?.text}`);
 }

@@ -9,7 +9,7 @@ function seedsText({ seeds }: Verdict): string {
   return `${killing.length} of ${ran} seeds${killing.length === 0 ? "" : `, first ${killing[0]}`}`;
 }
 
-/** The results of the tests with a mutant, in one line. */
+/** Formats the test results for a mutant in one line. */
 function by(verdict: Verdict): string {
   return `${verdict.mutant.script}: ${verdict.result}${verdict.seeds === null ? "" : `; ${seedsText(verdict)}`}`;
 }
@@ -26,12 +26,12 @@ export function toJson(verdicts: readonly Verdict[]) {
   };
 }
 
-/** A citation such as `docs/development/protocol.md#h5` as a link of the report in test/sim/reports. */
+/** Turns a citation such as `docs/development/protocol.md#h5` into a link for the report in test/sim/reports. */
 function linked(text: string): string {
   return text.replace(/(?<!\/)docs\/([\w-]+\.md)#([\w-]+)/g, "[$2](../../../docs/$1#$2)");
 }
 
-/** The report in Markdown. */
+/** Formats the report as Markdown. */
 export function tableOf(verdicts: readonly Verdict[]): string {
   const lines = verdicts.map((verdict) => {
     const { mutant, result } = verdict;

@@ -2,7 +2,10 @@ import ts from "typescript";
 import type { Mutant } from "./mutant.js";
 import { mutated, ROOT } from "./substitute.js";
 
-/** Type-checks the mutated files in one program, each as a virtual file beside its original. One line for each error. */
+/**
+ * Type-checks the mutated files in one program, each as a virtual file next to its original. Returns one line per
+ * error.
+ */
 export function typeErrors(mutants: readonly Mutant[]): string[] {
   const { config } = ts.readConfigFile(`${ROOT}tsconfig.json`, ts.sys.readFile);
   const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, ROOT);
